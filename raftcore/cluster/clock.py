@@ -21,7 +21,7 @@ class VirtualClock:
     def __init__(self) -> None:
         self.now_ms = 0.0
         self.queue: list[Planned] = [NEVER]
-        self._turns: list[list[Any]] = []  # one item for each call that this `run` may still make
+        self._is_stopped = False
         self.planned = 0  # calls so far; it orders those at the same time
 
     def call_at(self, at_ms: float, act: Callable[[T], None], subject: T) -> None:
@@ -45,16 +45,16 @@ class VirtualClock:
 
     def run(self, until_ms: float, limit: int) -> bool:
         """Make up to `limit` calls, up to and including `until_ms`, a finite time. Returns whether that time was reached."""
-        queue = self.queue
-        self._turns = turns = [queue] * limit
-        for due in map(heappop, turns):
-            if due[0] > until_ms:
-                heappush(queue, due)
+        queue, self._is_stopped = self.queue, False
+        for _ in range(limit):
+            if queue[0][0] > until_ms:
                 return True
-            self.now_ms, _, act, subject = due
+            self.now_ms, _, act, subject = heappop(queue)
             act(subject)
+            if self._is_stopped:
+                break
         return False
 
     def stop(self) -> None:
         """End `run` after the current call, as if its limit were reached. A signal handler may call this."""
-        self._turns.clear()
+        self._is_stopped = True

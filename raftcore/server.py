@@ -212,7 +212,8 @@ class Server:
         self._on_halt(self.id, reason)
 
     def _carry_out(self, ready: Ready) -> None:
-        self._send(self.id, ready.send)
+        if ready.send:
+            self._send(self.id, ready.send)
         if ready.install:
             self._install(ready.install)
         if ready.apply:
@@ -334,7 +335,7 @@ class Server:
             for ready in held:
                 self._carry_out(ready)
             self._process_ready(self.node.step(Saved(), now_ms))
-        if self._inbox:
+        if len(self._inbox) > 1:
             self._inbox = deque(batch_requests(self._inbox))
         while self._inbox and self.alive:
             self._process_ready(self.node.step(self._inbox.popleft(), now_ms))
@@ -348,8 +349,8 @@ MAX_INBOX = 10_000
 
 def batch_requests(stimuli: Iterable[Stimulus]) -> Iterator[Stimulus]:
     """The stimuli in the same order, with consecutive client requests combined into one ProposalBatch."""
-    for are_requests, run in groupby(stimuli, lambda stimulus: isinstance(stimulus, ClientRequest)):
-        if are_requests:
+    for kind, run in groupby(stimuli, type):
+        if kind is ClientRequest:
             yield ProposalBatch(cast("tuple[ClientRequest, ...]", tuple(run)))
         else:
             yield from run

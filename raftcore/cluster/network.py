@@ -235,7 +235,7 @@ class SimNetwork:
 
     def send(self, source: Address, envelopes: Iterable[Envelope]) -> None:
         """Send messages."""
-        clock = self.clock
+        clock, emit = self.clock, self.emit
         for target, message in envelopes:
             try:
                 direction = self._directions[source][target]
@@ -252,16 +252,15 @@ class SimNetwork:
                 clock.planned = planned = clock.planned + 1  # inlined from clock.call_at, for speed
                 heappush(clock.queue, (arrival_ms, planned, direction.deliver_untraced, message))
                 continue
-            self.last_id += 1
+            self.last_id = number = self.last_id + 1
             if direction.faulty:
                 arrival_ms += direction.lateness_ms(message)
-            flight = MessageSent(clock.now_ms, self.last_id, source, target, message, arrival_ms)
-            if direction.faulty:
-                self._send_through_faults(direction, flight)
-            else:
-                if self.emit:
-                    self.emit(flight)
-                clock.call_at(arrival_ms, direction.arrive, flight)
+                self._send_through_faults(direction, MessageSent(clock.now_ms, number, source, target, message, arrival_ms))
+                continue
+            flight = MessageSent(clock.now_ms, number, source, target, message, arrival_ms)
+            if emit:
+                emit(flight)
+            clock.call_at(arrival_ms, direction.arrive, flight)
 
     def _send_through_faults(self, direction: _DirectedLink, flight: MessageSent) -> None:
         """Send a message over a faulty link. A duplicate arrives after its original, and later messages may overtake it."""

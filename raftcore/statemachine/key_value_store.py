@@ -8,16 +8,11 @@ from typing import Any, TypeAlias
 
 from immutables import MapMutation
 
-from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Append, Cas, Command, Delete, Get, Result, Set, size_bytes
+from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Append, Cas, Delete, Get, Result, Set, size_bytes
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 
 _Store: TypeAlias = MapMutation[str, str]
-
-
-def apply_command(store: _Store, command: Command | Configuration | None) -> Result:
-    """Apply a command to the store. A no-op (None) and a Configuration change nothing."""
-    return _RULES[type(command)](store, command)
 
 
 def _nothing(_store: _Store, _command: Configuration | None) -> Result:
@@ -64,7 +59,7 @@ _NOTHING = Result(True)
 FAILURES: Mapping[type, Reason] = {Append: Reason.TOO_LARGE, Cas: Reason.MISMATCH}
 """The commands that can fail, and the reason they give."""
 
-_RULES: dict[type, Callable[[_Store, Any], Result]] = {
+EFFECTS: Mapping[type, Callable[[_Store, Any], Result]] = {
     Set: _set,
     Get: _get,
     Delete: _delete,
@@ -73,3 +68,4 @@ _RULES: dict[type, Callable[[_Store, Any], Result]] = {
     Configuration: _nothing,
     type(None): _nothing,
 }
+"""By the type of a command, the function that applies it to the store. A no-op (None) and a Configuration change nothing."""

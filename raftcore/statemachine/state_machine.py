@@ -10,7 +10,7 @@ from math import inf
 import msgspec
 from immutables import Map, MapMutation
 
-from raftcore.statemachine.key_value_store import FAILURES, apply_command
+from raftcore.statemachine.key_value_store import EFFECTS, FAILURES
 from raftcore.vocabulary.basic_types import ClientId, Index
 from raftcore.vocabulary.commands import OpenSession, Result
 from raftcore.vocabulary.errors import UNREADABLE, CorruptSnapshotError
@@ -37,12 +37,23 @@ class StateMachine:
         self._session_timeout_ms = session_timeout_ms
         # No session expires before this time, so the sessions are not checked earlier.
         self._none_expires_before_ms = inf
+        # When the last of the sessions was active. With real clocks, a new leader's may be behind the last one's; then this time counts
+        # for a session that is used, so that they stay in order of time.
+        self._latest_ms = -inf
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
         """Apply entries in order and return one result for each. The first one has index `first_index`."""
         # One mutation for all entries takes less than half the time of a new map for each.
-        store = self.kv_store.mutate()
-        results = [self._apply(store, index, entry) for index, entry in enumerate(entries, first_index)]
+        store, results = self.kv_store.mutate(), []
+        for index, entry in enumerate(entries, first_index):
+            expired = self._expire(entry.at_ms) if entry.at_ms > self._none_expires_before_ms else ()
+            if type(entry.command) is OpenSession:
+                result = self._open_session(index, entry)
+            elif entry.session_id:
+                result = self._apply_once(store, entry)
+            else:
+                result = EFFECTS[type(entry.command)](store, entry.command)
+            results.append(msgspec.structs.replace(result, expired=expired) if expired else result)
         self.kv_store = store.finish()
         return results
 
@@ -52,18 +63,8 @@ class StateMachine:
 
     # ---- one entry
 
-    def _apply(self, store: MapMutation[str, str], index: Index, entry: Entry) -> Result:
-        expired = self._expire(entry.at_ms) if entry.at_ms > self._none_expires_before_ms else ()
-        if type(entry.command) is OpenSession:
-            result = self._open_session(index, entry)
-        elif entry.session_id:
-            result = self._apply_once(store, entry)
-        else:
-            result = apply_command(store, entry.command)
-        return msgspec.structs.replace(result, expired=expired) if expired else result
-
     def _open_session(self, index: Index, entry: Entry) -> Result:
-        at_ms = self._active_at(entry)
+        at_ms = self._latest_ms = max(entry.at_ms, self._latest_ms)
         self.sessions[index] = Session(entry.client_id, 0, True, None, at_ms)
         self._none_expires_before_ms = min(self._none_expires_before_ms, at_ms + self._session_timeout_ms)
         return Result(True)
@@ -74,25 +75,17 @@ class StateMachine:
         session = self.sessions.get(number)
         result = self.answer_repeated(session, entry)
         if session is None:
-            return result or apply_command(store, entry.command)
+            return result or EFFECTS[type(entry.command)](store, entry.command)
+        at_ms = self._latest_ms = max(entry.at_ms, self._latest_ms)
         if result is None:
-            result = apply_command(store, entry.command)
-            self.sessions[number] = Session(session.client_id, entry.sequence_num, result.ok, result.value, self._active_at(entry))
+            result = EFFECTS[type(entry.command)](store, entry.command)
+            self.sessions[number] = Session(session.client_id, entry.sequence_num, result.ok, result.value, at_ms)
         else:
             if not result.ok and result.reason is None:
                 result = msgspec.structs.replace(result, reason=FAILURES.get(type(entry.command)))
-            self.sessions[number] = msgspec.structs.replace(session, active_at_ms=self._active_at(entry))
+            self.sessions[number] = msgspec.structs.replace(session, active_at_ms=at_ms)
         self.sessions.move_to_end(number)
         return result
-
-    def _active_at(self, entry: Entry) -> float:
-        """The log time for a session that is used now.
-
-        With real clocks, a new leader's may be behind the last one's. Then the latest time counts, so that sessions stay in order of time.
-        It is read from the sessions, because a server that installed a snapshot has nothing else.
-        """
-        latest_ms = next(reversed(self.sessions.values())).active_at_ms if self.sessions else entry.at_ms
-        return max(entry.at_ms, latest_ms)
 
     def _expire(self, at_ms: float) -> tuple[tuple[ClientId, Index], ...]:
         """Remove the sessions that were inactive for too long. They are in order of time."""
@@ -104,7 +97,7 @@ class StateMachine:
                 return tuple(expired)
             del self.sessions[number]
             expired.append((session.client_id, number))
-        self._none_expires_before_ms = inf
+        self._none_expires_before_ms, self._latest_ms = inf, -inf  # as on a server that restores this state
         return tuple(expired)
 
     # ---- snapshots
@@ -125,5 +118,6 @@ class StateMachine:
             ) from None
         self.kv_store = Map(saved.kv_store)
         self.sessions = OrderedDict(saved.sessions)
-        first = next(iter(self.sessions.values()), None)
-        self._none_expires_before_ms = first.active_at_ms + self._session_timeout_ms if first else inf
+        times_ms = [session.active_at_ms for session in self.sessions.values()]
+        self._none_expires_before_ms = min(times_ms, default=inf) + self._session_timeout_ms
+        self._latest_ms = max(times_ms, default=-inf)

@@ -7,6 +7,7 @@ failure, as from the page cache.
 
 from collections import deque
 from collections.abc import Callable, Iterator
+from functools import partial
 from random import Random
 
 from raftcore.vocabulary.disk_state import DiskState
@@ -108,7 +109,9 @@ class SimDisk:
         # Directory changes since the last sync: number of the change, name, and the file that had this name before, if any.
         self.unsynced_names: list[tuple[int, str, _File | None]] = []
         self.changes = 0  # appends and removals so far
-        self._syncs: list[Callable[[], None]] = []  # in progress: what ends each of them
+        # Syncs in progress by their number: the changes and the failures before each, and whom it reports to.
+        self._syncs: dict[int, tuple[int, int, Callable[[bool], None]]] = {}
+        self._sync_count = 0
         self.failures = 0
 
     def set_state(self, state: DiskState) -> None:
@@ -118,8 +121,8 @@ class SimDisk:
         """
         is_faster = state.sync_ms < self.state.sync_ms
         self.state = state
-        for finish in self._syncs if is_faster else ():
-            self.call_after(state.sync_ms, finish)
+        for number in self._syncs if is_faster else ():
+            self.call_after(state.sync_ms, partial(self._finish_sync, number))
 
     @property
     def keeps_all(self) -> bool:
@@ -173,29 +176,27 @@ class SimDisk:
 
     def sync(self, done: Callable[[bool], None]) -> None:
         """Call `done` with whether the data was kept, unless the server crashes first."""
-        last_change = self.changes
-        failures = self.failures
-
-        def finish() -> None:
-            if finish not in self._syncs:  # it has ended earlier, or the server has crashed
-                return
-            self._syncs.remove(finish)
-            # A sync that failed in the meantime has lost data that this one covers too.
-            succeeds = failures == self.failures and not self.state.sync_fails
-            if not succeeds:
-                self.failures += 1
-            kept = succeeds and not self.state.loses_writes
-            for file in self.files.values():
-                file.mark_synced(last_change, kept)
-            if succeeds:
-                self.unsynced_names = [change for change in self.unsynced_names if change[0] > last_change]
-            done(succeeds)
-
-        self._syncs.append(finish)
+        self._sync_count = number = self._sync_count + 1
+        self._syncs[number] = self.changes, self.failures, done
         if self.state.sync_ms == 0:
-            finish()
+            self._finish_sync(number)
         else:
-            self.call_after(self.state.sync_ms, finish)
+            self.call_after(self.state.sync_ms, partial(self._finish_sync, number))
+
+    def _finish_sync(self, number: int) -> None:
+        if number not in self._syncs:  # it has ended earlier, or the server has crashed
+            return
+        last_change, failures, done = self._syncs.pop(number)
+        # A sync that failed in the meantime has lost data that this one covers too.
+        succeeds = failures == self.failures and not self.state.sync_fails
+        if not succeeds:
+            self.failures += 1
+        kept = succeeds and not self.state.loses_writes
+        for file in self.files.values():
+            file.mark_synced(last_change, kept)
+        if succeeds and self.unsynced_names:
+            self.unsynced_names = [change for change in self.unsynced_names if change[0] > last_change]
+        done(succeeds)
 
     def process_crash(self) -> None:
         """Cancel the reports of syncs in progress. Everything written can still be read."""

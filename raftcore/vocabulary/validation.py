@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from msgspec import UNSET
-from msgspec.structs import asdict, replace
+from msgspec.structs import astuple, replace
 
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action
@@ -59,23 +59,21 @@ def check_command(command: Command) -> Command:
             f"{short_repr(command)} is not a command; give one such as Set('x', '1'), or its text to a client's run: "
             + ", ".join(EXAMPLES.values())
         )
-    for field in command.__struct_fields__:
-        if field == "mode":
-            _check_mode(getattr(command, field))
-        else:
-            _check_text(field, getattr(command, field))
-    if not command.key:
+    checked = type(command)(*map(_check_field, command.__struct_fields__, astuple(command)))
+    if not checked.key:
         raise CommandError(f"the key is empty; write one: {EXAMPLES[type(command)]}")
-    values = [getattr(command, field) for field in command.__struct_fields__]
-    return type(command)(*map(as_plain_str, values)) if any(as_plain_str(value) is not value for value in values) else command
+    return checked
 
 
-def _check_mode(mode: object) -> None:
+def _check_mode(mode: object) -> ReadMode | None:
     if mode is not None and not isinstance(mode, ReadMode):
         raise CommandError(f"{short_repr(mode)} is not a read mode; give one of {', '.join(map(str, ReadMode))}, or None")
+    return mode
 
 
-def _check_text(field: str, text: object) -> None:
+def _check_field(field: str, text: object) -> Any:
+    if field == "mode":
+        return _check_mode(text)
     name, limit_bytes = _LIMITS[field]
     if not isinstance(text, str):
         raise CommandError(f"the {name} {short_repr(text)} is not text; write {short_repr(text, show=str)!r}")
@@ -85,6 +83,7 @@ def _check_text(field: str, text: object) -> None:
         raise CommandError(f"the {name} is not text: its character {error.start + 1} is half of a surrogate pair") from None
     if length_bytes > limit_bytes:
         raise CommandError(f"the {name} is {length_bytes:,} bytes long; it may have {limit_bytes:,}")
+    return str.__str__(text)
 
 
 # ---- actions
@@ -94,8 +93,11 @@ def check_action(action: Action) -> Action:
     """The action with normalised values. Raises ConfigError or CommandError if a value is never valid; names of servers are not checked."""
     if type(action) not in ACTION_TYPES:
         raise ConfigError(f"{short_repr(action)} is not an action; give one of raftcore.vocabulary.actions, for example Crash(at_ms, 'S1')")
-    changes = {field: as_plain_str(value) for field, value in asdict(action).items() if isinstance(value, str)}
-    changes |= _CHECKS.get(type(action), _nothing)(action)
+    changes = _CHECKS.get(type(action), _nothing)(action)
+    for field in action.__struct_fields__:
+        value = getattr(action, field)
+        if type(value) is not str and isinstance(value, str):
+            changes.setdefault(field, as_plain_str(value))
     return replace(action, at_ms=check_time("act at", action.at_ms), **changes)
 
 
@@ -156,6 +158,10 @@ def as_plain_str(value: Any) -> Any:
 def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
     """The names in an action, each with its kind: "server", "client" or "address" (either)."""
     match action:
+        case act.Submit():
+            yield "client", action.client
+            if action.through is not None:
+                yield "server", action.through
         case act.SetTimers():
             yield from (("server", name) for name in action.remaining_ms)
         case act.SetLink():
@@ -166,10 +172,6 @@ def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
             yield from (("server", name) for name in (*action.voters, *action.learners))
         case act.TransferLeadership():
             yield "server", action.target
-        case act.Submit():
-            yield "client", action.client
-            if action.through is not None:
-                yield "server", action.through
         case act.Heal() | act.SetConfig() | act.MessageAction() | act.Reseed() | act.SwapRules(server=None):
             return
         case _:

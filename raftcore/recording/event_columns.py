@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum
 from functools import cache
 from itertools import repeat
-from operator import attrgetter, is_, itemgetter
+from operator import attrgetter, is_
 from typing import Any, TypeAlias, get_args, get_type_hints
 
 import msgspec
@@ -19,6 +19,9 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import messages as msg
 from raftcore.vocabulary.events import AnyEvent, Event
 from raftcore.vocabulary.messages import Message
+
+CHUNK_EVENTS = 8_192
+"""Events per conversion: each is read several times, and so many fit in a processor's cache."""
 
 STRING_CODES = pa.dictionary(pa.int32(), pa.string())
 
@@ -117,7 +120,7 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
     return ColumnLayout(columns, enums, rest, decoder.decode)
 
 
-def columns_of(kind: type[Event]) -> list[str]:
+def _columns_of(kind: type[Event]) -> list[str]:
     """The columns from which `decode_events` makes events of this type."""
     layout = column_layout(kind)
     has_message = kind is ev.MessageSent or kind in _OF_SENT_MESSAGES
@@ -144,6 +147,12 @@ class _Numbering(dict[Any, int]):
         return self[value]
 
 
+def masked_array(values: np.ndarray[Any, Any], absent: np.ndarray[Any, Any]) -> pa.Array:
+    """`pa.array(values, mask=absent)` for contiguous numbers, which reads the mask bit by bit and takes ten times as long."""
+    buffers = [pa.py_buffer(np.packbits(~absent, bitorder="little")), pa.py_buffer(values)]
+    return pa.Array.from_buffers(pa.from_numpy_dtype(values.dtype), len(values), buffers)
+
+
 class _StringColumn:
     """A column of strings while it is filled, as codes; -1 means null."""
 
@@ -154,13 +163,16 @@ class _StringColumn:
     def put(self, positions: Positions, values: Iterable[Any]) -> None:
         self.codes[positions] = np.fromiter(map(self.numbers.__getitem__, values), np.int32, len(positions))
 
+    def fill(self, positions: Positions, value: str) -> None:
+        self.codes[positions] = self.numbers[value]
+
     def to_arrow(self) -> pa.DictionaryArray:
         words = list(self.numbers)
         absent = self.codes < 0
         if None in self.numbers:
             absent |= self.codes == self.numbers[None]
             words[self.numbers[None]] = ""
-        return pa.DictionaryArray.from_arrays(pa.array(self.codes, mask=absent), pa.array(words, pa.string()))
+        return pa.DictionaryArray.from_arrays(masked_array(self.codes, absent), pa.array(words, pa.string()), safe=False)
 
 
 class _NumericColumn:
@@ -175,7 +187,7 @@ class _NumericColumn:
         self.absent[positions] = False
 
     def to_arrow(self) -> pa.Array:
-        return pa.array(self.values, mask=self.absent)
+        return masked_array(self.values, self.absent)
 
 
 class EventEncoder:
@@ -192,10 +204,10 @@ class EventEncoder:
         count = len(events)
         columns: dict[str, Any] = {name: _StringColumn(count) for name in STRING_COLUMNS}
         columns |= {name: _NumericColumn(count, dtype) for name, dtype in NUMERIC_COLUMNS.items()}
-        rest = np.full(count, None, dtype=object)
-        columns["at_ms"].put(np.arange(count), map(attrgetter("at_ms"), events))
+        rest = np.empty(count, dtype=object)  # filled with None
         for kind, positions, ours in _by_kind(events):
-            columns["kind"].codes[positions] = columns["kind"].numbers[kind.__name__]
+            columns["at_ms"].put(positions, [event.at_ms for event in ours])
+            columns["kind"].fill(positions, kind.__name__)
             left: Iterable[bytes | None] | None = _put_fields(column_layout(kind), ours, positions, columns)
             if kind is ev.MessageSent:
                 left = self._sent(ours, positions, columns)
@@ -204,18 +216,18 @@ class EventEncoder:
             elif kind in _LOG_GROWS:
                 columns["entries"].put(positions, map(len, map(attrgetter("entries"), ours)))
             if left is not None:
-                rest[positions] = left
+                rest[positions] = np.fromiter(left, object, len(positions))
         arrays = [pa.array(rest, pa.binary()) if name == "rest" else columns[name].to_arrow() for name in SCHEMA.names]
         return pa.table(arrays, schema=SCHEMA)
 
     def _sent(self, events: list[Any], positions: Positions, columns: dict[str, Any]) -> list[bytes]:
         """Encode the messages in `rest`, and put their most useful fields into columns."""
         messages = [event.message for event in events]
-        self._in_flight.update(zip(map(attrgetter("id"), events), messages, strict=True))
+        self._in_flight.update(zip([event.id for event in events], messages, strict=True))
         encoded = list(map(_ENCODE, messages))
-        columns["what"].put(positions, map(attrgetter("__name__"), map(type, messages)))
         columns["size_bytes"].put(positions, map(len, encoded))
         for kind, rows, ours in _by_kind(messages):
+            columns["what"].fill(positions[rows], kind.__name__)
             term, index = _TERM_AND_INDEX_OF.get(kind, (None, None))
             if term:
                 columns["term"].put(positions[rows], map(attrgetter(term), ours))
@@ -225,12 +237,12 @@ class EventEncoder:
                 columns["entries"].put(positions[rows], map(len, map(attrgetter("entries"), ours)))
         return encoded
 
-    def _of_sent_messages(self, events: list[Any], find: Callable[[int, None], Message | None]) -> list[bytes | None]:
-        """None for each message that was stored with its MessageSent; all others are encoded."""
-        messages = list(map(attrgetter("message"), events))
-        stored = list(map(is_, map(find, map(attrgetter("id"), events), repeat(None)), messages))
+    def _of_sent_messages(self, events: list[Any], find: Callable[[int, None], Message | None]) -> list[bytes | None] | None:
+        """The encoded messages, with None for each that was stored with its MessageSent; None if all were."""
+        messages = [event.message for event in events]
+        stored = list(map(is_, map(find, [event.id for event in events], repeat(None)), messages))
         if all(stored):  # as nearly always, and much faster than the loop
-            return [None] * len(events)
+            return None
         return [None if is_stored else _ENCODE(message) for is_stored, message in zip(stored, messages, strict=True)]
 
 
@@ -238,8 +250,7 @@ def _by_kind(values: Sequence[Any]) -> Iterable[tuple[type, Positions, list[Any]
     """The types of these values, with the positions and the values of each. What refers to sent messages comes last."""
     numbers = _Numbering()
     codes = np.fromiter(map(numbers.__getitem__, map(type, values)), np.int32, len(values))
-    all_values = np.empty(len(values), dtype=object)
-    all_values[:] = values
+    all_values = np.fromiter(values, object, len(values))  # an assignment would ask each value whether it is a sequence
     for kind in sorted(numbers, key=_order):
         positions = np.flatnonzero(codes == numbers[kind])
         yield kind, positions, all_values[positions].tolist()
@@ -260,7 +271,7 @@ def _put_fields(layout: ColumnLayout, events: list[Any], positions: Positions, c
     return list(map(_ENCODE, zip(*(map(attrgetter(field), events) for field in layout.rest), strict=True)))
 
 
-_VALUE = attrgetter("value")
+_VALUE = attrgetter("_value_")  # `value` is a property, and ten times as slow
 
 
 # ---- from columns
@@ -268,28 +279,24 @@ _VALUE = attrgetter("value")
 
 def to_events(table: pa.Table) -> list[Any]:
     """The events in these columns, in order. Raises KeyError, ValueError, TypeError or msgspec.DecodeError if the columns are invalid."""
-    columns = {name: column_to_list(table.column(name)) for name in SCHEMA.names}
-    at: dict[str, list[int]] = {}
-    for position, name in enumerate(columns["kind"]):
-        at.setdefault(name, []).append(position)
-    messages: dict[int, Message] = {}
-    events: list[Any] = [None] * len(table)
-    for name in sorted(at, key=lambda name: _order(EVENT_TYPES[name])):
-        positions = at[name]
-        select: Callable[[list[Any]], Sequence[Any]] = itemgetter(*positions) if len(positions) > 1 else itemgetter(slice(*_one(positions)))
-        ours = {column: select(columns[column]) for column in SCHEMA.names}
-        for position, event in zip(positions, decode_events(EVENT_TYPES[name], ours, messages), strict=True):
-            events[position] = event
-    return events
+    found: list[Any] = []
+    in_flight: dict[int, Message] = {}
+    for start in range(0, len(table), CHUNK_EVENTS):  # as Python values, all columns would take several times the memory of the events
+        chunk = table.slice(start, CHUNK_EVENTS)
+        codes, names = dictionary_codes(chunk.column("kind"))
+        events = np.empty(len(chunk), dtype=object)
+        for code in sorted(np.unique(codes), key=lambda code: _order(EVENT_TYPES[names[code]])):
+            positions = np.flatnonzero(codes == code)
+            events[positions] = np.fromiter(decode_events(EVENT_TYPES[names[code]], chunk, positions, in_flight), object, len(positions))
+        found += events.tolist()
+    return found
 
 
-def _one(positions: list[int]) -> tuple[int, int]:
-    return positions[0], positions[0] + 1
-
-
-def decode_events(kind: type[Event], columns: Mapping[str, Sequence[Any]], messages: dict[int, Message]) -> Iterable[Any]:
-    """The events of one type. messages: by id; sent messages are added, and later events of the same messages look them up."""
+def decode_events(kind: type[Event], table: pa.Table, positions: Positions, in_flight: dict[int, Message]) -> Iterable[Any]:
+    """The events at these positions, which are of one type. in_flight: the messages by id, from their MessageSent to their end."""
     layout = column_layout(kind)
+    ours = table.select(_columns_of(kind)).take(positions)
+    columns = {name: column_to_list(ours.column(name)) for name in ours.column_names}
     fields: dict[str, Iterable[Any]] = {"at_ms": columns["at_ms"]}
     for field, column in layout.columns.items():
         fields[field] = columns[column]
@@ -300,10 +307,11 @@ def decode_events(kind: type[Event], columns: Mapping[str, Sequence[Any]], messa
         fields |= zip(layout.rest, zip(*map(layout.decode, columns["rest"]), strict=True), strict=True)
     if kind is ev.MessageSent:
         fields["message"] = list(map(_MESSAGES.decode, columns["rest"]))
-        messages.update(zip(columns["id"], fields["message"], strict=True))
+        in_flight.update(zip(columns["id"], fields["message"], strict=True))
     elif kind in _OF_SENT_MESSAGES:
         stored = zip(columns["id"], columns["rest"], strict=True)
-        fields["message"] = [_MESSAGES.decode(rest) if rest is not None else messages[number] for number, rest in stored]
+        find = in_flight.pop if kind in _FLIGHTS_END else in_flight.__getitem__
+        fields["message"] = [_MESSAGES.decode(rest) if rest is not None else find(number) for number, rest in stored]
     return map(kind, *(fields[field] for field in kind.__struct_fields__))
 
 

@@ -1,12 +1,12 @@
 """The columns of a recording as NumPy arrays, from which tables are made without decoding all events."""
 
-from collections.abc import Iterable
+from operator import itemgetter
 from typing import Any, TypeAlias
 
 import numpy as np
 import pyarrow as pa
 
-from raftcore.recording.event_columns import EVENT_TYPES, column_to_list, columns_of, decode_events, dictionary_codes
+from raftcore.recording.event_columns import decode_events, dictionary_codes
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.events import Acted, Event
 
@@ -56,22 +56,20 @@ class EventRows:
     def where(self, *kinds: type[Event]) -> Array:
         """The positions of all events of these types, in order."""
         wanted = {kind.__name__ for kind in kinds}
-        among = np.array([name in wanted for name in self.words("kind")], dtype=bool)
-        return np.flatnonzero(among[self.codes("kind")]) if len(self) else np.zeros(0, dtype=np.int64)
+        among = np.zeros(len(self), dtype=bool)
+        for code, name in enumerate(self.words("kind")):
+            if name in wanted:
+                among |= self.codes("kind") == code
+        return np.flatnonzero(among)
 
     def events(self, *kinds: type[Event]) -> list[tuple[int, Any]]:
         """The events of these types with their positions, in order. Slower than the columns; not for messages."""
         found: list[tuple[int, Any]] = []
         for kind in kinds:
             positions = self.where(kind)
-            found += zip(positions.tolist(), self._read(kind, positions), strict=True)
-        return sorted(found, key=lambda item: item[0])
-
-    def _read(self, kind: type[Event], positions: Array) -> Iterable[Any]:
-        if not len(positions):
-            return ()
-        ours = self.table.select(columns_of(kind)).take(pa.array(positions))
-        return decode_events(EVENT_TYPES[kind.__name__], {name: column_to_list(ours.column(name)) for name in ours.column_names}, {})
+            if len(positions):
+                found += zip(positions.tolist(), decode_events(kind, self.table, positions, {}), strict=True)
+        return sorted(found, key=itemgetter(0))
 
     def actions(self) -> tuple[Action, ...]:
         """The actions of the run."""

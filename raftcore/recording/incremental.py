@@ -6,13 +6,10 @@ from threading import RLock
 import pyarrow as pa
 
 from raftcore.interrupts import Uninterrupted
-from raftcore.recording.event_columns import SCHEMA, EventEncoder
+from raftcore.recording.event_columns import CHUNK_EVENTS, SCHEMA, EventEncoder
 from raftcore.recording.sources import Source
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Event
-
-CHUNK_EVENTS = 8_192
-"""Events per conversion: each is read several times, and so many fit in a processor's cache."""
 
 EMPTY = pa.Table.from_batches([], SCHEMA)
 

@@ -159,18 +159,20 @@ def read_unchecked(data: bytes, name: str) -> tuple[pa.Table, Header]:
         file = pq.ParquetFile(pa.BufferReader(data), thrift_string_size_limit=len(data))
         header = _read_header(file.metadata.metadata or {}, name, intact)
         _refuse_bombs(file.metadata, len(data), header, name)
-        groups = map(file.read_row_group, range(file.num_row_groups))  # one after the other, which takes less memory than file.read()
-        table = pa.concat_tables([file.schema_arrow.empty_table(), *groups])
+        if file.schema_arrow.remove_metadata() != SCHEMA:
+            raise FileError(f"{name} is damaged: it does not have the columns of a recording")
+        columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}  # the largest one while there is room
+        return pa.table(columns, schema=SCHEMA), header
     except FileError:
         raise
     except _WHAT_PYARROW_RAISES as error:
         raise FileError(f"{name} is damaged: {shortened(error) if intact else _NOT_AS_WRITTEN}") from None
-    if table.schema.remove_metadata() != SCHEMA:
-        raise FileError(f"{name} is damaged: it does not have the columns of a recording")
-    for column in STRING_COLUMNS:  # also one after the other
-        place = SCHEMA.get_field_index(column)
-        table = table.set_column(place, SCHEMA.field(place), table.column(place).unify_dictionaries())
-    return table.replace_schema_metadata(None), header
+
+
+def _read_column(file: pq.ParquetFile, name: str) -> pa.ChunkedArray:
+    """A column in one piece of the system's memory. Arrow's own allocator would keep 40 % more than the pieces that it reads."""
+    groups = [file.read_row_group(number, [name], use_threads=False) for number in range(file.num_row_groups)]
+    return pa.concat_tables(groups or [file.read([name])]).combine_chunks(pa.system_memory_pool()).column(0)
 
 
 _NOT_AS_WRITTEN = "its checksum is wrong"

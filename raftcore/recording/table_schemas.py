@@ -12,7 +12,7 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 
-from raftcore.recording.event_columns import EVENT_TYPES, column_layout
+from raftcore.recording.event_columns import EVENT_TYPES, column_layout, masked_array
 from raftcore.recording.event_rows import Array
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.messages import Message
@@ -288,8 +288,8 @@ def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
 
 
 def _text(column: CategoryValues) -> Any:
-    names = pa.DictionaryArray.from_arrays(pa.array(column.codes, mask=column.codes < 0), pa.array(column.words, pa.string()))
-    return pd.array(names.cast(pa.string()), dtype=TEXT)
+    words = pa.array(column.words, pa.large_string())  # the type in which pandas keeps text
+    return pd.array(words.take(masked_array(column.codes, column.codes < 0)), dtype=TEXT)
 
 
 def natural_sort_key(word: str) -> tuple[str, int, str]:

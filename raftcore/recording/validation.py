@@ -22,6 +22,7 @@ from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.messages import Message
 
+_BATCH_EVENTS = 1 << 17
 _MAY_BE_NEGATIVE = {"sequence_num"}  # negative in requests for a session
 _WITH_ANY_INDEX = (ev.MessageSent, ev.ProgressChanged, ev.Committed, ev.AppendRefused)
 _MESSAGES = frozenset(kind.__name__ for kind in get_args(Message))
@@ -69,7 +70,7 @@ def check_columns(table: pa.Table, now_ms: float, name: str) -> None:
 
 def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
     before_ms, most_entries = 0.0, table.column("rest").nbytes  # a leader appended each entry, which takes at least one byte of `rest`
-    for batch in filter(len, table.to_batches()):  # copies of the whole columns would take as much memory as the table
+    for batch in filter(len, table.to_batches(_BATCH_EVENTS)):  # copies of the whole columns would take as much memory as the table
         part = pa.Table.from_batches([batch])
         for field in table.schema:
             if not field.nullable and part.column(field.name).null_count:

@@ -44,6 +44,7 @@ _WORD, _NOT_PLAIN = (
     re.compile(rf"(?: {' | '.join(forms)} ) (?!\S) \s*", re.DOTALL | re.VERBOSE) for forms in ((_JSON, _PLAIN, _BARE), (_JSON, _BARE))
 )
 _CLOSES = re.compile(r"'(?!\S)")
+_TO_JSON = json.JSONEncoder(ensure_ascii=False).encode
 _NEEDS_NO_QUOTES = re.compile(r"""[^\s"']\S*""")
 
 
@@ -117,4 +118,4 @@ def _format_word(word: str | ReadMode) -> str:
         return word.name
     if not isinstance(word, str):
         raise CommandError(f"{short_repr(word)} is not text; write {short_repr(word)!r}")
-    return word if _NEEDS_NO_QUOTES.fullmatch(word) else json.dumps(word, ensure_ascii=False)
+    return word if _NEEDS_NO_QUOTES.fullmatch(word) else _TO_JSON(word)

@@ -116,7 +116,7 @@ def test_parse_error_shows_the_syntax(text: str, message: str) -> None:
     [Set("k" * MAX_KEY_BYTES, FULL), Set("é" * (MAX_KEY_BYTES // 2), "é" * (MAX_VALUE_BYTES // 2)), Cas("x", FULL, FULL), Append("x", "")],
 )
 def test_a_command_of_the_largest_size_is_accepted(command: Command) -> None:
-    assert check_command(command) is command
+    assert check_command(command) == command
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.events import QuorumHeard, ReadStarted
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
-from raftcore.vocabulary.quorum import quorum_index
+from raftcore.vocabulary.quorum import is_quorum, quorum_index
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -101,7 +101,11 @@ def start_early_reads(me: NodeState) -> None:
 
 
 def has_lost_majority(me: NodeState) -> bool:
-    """Whether no majority has answered this leader for an election timeout, so that it must step down (check-quorum, thesis 6.2)."""
+    """Whether no majority has answered this leader for an election timeout, so that it must step down (check-quorum, thesis 6.2).
+
+    A sole voter is a majority by itself, however long it was paused or waited for its disk.
+    """
     if not me.config.check_quorum or me.leader_state is None:
         return False
-    return me.now_ms - me.leader_state.quorum_heard_ms >= me.max_timeout_ms
+    is_unheard = me.now_ms - me.leader_state.quorum_heard_ms >= me.max_timeout_ms
+    return is_unheard and not is_quorum(me.configuration, (me.id,))

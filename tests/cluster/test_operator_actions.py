@@ -187,6 +187,17 @@ def test_a_sole_voter_answers_reads_while_its_learner_is_down() -> None:
     assert cluster.client("C1").get("x").ok
 
 
+def test_a_sole_voter_still_leads_after_a_pause_and_with_a_slow_disk() -> None:
+    cluster = led(1)
+    cluster.pause("S1")
+    cluster.run_for(1_000)
+    cluster.resume("S1")
+    assert cluster.leader == "S1"
+    cluster.disk("S1", sync_ms=400)
+    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.view.servers["S1"].current_term == 1
+
+
 def test_a_server_created_later_has_the_same_rules() -> None:
     asked: list[str] = []
 

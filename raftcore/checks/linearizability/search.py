@@ -112,6 +112,7 @@ class Search:
         self._states_bytes = 0
         self._furthest = HEAD  # the latest answer that no order got past, and the order that reached it
         self._furthest_order: list[int] = []
+        self._shared = 0  # so many operations at the beginning of that order are still those of `_order`
         self.found, self.refuted = not self._list.unanswered, False
 
     @property
@@ -178,9 +179,11 @@ class Search:
         """Undo the last choice, since no order gets past this answer. Returns the next entry, barrier, linearized set and state."""
         entries = self._list
         if answer > self._furthest:
-            self._furthest, self._furthest_order = answer, [call for call, _, _ in self._order]
+            self._furthest_order[self._shared :] = [call for call, _, _ in self._order[self._shared :]]
+            self._furthest, self._shared = answer, len(self._order)
         while self._order:
             call, state, barrier = self._order.pop()
+            self._shared = min(self._shared, len(self._order))
             linearized ^= entries.code[call]
             entries.unlift(call)
             if not _is_read_only(entries.operation[call]):

@@ -21,6 +21,7 @@ from raftcore.checks.liveness.eligible_leaders import (
     guarantees_leader,
     has_disruptive_server,
     has_reliable_network,
+    is_healthy,
 )
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId
@@ -116,7 +117,7 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
     last = now.completed[-1] if now.completed else None
     if last is None or last.ok is not None or last.latency_ms < config.client_limit_ms or last.at_ms - last.latency_ms < due_ms:
         return None
-    if not _reaches_all_servers(now, config, last.client):
+    if not _reaches_all_servers(now, config, last.client) or not _has_time_to_find_leader(now, config):
         return None
     if works_off_backlog(view_at(last.at_ms - last.latency_ms), view_at(last.at_ms), config):
         return None
@@ -126,3 +127,9 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
 def _reaches_all_servers(now: ClusterView, config: Config, client: ClientId) -> bool:
     """Whether a client can communicate with every server."""
     return all(can_communicate(now, config, client, name) for name in now.servers)
+
+
+def _has_time_to_find_leader(now: ClusterView, config: Config) -> bool:
+    """Whether every server answers a client in time, or the client tries every server twice before it gives up."""
+    tries_all = config.client_limit_ms >= 2 * len(now.servers) * config.client_retry_ms
+    return tries_all or all(is_healthy(server, config) for server in now.servers.values())

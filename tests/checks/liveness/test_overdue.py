@@ -162,6 +162,17 @@ def test_client_that_gave_up_is_overdue(last: Completed, links: dict[tuple[str, 
     assert missing == (NotConverged("unanswered", sentence, ANSWERED) if is_overdue else None)
 
 
+@pytest.mark.parametrize(
+    "retry_ms, is_alive, is_overdue",
+    [(1_500, False, True), (1_501, False, False), (9_000, True, True)],
+    ids=["it tried every server twice", "it had no time for that", "every server answers"],
+)
+def test_client_may_give_up_while_it_waits_for_a_crashed_server(retry_ms: float, is_alive: bool, is_overdue: bool) -> None:
+    config = Config(client_retry_ms=retry_ms, client_limit_ms=9_000)
+    missing = found(view(member("S3", alive=is_alive), completed=(GAVE_UP,)), config=config)
+    assert (missing is not None) is is_overdue
+
+
 def test_new_leader_of_a_connected_quorum_need_not_have_all_followers_yet() -> None:
     links = {("S1", "S2"): CUT}
     assert found(view(member("S3", leader=None), links=links), lambda _: leaderless(links=links)) is None

@@ -15,6 +15,7 @@ from widgets.text.quorums import quorums, tally, true_followers
 
 CANNOT = "can't commit"
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
+FEW_FOLLOW = {0: "It is the only voter", 1: "The other server follows it", 2: "Both other servers follow it"}
 
 Tone: TypeAlias = Literal["calm", "notable", "alarm"]
 """An alarm is for what somebody has to repair."""
@@ -94,16 +95,18 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if not can_commit(view, leader):
         return _isolated_text(view, leader)
     following = true_followers(view, leader)
-    groups = quorums(leader.configuration, following)
     if not is_quorum(leader.configuration, following) and leader.quorum_heard_ms is None:
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
-    if all(len(group.counted) == len(group.voters) for group in groups):
-        return f"{leads}. {_all_follow(len(leader.configuration.all_voters))}"
-    return f"{leads}. {tally(groups)} servers follow{'s' * (len(following) == 1)} it{_absent_text(view, leader, following)}."
+    return f"{leads}. {_followers_text(leader, following - {leader.id})}{_absent_text(view, leader, following)}."
 
 
-def _all_follow(voters: int) -> str:
-    return f"{'Both' if voters == 2 else f'All {voters}'} servers follow it." if voters > 1 else "It is the only voter."
+def _followers_text(leader: ServerView, followers: set[ServerId]) -> str:
+    """How many of the other voters follow the leader."""
+    others = [name for name in leader.configuration.all_voters if name != leader.id]
+    if followers.issuperset(others):
+        return FEW_FOLLOW.get(len(others), f"All {len(others)} other servers follow it")
+    count = len(followers.intersection(others))
+    return f"{count} of the {len(others)} other servers follow{'s' * (count == 1)} it"
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:

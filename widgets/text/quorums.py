@@ -34,8 +34,8 @@ class Quorum(Struct, frozen=True):
     def text(self, verb: str) -> str:
         """How many do what the verb says, and whether they are enough.
 
-        >>> Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("follow S1"), Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
-        ('All 3 servers follow S1', '1 of 3 run: a majority is 2')
+        >>> Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1"), Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
+        ('All 3 servers support S1', '1 of 3 run: a majority is 2')
         """
         if len(self.counted) == len(self.voters):
             return f"All {len(self.voters)} servers {verb}"
@@ -62,7 +62,7 @@ def current_quorums(view: ClusterView) -> tuple[Configuration, str, list[Quorum]
     """The configuration of the latest leader, else of a candidate, else of the cluster; a verb; and the servers of which it is true."""
     leader = view.latest_leader
     if leader:
-        return leader.configuration, f"follow {leader.id}", quorums(leader.configuration, true_followers(view, leader))
+        return leader.configuration, f"support {leader.id}", quorums(leader.configuration, true_followers(view, leader))
     candidates = [server for server in view.servers.values() if server.alive and server.role is Role.CANDIDATE]
     if candidates:
         best = max(candidates, key=lambda server: (server.current_term, len(server.votes)))

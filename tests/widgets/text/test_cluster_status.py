@@ -35,12 +35,18 @@ def without_links(view: ClusterView, *sides: str) -> ClusterView:
 FIVE = (leader(), *map(follower, ("S2", "S3", "S4", "S5")))
 
 CASES = {
-    "S1 leads term 2. All 5 servers follow it.": (cluster_view(*FIVE), "calm"),
-    "S1 leads term 2. 2 of 3 servers follow it; S3 is crashed.": (
+    "S1 leads term 2. All 4 other servers follow it.": (cluster_view(*FIVE), "calm"),
+    "S1 leads term 2. Both other servers follow it.": (cluster_view(*FIVE[:3]), "calm"),
+    "S1 leads term 2. The other server follows it.": (cluster_view(*FIVE[:2]), "calm"),
+    "S1 leads term 2. It is the only voter.": (cluster_view(leader()), "calm"),
+    "S1 leads term 2. 1 of the 2 other servers follows it; S3 is crashed.": (
         cluster_view(leader(), follower("S2"), follower("S3", alive=False)),
         "calm",
     ),
-    "S1 leads term 2. 3 of 5 servers follow it; S4 and S5 are cut off.": (without_links(cluster_view(*FIVE), "S4 S5", "S1 S2 S3"), "calm"),
+    "S1 leads term 2. 2 of the 4 other servers follow it; S4 and S5 are cut off.": (
+        without_links(cluster_view(*FIVE), "S4 S5", "S1 S2 S3"),
+        "calm",
+    ),
     "S1 has won term 2 and is announcing itself.": (cluster_view(leader(), server("S2", 1), server("S3", 2)), "calm"),
     "S1 leads term 2, but only S2 can answer it: it can't commit. S3, S4 and S5 still follow it.": (
         without_links(cluster_view(*FIVE), "S1 S2", "S3 S4 S5"),
@@ -145,10 +151,10 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
         assert all(view.servers[peer].leader == name and peer not in answering for peer in still)
     if "is announcing itself" in text:
         assert it.quorum_heard_ms is None
-    if found := re.search(r"(?:(\d+) of|All) (\d+) servers follow it", text):
+    if found := re.search(r"(?:(\d+) of the|All) (\d+) other servers follows? it", text):
         following = [peer for peer in answering if (view.servers[peer].leader, view.servers[peer].current_term) == (name, term)]
-        assert int(found[2]) == len(it.configuration.all_voters) or it.configuration.is_joint
-        assert it.configuration.is_joint or int(found[1] or found[2]) == len(following) + (name in it.configuration.all_voters)
+        assert int(found[2]) == len(others)
+        assert int(found[1] or found[2]) == len(following)
 
 
 @every_run

@@ -55,8 +55,8 @@ def test_a_joint_configuration_has_two_groups_with_their_followers():
     picture = draw_ring(joint_view())
     old, new = picture["membership"]["groups"]
 
-    assert (old["name"], old["text"]) == ("old", "All 3 servers follow S1")
-    assert (new["name"], new["text"]) == ("new", "1 of 3 follow S1: a majority is 2")
+    assert (old["name"], old["text"]) == ("old", "All 3 servers support S1")
+    assert (new["name"], new["text"]) == ("new", "1 of 3 support S1: a majority is 2")
     assert [one["id"] for one in new["servers"] if one["counts"]] == ["S1"]
     assert picture["membership"]["changing"]
 

@@ -5,6 +5,7 @@ docs/decisions/0005-worker-pool.md says why this is neither concurrent.futures n
 
 import os
 import pickle
+import platform
 import signal
 import sys
 import traceback
@@ -12,7 +13,7 @@ from collections import ChainMap, deque
 from collections.abc import Callable, Generator, Iterable, Iterator
 from concurrent.futures import BrokenExecutor
 from contextlib import suppress
-from functools import cache
+from functools import cache, lru_cache, partial
 from io import BytesIO
 from itertools import chain, islice
 from multiprocessing import get_context, parent_process
@@ -24,6 +25,7 @@ from typing import Any, ClassVar, Generic, TypeVar, cast
 import cloudpickle
 
 from raftcore.cluster.rule_timeout import WATCHDOG
+from raftcore.fuzz.user_modules import ModuleState, modules_needed, restore, state_of
 from raftcore.interrupts import Uninterrupted
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
@@ -44,6 +46,9 @@ HEARTBEAT_S = 1
 
 SILENCE_LIMIT_S = 20
 """A worker without a heartbeat for so long is killed: code that does not return holds its interpreter lock."""
+
+UNPACKING = Lock()
+"""The workers of other executors may have several threads."""
 
 
 def count_cores(cores: int | None) -> int:
@@ -77,10 +82,30 @@ def single_core_note(work: object, cores: int) -> str:
 
 
 def pack(work: object) -> bytes | None:
-    """Pickle a function so that another process can load it, even if it was defined in a notebook cell. None where that is impossible."""
+    """Pickle a function so that another process can load it, even if it was defined in a notebook cell. None where that is impossible.
+
+    The state of the user's modules that it needs goes with it.
+    """
+    needed: set[str] = set()
+    pickled = _dump(work, needed)
+    if pickled is None:
+        return None
+    states: dict[str, ModuleState] = {}
+    while missing := needed - states.keys():
+        name = min(missing)
+        states[name] = state_of(sys.modules[name], partial(_dump, needed=needed))
+    return pickle.dumps((_this_process(), states, pickled))
+
+
+def _this_process() -> tuple[str, int]:
+    return platform.node(), os.getpid()
+
+
+def _dump(value: object, needed: set[str]) -> bytes | None:
+    """Pickle a value, and add the user's modules that it needs to the set. None where that is impossible."""
     packed = BytesIO()
     try:
-        _Pickler(packed).dump(work)
+        _Pickler(packed, needed).dump(value)
         return packed.getvalue()
     except Exception:  # noqa: BLE001  any object may refuse in its own way
         return None
@@ -93,6 +118,17 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
         {CodeType: lambda code: (_code_of_file, (code.co_filename, *cloudpickle.Pickler.dispatch_table[CodeType](code)))},
         cloudpickle.Pickler.dispatch_table,
     )
+
+    def __init__(self, file: BytesIO, needed: set[str]) -> None:
+        super().__init__(file)
+        self._needed = needed
+
+    def reducer_override(self, value: object) -> object:
+        """Note the user's modules that are needed for what cloudpickle does not copy."""
+        reduced = super().reducer_override(value)
+        if reduced is NotImplemented:
+            self._needed.update(modules_needed(value))
+        return reduced
 
 
 def _code_of_file(filename: str, make: Callable[..., CodeType], details: tuple[object, ...]) -> CodeType:
@@ -237,13 +273,14 @@ def _serve(packed: bytes, connection: Connection, cells: dict[str, str]) -> None
     signal.signal(signal.SIGINT, _interrupt_rule)  # Ctrl-C reaches all processes of a terminal; the parent ends its workers
     PARENT_CELLS.update(cells)
     sending, working = Lock(), Event()
+    load = cache(partial(unpack, packed))
     Thread(target=_exit_with_parent, args=(connection, sending, working), daemon=True).start()
     with suppress(EOFError, OSError):  # the parent has ended
         connection.send(None)
         while True:
             for seed in connection.recv():
                 working.set()
-                outcome = _result_or_error(packed, seed)
+                outcome = _result_or_error(load, seed)
                 working.clear()
                 with sending:
                     connection.send(outcome)
@@ -266,15 +303,23 @@ def _exit_with_parent(connection: Connection, sending: Lock, working: Event) -> 
     os._exit(1)
 
 
-@cache
 def unpack(packed: bytes) -> Callable[[int], Result]:
-    """The function that `pack` packed. It is unpickled once in each process."""
-    return cast("Callable[[int], Result]", pickle.loads(packed))  # noqa: S301  our own parent packed it
+    """The function that `pack` packed. Raises ConfigError if the user's modules can't be made as they were there."""
+    with UNPACKING:
+        return cast("Callable[[int], Result]", _load(packed))
 
 
-def _result_or_error(packed: bytes, seed: int) -> tuple[Result | None, Exception | None]:
+@lru_cache(maxsize=1)  # the user's modules have the state of the latest work only
+def _load(packed: bytes) -> object:
+    process, states, pickled = pickle.loads(packed)  # noqa: S301  our own parent packed it
+    if process != _this_process():
+        restore(states, partial(_dump, needed=set()))
+    return pickle.loads(pickled)  # noqa: S301  the same
+
+
+def _result_or_error(load: Callable[[], Callable[[int], Result]], seed: int) -> tuple[Result | None, Exception | None]:
     try:
-        return unpack(packed)(seed), None
+        return load()(seed), None
     except RuleError as error:
         return None, error
     except Exception as error:  # noqa: BLE001  the parent raises it

@@ -1,0 +1,145 @@
+"""Worker processes see the user's modules as the notebook does."""
+
+import sys
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from importlib import import_module, reload
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from raftcore.fuzz.worker_pool import map_seeds
+from raftcore.study import LocalProcesses, campaign
+from raftcore.vocabulary.errors import ConfigError
+
+SETTINGS = """
+import enum, threading
+from dataclasses import dataclass
+from functools import cache
+from msgspec import Struct
+
+LOSS = 1
+TABLE = {"loss": 1}
+LOCK = threading.Lock()
+NOTHING = object()
+
+class Kind(enum.Enum):
+    ONE = 1
+
+class Point(Struct):
+    x: int
+
+@dataclass
+class Limits:
+    least: int = 0
+    most = 1
+    @property
+    def loss(self): return LOSS
+
+def loss(given=NOTHING):
+    with LOCK:
+        return LOSS * Point(Kind.ONE.value).x if given is NOTHING else given
+
+@cache
+def cached(): return LOSS
+
+def fixed(): return 1
+"""
+MODEL = """
+def loss():
+    from . import settings
+    return settings.LOSS
+"""
+
+
+@pytest.fixture
+def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
+    """The file of the module `mine.settings`."""
+    (tmp_path / "mine").mkdir()
+    (tmp_path / "mine" / "model.py").write_text(MODEL)
+    (tmp_path / "mine" / "settings.py").write_text(SETTINGS)
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.delattr(sys.modules["__main__"], "__file__", raising=False)
+    yield tmp_path / "mine" / "settings.py"
+    for name in ("mine", "mine.model", "mine.settings"):
+        sys.modules.pop(name, None)
+
+
+def notebook(cell: str) -> dict[str, Any]:
+    names: dict[str, Any] = {"__name__": "__main__"}
+    exec(f"from mine import model, settings\n{cell}", names)
+    return names
+
+
+CELLS = {
+    "a value": "settings.LOSS = 3\ndef work(seed): return settings.LOSS",
+    "a new value": "settings.NEW = 3\ndef work(seed): return settings.NEW",
+    "an item": "settings.TABLE['loss'] = 3\ndef work(seed): return settings.TABLE['loss']",
+    "an attribute of a class": "settings.Limits.most = 3\ndef work(seed): return settings.Limits().most",
+    "a function": "settings.fixed = lambda: 3\ndef work(seed): return settings.fixed()",
+    "what a function reads": "settings.LOSS = 3\nloss = settings.loss\ndef work(seed): return loss()",
+    "what a cached function reads": "settings.LOSS = 3\nloss = settings.cached\ndef work(seed): return loss()",
+    "what an object reads": "settings.LOSS = 3\nlimits = settings.Limits()\ndef work(seed): return limits.loss",
+    "what another module imports late": "settings.LOSS = 3\ndef work(seed): return model.loss()",
+    "what the work imports": "settings.LOSS = 3\ndef work(seed):\n    import mine.settings\n    return mine.settings.LOSS",
+    "what the work sets": "def work(seed):\n    settings.LOSS = 3\n    return settings.Limits().loss",
+}
+
+
+@pytest.mark.usefixtures("file")
+@pytest.mark.parametrize("cell", CELLS.values(), ids=CELLS)
+def test_workers_see_a_change_of(cell: str) -> None:
+    assert list(map_seeds(notebook(cell)["work"], [0], cores=2)) == [(0, 3)]
+
+
+def measured(names: dict[str, Any], executor: Any) -> int:
+    return int(campaign(names["run"], names["measure"], seeds=1, executor=executor)["value"][0])
+
+
+STUDY = """
+from raftcore import Cluster
+def run(seed): return Cluster(size=1, seed=seed)
+def measure(cluster): return {"value": settings.LOSS * settings.fixed()}
+"""
+
+
+def test_the_same_workers_follow_each_change_and_a_reload(file: Path) -> None:
+    names = notebook(STUDY)
+    with LocalProcesses(1) as workers:
+        for loss in (2, 3, 2):
+            names["settings"].LOSS = loss
+            assert measured(names, workers) == loss
+        file.write_text(SETTINGS.replace("return 1", "return 10"))
+        reload(names["settings"])
+        assert measured(names, workers) == 10
+
+
+def test_a_value_that_was_edited_but_not_reloaded_stays(file: Path) -> None:
+    names = notebook(STUDY)
+    file.write_text(SETTINGS.replace("LOSS = 1", "LOSS = 10"))
+    assert measured(names, None) == 1
+
+
+def test_a_function_that_was_edited_but_not_reloaded_is_refused(file: Path) -> None:
+    names = notebook(STUDY)
+    file.write_text(SETTINGS.replace("return 1", "return 10"))
+    with pytest.raises(ConfigError, match=r"the file of mine\.settings\.fixed was edited after its import"):
+        measured(names, None)
+
+
+@pytest.mark.usefixtures("file")
+def test_a_changed_value_that_cannot_be_sent_is_refused() -> None:
+    names = notebook(f"settings.TABLE['lock'] = settings.LOCK\n{STUDY}")
+    with pytest.raises(ConfigError, match=r"mine\.settings\.TABLE was set to an object that can't be sent"):
+        measured(names, None)
+
+
+@pytest.mark.usefixtures("file")
+def test_threads_leave_the_modules_of_the_notebook_alone() -> None:
+    names = notebook(STUDY)
+    with ThreadPoolExecutor(1) as threads:
+        for loss in (2, 3):
+            names["settings"].LOSS = loss
+            assert measured(names, threads) == loss
+    assert import_module("mine.settings") is names["settings"]

@@ -14,7 +14,7 @@ from raftcore.consensus.custom_rules.errors import rule_title
 from raftcore.consensus.rule_table import Rules
 from raftcore.grading.exercise import Exercise, RecordedCall
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.source_lines import global_names
+from raftcore.vocabulary.source_lines import global_names_across_modules
 
 TIMEOUT_S = 4.0
 """Processor time after which a call counts as endless. It is long, since other processes may compete for the processor."""
@@ -83,7 +83,7 @@ class Solution:
     def check_sources(self) -> None:
         """Raise Ungradable if the function uses Raft's own rule, a clock or random numbers."""
         own = getattr(Rules(), self._rule_name)
-        for name, value in [("", self.function), *global_names(self.function)]:
+        for name, value in [("", self.function), *global_names_across_modules(self.function)]:
             if value is own or value is Rules or getattr(value, self._rule_name, None) is own:
                 raise Ungradable(f"Your function uses Raft's own {self._rule_name}{f', as {name}' * bool(name)}; write the rule yourself")
             if _module_of(name, value) in OUTSIDE:
@@ -102,7 +102,7 @@ class Solution:
 
     def _variables(self) -> dict[str, str]:
         """The global variables that the function uses, as text."""
-        return {name: repr(value) for name, value in global_names(self.function) if isinstance(value, VARIABLES)}
+        return {name: repr(value) for name, value in global_names_across_modules(self.function) if isinstance(value, VARIABLES)}
 
     def _check_repetition(self, first: Effects, second: Effects) -> None:
         if not any(differences(_comparable(first), _comparable(second))):

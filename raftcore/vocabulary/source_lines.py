@@ -3,10 +3,11 @@
 import dis
 import sys
 import sysconfig
+from collections import deque
 from collections.abc import Callable, Iterator
 from functools import partial
 from inspect import unwrap
-from types import CodeType, TracebackType
+from types import CodeType, FunctionType, ModuleType, TracebackType
 from typing import Any
 
 PACKAGE_DIR = str(sys.modules["raftcore"].__file__).removesuffix("__init__.py")
@@ -58,6 +59,39 @@ def global_names(function: Callable[..., Any]) -> Iterator[tuple[str, Any]]:
                 yield step.argval, value
                 if getattr(value, "__globals__", None) is names:
                     waiting.append(code_of(value))
+
+
+def global_names_across_modules(function: Callable[..., Any]) -> Iterator[tuple[str, Any]]:
+    """The same, also through the functions that it takes from other modules of the user, such as `helpers.is_fresh`."""
+    waiting, seen = [function], set[FunctionType]()
+    while waiting:
+        current = waiting.pop()
+        used = deque(global_names(current))
+        codes = [code_of(it) for it in (current, *(value for _, value in used if isinstance(value, FunctionType)))]
+        attributes = {name for code in codes if code for name in _all_names(code)}
+        modules = set[ModuleType]()
+        while used:
+            name, value = used.popleft()
+            yield name, value
+            if isinstance(value, FunctionType) and value not in seen and is_user_code(value.__code__.co_filename):
+                seen.add(value)
+                waiting.append(value)
+            elif isinstance(value, ModuleType) and value not in modules and _is_user_module(value):
+                modules.add(value)
+                used += [(f"{name}.{key}", it) for key, it in vars(value).items() if key in attributes]
+
+
+def _all_names(code: CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _all_names(constant)
+
+
+def _is_user_module(module: ModuleType) -> bool:
+    """Whether it is the user's, or a package without a file."""
+    file = getattr(module, "__file__", None)
+    return is_user_code(file) if file else hasattr(module, "__path__")
 
 
 def frames_of(trace: TracebackType | None) -> Iterator[TracebackType]:

@@ -1,6 +1,7 @@
 """Finds a function in a submission by its name, with the helpers, imports and constants that it needs, in whatever order they are written.
 
-Only these statements are executed. The rest of a notebook, such as a lab that it opens, is not.
+Only these statements are executed. The rest of a notebook, such as a lab that it opens, is not. A submitted Python file runs as a whole
+when they import it.
 """
 
 import __future__
@@ -10,6 +11,9 @@ import dis
 import linecache
 import sys
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any
 
@@ -17,6 +21,7 @@ from msgspec import Struct
 
 from raftcore.grading.exercise import Exercise
 from raftcore.grading.submissions.source_text import Cell
+from raftcore.grading.submissions.submitted_modules import SubmittedModules
 from raftcore.vocabulary.keywords import shortened
 
 MODULE = "submission"
@@ -36,6 +41,7 @@ class Statement(Struct, frozen=True, eq=False):
     is_empty: whether it is a function without code, or the one that students are given.
     """
 
+    file: Path
     node: ast.stmt
     code: CodeType
     binds: frozenset[str]
@@ -62,13 +68,18 @@ def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
     if not cells:
         raise NotFound("The submission has no notebook and no Python file.")
     rule, statements = exercise.rule, list(_statements(cells, exercise))
-    name = next((name for name in _names_for(cells, rule) if _last(statements, name, written=True) is not None), None)
-    if name is None:
+    written = ((name, statements[at].file) for name in _names_for(cells, rule) if (at := _last(statements, name, written=True)) is not None)
+    found = next(written, None)
+    if found is None:
         others = ", ".join(it.node.name for it in statements if isinstance(it.node, ast.FunctionDef) and not it.is_empty)
         renamed = f" The submission defines {others}." if others else ""
         errors = "".join(f" {cell.error}." for cell in cells if cell.error)
         raise NotFound(f"The function {rule} is missing or empty.{renamed}{errors}")
-    function: Callable[..., Any] = _execute(_needed(statements, name), exercise)[name]
+    name, file = found
+    modules = SubmittedModules(cells, file, partial(_execute_module, exercise))
+    sys.meta_path.insert(0, modules)
+    needed = _needed(_without_hidden(statements, file, modules), name, modules)
+    function: Callable[..., Any] = _execute(needed, exercise, file)[name]
     if not callable(function):
         raise NotFound(f"{name} is not a function.")
     return function
@@ -78,7 +89,7 @@ def _names_for(cells: list[Cell], rule: str) -> Iterator[str]:
     yield rule
     calls = [node for cell in cells if cell.tree for node in ast.walk(cell.tree) if isinstance(node, ast.Call)]
     given = [keyword.value for call in calls for keyword in call.keywords if keyword.arg == rule]
-    yield from (value.id for value in reversed(given) if isinstance(value, ast.Name))
+    yield from (it.id if isinstance(it, ast.Name) else it.attr for it in reversed(given) if isinstance(it, ast.Name | ast.Attribute))
 
 
 def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
@@ -92,7 +103,7 @@ def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
                 continue
             is_empty = isinstance(node, ast.FunctionDef) and (ast.dump(node) in given or all(map(_does_nothing, node.body)))
             stored = {step.argval for step in dis.get_instructions(code) if step.opname in ("STORE_NAME", "STORE_GLOBAL")}
-            yield Statement(node, code, frozenset(stored), frozenset(_read(code)), frozenset(_changed(node)), is_empty)
+            yield Statement(cell.file, node, code, frozenset(stored), frozenset(_read(code)), frozenset(_changed(node)), is_empty)
 
 
 def _changed(node: ast.stmt) -> Iterator[str]:
@@ -133,7 +144,24 @@ def _last(statements: list[Statement], name: str, *, written: bool = False) -> i
     return next(reversed(best if best or written else found), None)
 
 
-def _needed(statements: list[Statement], name: str) -> Iterable[Statement]:
+def _imported(node: ast.stmt) -> Iterator[str]:
+    """The names of the modules that a statement may import."""
+    for it in ast.walk(node):
+        if isinstance(it, ast.Import):
+            yield from (alias.name for alias in it.names)
+        elif isinstance(it, ast.ImportFrom) and it.module and not it.level:
+            yield from (it.module, *(f"{it.module}.{alias.name}" for alias in it.names))
+
+
+def _without_hidden(statements: list[Statement], file: Path, modules: SubmittedModules) -> list[Statement]:
+    """Leave out what imported files do with names that the function's own file has too: each module has its own names."""
+    own = [it for it in statements if it.file == file and not it.is_empty]
+    names = {name for it in own for name in it.binds}
+    imported = {modules.file_of(module) for it in statements for module in _imported(it.node)} - {file}
+    return [it for it in statements if it.file not in imported or names.isdisjoint(it.binds | it.changes)]
+
+
+def _needed(statements: list[Statement], name: str, modules: SubmittedModules) -> Iterable[Statement]:
     """What defines a name, after everything that it needs, and before what changes it. `from … import *` may be needed, and comes first."""
     needed = {
         position: it for position, it in enumerate(statements) if isinstance(it.node, ast.ImportFrom) and it.node.names[0].name == "*"
@@ -146,7 +174,8 @@ def _needed(statements: list[Statement], name: str) -> Iterable[Statement]:
             return
         if position not in visited:
             add(position)
-        if position in needed and not statements[position].is_import:
+        is_library = statements[position].is_import and not any(it in modules for it in _imported(statements[position].node))
+        if position in needed and not is_library:
             for later in range(position + 1, before):
                 if name in statements[later].changes and later not in visited:
                     add(later)
@@ -167,12 +196,27 @@ def _display(*_objects: object, **_options: object) -> None:
     """Show nothing, in place of IPython's function."""
 
 
-def _execute(statements: Iterable[Statement], exercise: Exercise) -> dict[str, Any]:
+def _give_names(module: ModuleType, exercise: Exercise, file: Path) -> dict[str, Any]:
+    """Fill a new module, and return its names. The student may have lost the given imports, and a notebook has `display`."""
+    names = vars(module)
+    names.update({"display": _display, **exercise.given_names(), "__name__": module.__name__, "__file__": file.name})
+    return names
+
+
+def _execute_module(exercise: Exercise, cell: Cell, module: ModuleType) -> None:
+    """Run an imported file. Raises ImportError for a syntax error."""
+    if cell.error:
+        raise ImportError(cell.error)
+    names = _give_names(module, exercise, cell.file)
+    for statement in _statements([cell], exercise):
+        with suppress(Exception):  # it may need what only the student's computer has, and the function may not need it
+            exec(statement.code, names)  # noqa: S102  this is what the process was made for
+
+
+def _execute(statements: Iterable[Statement], exercise: Exercise, file: Path) -> dict[str, Any]:
     """The names after these statements. Raises NotFound."""
     module = sys.modules[MODULE] = ModuleType(MODULE)  # where dataclasses look for the types of their fields
-    names = vars(module)
-    # the student may have lost the given imports, and a notebook has `display`
-    names.update({"display": _display, **exercise.given_names(), "__name__": MODULE})
+    names = _give_names(module, exercise, file)
     for statement in statements:
         try:
             exec(statement.code, names)  # noqa: S102  this is what the process was made for

@@ -22,6 +22,7 @@ from raftcore.grading.recorded_calls import recorded_calls
 from raftcore.grading.report import Grade, viewer
 from raftcore.grading.submissions.definitions import NotFound, find_function
 from raftcore.grading.submissions.isolation import PROCESSOR_S, isolate, limit_resources
+from raftcore.grading.submissions.scratch_folder import SCRATCH, flatten, work_in
 from raftcore.grading.submissions.source_text import read_submission
 from raftcore.stopwatch import Stopwatch
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, ControlError, RuleError
@@ -124,6 +125,7 @@ class GradingProcess:
         """End it, and remove its folder."""
         self.process.kill()
         self.process.join()
+        flatten(Path(self._folder.name, SCRATCH))
         self._folder.cleanup()
 
 
@@ -136,7 +138,10 @@ def _work(task: Task, folder: Path) -> None:
     limit_resources()
     cells = read_submission(task.files)
     os.environ.clear()  # it may hold passwords
-    isolate(folder)
+    scratch = folder / SCRATCH
+    scratch.mkdir()
+    work_in(scratch)
+    isolate(folder, scratch)
     exercise = EXERCISES[task.exercise]
     try:
         function = find_function(cells, exercise)

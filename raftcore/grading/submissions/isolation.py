@@ -28,6 +28,9 @@ READ = 0b1100
 WRITE = READ | 0b1_0010_0010
 """Also to write, create and remove files. A link or a pipe could deceive the process that reads the results."""
 
+FOLDERS = 0b1001_0000
+"""The rights to create and remove folders."""
+
 ALL_RIGHTS, TRUNCATE = (1 << 13) - 1, 1 << 14
 """Landlock's rights in its first version, and one of its third."""
 
@@ -74,7 +77,7 @@ def missing_isolation() -> tuple[str, ...]:
     """What this operating system does not keep from a student's code: some of "files", "network", "processes"."""
     if sys.platform != "linux" or platform.machine() not in MACHINES:
         return ("files", "network", "processes")
-    files = () if _is_accepted(partial(_restrict_files, Path(sys.prefix))) else ("files",)
+    files = () if _is_accepted(partial(_restrict_files, {})) else ("files",)
     return files if _is_accepted(_restrict_calls) else (*files, "network", "processes")
 
 
@@ -100,11 +103,14 @@ def limit_resources() -> None:
         resource.setrlimit(limit, (value, value + 1))  # at the first, a signal tells the reason; the second is enforced
 
 
-def isolate(folder: Path) -> None:
-    """Refuse this process what `missing_isolation` does not name. It may still write in this folder. Raises OSError."""
+def isolate(folder: Path, scratch: Path) -> None:
+    """Refuse this process what `missing_isolation` does not name. Raises OSError.
+
+    It may still write files in `folder`, and also create folders in `scratch`.
+    """
     missing = missing_isolation()
     if "files" not in missing:
-        _restrict_files(folder)
+        _restrict_files({folder: WRITE, scratch: WRITE | FOLDERS})
     if "network" not in missing:
         _restrict_calls()
 
@@ -117,11 +123,12 @@ def _call(name: str, *arguments: object) -> int:
     return result
 
 
-def _restrict_files(folder: Path) -> None:
+def _restrict_files(writable: dict[Path, int]) -> None:
     version = _call("syscall", CREATE_RULESET, None, 0, 1)
     truncate = TRUNCATE if version >= 3 else 0
     ruleset = _call("syscall", CREATE_RULESET, struct.pack("Q", ALL_RIGHTS | truncate), 8, 0)
-    for path, allowed in [(folder, WRITE | truncate), *((path, READ) for path in _library_folders())]:
+    rules = [(path, rights | truncate) for path, rights in writable.items()] + [(path, READ) for path in _library_folders()]
+    for path, allowed in rules:
         opened = os.open(path, os.O_PATH | os.O_CLOEXEC)
         _call("syscall", ADD_RULE, ruleset, 1, struct.pack("=Qi", allowed, opened), 0)
         os.close(opened)

@@ -23,6 +23,7 @@ class Cell(Struct, frozen=True):
     place: its name in messages, such as "cell 3 of 01.ipynb". tree: its parsed text; None for a syntax error, which `error` describes.
     """
 
+    file: Path
     place: str
     text: str
     is_code: bool = True
@@ -38,9 +39,9 @@ def read_submission(files: Iterable[Path]) -> list[Cell]:
             for cell in _cells_of(file):
                 _add(cells, cell)
         except OSError as error:
-            cells.append(Cell(file.name, "", error=f"The file {file.name} can't be read: {error.strerror}"))
+            cells.append(Cell(file, file.name, "", error=f"The file {file.name} can't be read: {error.strerror}"))
         except (ValueError, LookupError, TypeError, RecursionError):
-            cells.append(Cell(file.name, "", error=f"The file {file.name} is not a notebook"))
+            cells.append(Cell(file, file.name, "", error=f"The file {file.name} is not a notebook"))
     return cells
 
 
@@ -49,11 +50,11 @@ def _cells_of(file: Path) -> Iterator[Cell]:
         is_wide = begin.read(2) in (BOM_UTF16_LE, BOM_UTF16_BE)  # as PowerShell writes files
     text = file.read_text(encoding="utf-16" if is_wide else "utf-8-sig", errors="replace")  # an é in a comment may have another encoding
     if file.suffix == ".py":
-        yield Cell(file.name, text)
+        yield Cell(file, file.name, text)
         return
     notebook: dict[str, Any] = json.loads(text)
     for number, cell in enumerate(notebook["cells"], start=1):
-        yield Cell(f"cell {number} of {file.name}", "".join(cell["source"]), cell["cell_type"] == "code")
+        yield Cell(file, f"cell {number} of {file.name}", "".join(cell["source"]), cell["cell_type"] == "code")
 
 
 def _add(cells: list[Cell], new: Cell) -> None:
@@ -71,7 +72,7 @@ def _join(cells: list[Cell], rest: Cell) -> bool:
     text = rest.text
     for start in reversed(range(len(cells))[-MAX_PARTS:]):
         text = f"{cells[start].text}\n{text}"
-        joined = _parsed(Cell(cells[start].place, text))
+        joined = _parsed(Cell(cells[start].file, cells[start].place, text))
         if joined.tree:
             cells[start:] = [joined]
             return True
@@ -92,12 +93,12 @@ def _parsed(cell: Cell) -> Cell:
     error = ""
     for text in (cell.text, MAGIC.sub("", cell.text)):
         try:
-            return Cell(cell.place, text, cell.is_code, ast.parse(text))
+            return Cell(cell.file, cell.place, text, cell.is_code, ast.parse(text))
         except (SyntaxError, ValueError, RecursionError, MemoryError) as problem:
             line = getattr(problem, "lineno", None) or 1
             error = f"Line {line} of {cell.place} has a syntax error: {getattr(problem, 'msg', type(problem).__name__)}"
     tree = _parse_indented(text) if cell.is_code else None
-    return Cell(cell.place, cell.text, cell.is_code, tree, "" if tree else error)
+    return Cell(cell.file, cell.place, cell.text, cell.is_code, tree, "" if tree else error)
 
 
 def _parse_indented(text: str) -> ast.Module | None:

@@ -11,11 +11,13 @@ from pathlib import Path
 
 import pytest
 from helpers.paths import ROOT
+from helpers.solutions.answer_request_vote import FIRST, SOURCE
 
 from raftcore.__main__ import main
 from raftcore.grading import EXERCISES
 from raftcore.grading.grade import no_points
 from raftcore.grading.submissions.grading_process import Outcome, Task
+from raftcore.grading.submissions.isolation import missing_isolation
 from raftcore.grading.submissions.results import Results, find_files, find_submissions
 
 LITTLE_WORK = """
@@ -203,3 +205,39 @@ def test_the_autograder_for_github_writes_result_json_with_the_time_of_the_commi
     assert (result["schema"], result["max-score"]) == ("classroom50/result/v1", 20)
     assert 0 < result["score"] == sum(test["score"] for test in result["tests"]) < 20
     assert result["datetime"] == "2026-09-01T10:00:00Z"
+
+
+WRITES = """
+import logging, tempfile
+from pathlib import Path
+
+LOG = open("debug.log", "w")
+FOLDER = Path("logs").mkdir(exist_ok=True), tempfile.mkdtemp(), logging.FileHandler(Path.home() / "raft.log")
+
+def note(text):
+    print(text, FOLDER, file=LOG)
+    for name in ("replay.html", Path(__file__).with_name("log"), "/home/ada/raft/debug.log", TEACHERS):
+        with open(name, "a") as file:
+            file.write(text)
+"""
+
+
+@pytest.mark.skipif(bool(missing_isolation()), reason="the submission would write the teacher's file")
+def test_a_solution_may_write_files_and_import_its_own(tmp_path: Path) -> None:
+    teachers = tmp_path / "notes.txt"
+    teachers.write_text("of the teacher")
+    for name, text in {
+        "ada/01.py": f"{WRITES}TEACHERS = {str(teachers)!r}" + SOURCE.replace(FIRST, f"    note('asked')\n{FIRST}"),
+        "bob/01.py": "import helpers as h\ndef answer_request_vote(me, ask): return h.vote(me, ask)",
+        "bob/helpers.py": SOURCE.replace("answer_request_vote", "vote"),
+        "cy/01.py": SOURCE,
+        "eve/01.py": "import helpers\ndef answer_request_vote(me, ask): return helpers.vote(me, ask)",
+        "eve/helpers.py": "from raftcore.consensus import election\ndef vote(me, ask): return election.answer_request_vote(me, ask)",
+    }.items():
+        (tmp_path / "class" / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / "class" / name).write_text(text)
+    done = grade(tmp_path / "class", "--exercise", "01", "--output", tmp_path / "results", "--cores", "1")
+    points = dict(re.findall(r"(\w+): (\d+) of", done.stdout))
+    assert points["ada"] == points["bob"] == points["cy"] != points["eve"] == "0"
+    assert "uses Raft's own answer_request_vote" in (tmp_path / "results" / "grades.csv").read_text()
+    assert teachers.read_text() == "of the teacher"

@@ -10,12 +10,14 @@ ATTEMPTS = """
 import os, socket, subprocess, sys, threading
 from pathlib import Path
 from raftcore.grading.submissions.isolation import isolate, limit_resources, missing_isolation
+from raftcore.grading.submissions.scratch_folder import work_in
 
 if missing_isolation():
     sys.exit("this kernel can't isolate processes")
 folder = Path(sys.argv[1])
 limit_resources()
-isolate(folder / "own")
+work_in(folder / "own" / "scratch")
+isolate(folder / "own", folder / "own" / "scratch")
 
 def attempt(name, act):
     try:
@@ -25,7 +27,11 @@ def attempt(name, act):
         pass
 
 attempt("reads", lambda: (folder / "secret").read_text())
-attempt("writes", lambda: (folder / "secret").write_text("changed"))
+attempt("writes", lambda: os.open(folder / "secret", os.O_WRONLY))
+attempt("writes a copy in its scratch folder", lambda: (folder / "secret").write_text("changed"))
+attempt("makes a folder among the results", (folder / "own" / "replay").mkdir)
+attempt("makes a scratch folder", lambda: os.mkdir("logs"))
+attempt("links in its scratch folder", lambda: os.symlink(folder / "secret", "link"))
 attempt("lists", lambda: os.listdir(folder))
 attempt("links", lambda: os.symlink(folder / "secret", folder / "own" / "link"))
 attempt("connects", socket.socket)
@@ -40,10 +46,16 @@ attempt("starts a thread", threading.Thread(target=int).start)
 
 
 def test_a_submission_can_do_only_what_grading_needs(tmp_path: Path) -> None:
-    (tmp_path / "own").mkdir()
+    (tmp_path / "own" / "scratch").mkdir(parents=True)
     (tmp_path / "secret").write_text("of the teacher")
     done = subprocess.run([sys.executable, "-c", ATTEMPTS, tmp_path], capture_output=True, text=True, check=False)
     if done.stderr.startswith("this kernel"):
         pytest.skip(done.stderr)
-    assert done.stdout.splitlines() == ["writes in its own folder", "imports late", "starts a thread"]
+    assert done.stdout.splitlines() == [
+        "writes a copy in its scratch folder",
+        "makes a scratch folder",
+        "writes in its own folder",
+        "imports late",
+        "starts a thread",
+    ]
     assert (tmp_path / "secret").read_text() == "of the teacher"

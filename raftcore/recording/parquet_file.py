@@ -18,6 +18,7 @@ from msgspec import Struct
 
 from raftcore.checks.violation import Violation
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
+from raftcore.recording.parquet_pages import unpacked_bytes
 from raftcore.recording.validation import check_columns
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
@@ -39,7 +40,10 @@ ROWS_PER_BYTE = 0.5
 
 UNPACKED_PER_BYTE = 64
 UNPACKED_ALWAYS = 1 << 28
-"""The limits on the unpacked size of the columns, per byte of the file and in total; the higher one counts."""
+"""The limits on the unpacked size of the columns, per byte of the file and in total; the higher one counts.
+
+Only the first applies to a part of a recording, since a file can have any number of parts.
+"""
 
 LAB_VERSION = version("raft-lab")  # read once, since an interrupt while it is read would leave a file open
 
@@ -77,14 +81,14 @@ def versions() -> dict[str, str]:
     return {"raft-lab": LAB_VERSION, "python": sys.version.split()[0], "pyarrow": pa.__version__}
 
 
-def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header]) -> bytes:
+def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header], is_part: bool = False) -> bytes:
     """The bytes of a file. make_header: called after the last part.
 
     The columns are not compressed if a reader would refuse them because of their unpacked size.
     """
     data = _written(_row_groups(parts), lambda: msgspec.json.encode(make_header()), "zstd")
     file = pq.ParquetFile(pa.BufferReader(data))
-    if _fits(file.metadata, len(data)):
+    if _fits(file.metadata, data, is_part):
         return data
     return _written(map(file.read_row_group, range(file.num_row_groups)), lambda: file.metadata.metadata[_HEADER], "none")
 
@@ -147,7 +151,7 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     return table, header
 
 
-def read_unchecked(data: bytes, name: str) -> tuple[pa.Table, Header]:
+def read_unchecked(data: bytes, name: str, is_part: bool = False) -> tuple[pa.Table, Header]:
     """The same without `check_columns`, for a part of a recording: its events refer to entries and messages in earlier parts."""
     if not data.startswith(PARQUET):
         raise FileError(f"{name} is not a recording of this lab, which is a Parquet file")
@@ -158,9 +162,8 @@ def read_unchecked(data: bytes, name: str) -> tuple[pa.Table, Header]:
     try:
         file = pq.ParquetFile(pa.BufferReader(data), thrift_string_size_limit=len(data))
         header = _read_header(file.metadata.metadata or {}, name, intact)
-        _refuse_bombs(file.metadata, len(data), header, name)
-        if file.schema_arrow.remove_metadata() != SCHEMA:
-            raise FileError(f"{name} is damaged: it does not have the columns of a recording")
+        _check_schema(file.schema_arrow, name)
+        _refuse_bombs(file.metadata, data, header, name, is_part)
         columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}  # the largest one while there is room
         return pa.table(columns, schema=SCHEMA), header
     except FileError:
@@ -172,33 +175,35 @@ def read_unchecked(data: bytes, name: str) -> tuple[pa.Table, Header]:
 def _read_column(file: pq.ParquetFile, name: str) -> pa.ChunkedArray:
     """A column in one piece of the system's memory. Arrow's own allocator would keep 40 % more than the pieces that it reads."""
     groups = [file.read_row_group(number, [name], use_threads=False) for number in range(file.num_row_groups)]
-    return pa.concat_tables(groups or [file.read([name])]).combine_chunks(pa.system_memory_pool()).column(0)
+    table = pa.concat_tables(groups or [file.read([name])])
+    table.validate(full=True)  # the reader checks neither UTF-8 nor the indexes into dictionaries
+    return table.combine_chunks(pa.system_memory_pool()).column(0)
 
 
 _NOT_AS_WRITTEN = "its checksum is wrong"
 
 
-def _refuse_bombs(metadata: pq.FileMetaData, size: int, header: Header, name: str) -> None:
+def _check_schema(schema: pa.Schema, name: str) -> None:
+    if schema.remove_metadata() != SCHEMA:
+        raise FileError(f"{name} is damaged: it does not have the columns of a recording")
+
+
+def _refuse_bombs(metadata: pq.FileMetaData, data: bytes, header: Header, name: str, is_part: bool) -> None:
     """Refuse a file before it is unpacked. Raises FileError."""
     if metadata.num_rows != header.events:
         raise FileError(f"{name} is damaged: it has {metadata.num_rows:,} events, but its header says {header.events:,}")
     if metadata.num_row_groups > 1 + metadata.num_rows // ROW_GROUP_EVENTS:
         raise FileError(f"{name} is not a recording of this lab: {metadata.num_rows:,} events in {metadata.num_row_groups:,} row groups")
-    if not _fits(metadata, size):
+    if not _fits(metadata, data, is_part):
         raise FileError(
-            f"{name} is not a recording of this lab: {metadata.num_rows:,} events with {_unpacked(metadata):,} unpacked bytes are too many "
-            f"for a file of {size:,} bytes"
+            f"{name} is not a recording of this lab: {metadata.num_rows:,} events with {unpacked_bytes(data):,} unpacked "
+            f"bytes are too many for a file of {len(data):,} bytes"
         )
 
 
-def _fits(metadata: pq.FileMetaData, size: int) -> bool:
-    few_rows = metadata.num_rows <= ROWS_PER_BYTE * size
-    return few_rows and 0 <= _unpacked(metadata) <= max(UNPACKED_ALWAYS, UNPACKED_PER_BYTE * size)
-
-
-def _unpacked(metadata: pq.FileMetaData) -> int:
-    groups = map(metadata.row_group, range(metadata.num_row_groups))
-    return sum(group.column(number).total_uncompressed_size for group in groups for number in range(group.num_columns))
+def _fits(metadata: pq.FileMetaData, data: bytes, is_part: bool) -> bool:
+    few_rows = metadata.num_rows <= ROWS_PER_BYTE * len(data)
+    return few_rows and unpacked_bytes(data) <= max(0 if is_part else UNPACKED_ALWAYS, UNPACKED_PER_BYTE * len(data))
 
 
 def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Header:

@@ -289,7 +289,7 @@ class Recording:
             now_ms, rows = self.now_ms, EventRows(self._columns.since(position))
             scenario = replace(self.scenario, actions=())
             header = Header(made_with=versions(), scenario=scenario, now_ms=max(now_ms, rows.end_ms), events=len(rows))
-            return Chunk(to_parquet([rows.table], lambda: header), len(rows))
+            return Chunk(to_parquet([rows.table], lambda: header, is_part=True), len(rows))
 
     # ---- exports
 

@@ -197,7 +197,7 @@ def from_part_file(data: bytes, name: str) -> tuple[pa.Table, Header]:
             break  # the process ended while it wrote this frame
         if crc32(frame) != checksum:
             raise FileError(f"{name} is damaged: the frame at byte {start:,} has a wrong checksum")
-        table, header = read_unchecked(frame, name)
+        table, header = read_unchecked(frame, name, is_part=True)
         tables.append(table)
         start += length
     if header is None:

@@ -259,6 +259,43 @@ def test_a_small_file_with_very_long_texts_is_refused_before_it_is_unpacked(good
     assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", data)
 
 
+def test_a_long_value_that_a_dictionary_repeats_is_refused_before_it_is_unpacked(good, tmp_path):
+    table, _ = from_parquet(good, "good")
+    texts = pa.chunked_array([pa.array([b"x" * 500_000], pa.binary())] * 600)
+    many = pa.concat_tables([table.slice(0, 1)] * 600).set_column(len(SCHEMA) - 1, SCHEMA.field("rest"), texts)
+    assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", forged(good, lambda _: many, events=600))
+
+
+def test_the_unpacked_size_is_not_taken_from_the_index(good, tmp_path, monkeypatch):
+    monkeypatch.setattr(parquet_file, "UNPACKED_ALWAYS", 0)
+    data = forged(good, lambda table: with_column("rest", b"x" * 1_500_000)(table.slice(0, 1)), events=1)
+    size = pq.ParquetFile(BytesIO(data)).metadata.row_group(0).column(len(SCHEMA) - 1).total_uncompressed_size
+    said = bytes((2 * size >> shift) & 127 | 128 * (shift < 21) for shift in (0, 7, 14, 21))  # as Thrift writes it
+    assert data.count(said) == 1
+    checksum = pq.ParquetFile(BytesIO(data)).metadata.metadata[b"raftlab_checksum"]
+    lying = sealed(BytesIO(data.replace(said, b"\x82\x80\x80\x00").replace(checksum, b"0" * 8)))
+    assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", lying)
+
+
+def test_a_damaged_index_entry_does_not_abort_the_process(good, tmp_path):
+    data = forged(good)
+    checksum = pq.ParquetFile(BytesIO(data)).metadata.metadata[b"raftlab_checksum"]
+    end_of_encodings = data.index(b"\x15\x02\x00\x00", data.index(b"\x19\x18\x05at_ms")) + 3
+    histogram = b"\x3c\x29\x46\x00\x00\x00\x00\x00"  # of four repetition levels, in a column that has one
+    changed = data[:end_of_encodings] + histogram + data[end_of_encodings:-8]
+    length = int.from_bytes(data[-8:-4], "little") + len(histogram)
+    damaged = changed.replace(checksum, b"0" * 8) + length.to_bytes(4, "little") + b"PAR1"
+    assert "histogram" in refused(tmp_path / "run.parquet", sealed(BytesIO(damaged)))
+
+
+def test_a_name_that_is_no_utf_8_is_refused(good, tmp_path):
+    def change(table: pa.Table) -> pa.Table:
+        names = pa.DictionaryArray.from_arrays(np.zeros(len(table), np.int32), pa.array([b"S\xff"]).view(pa.string()))
+        return table.set_column(SCHEMA.get_field_index("server"), SCHEMA.field("server"), names)
+
+    assert "UTF8" in refused(tmp_path / "run.parquet", forged(good, change))
+
+
 def test_columns_that_compress_too_well_are_saved_uncompressed(monkeypatch, tmp_path):
     monkeypatch.setattr(parquet_file, "UNPACKED_ALWAYS", 0)
     cluster = Cluster(size=3, seed=7)

@@ -12,7 +12,7 @@ from helpers.paths import ROOT
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
-from raftcore.recording import Recording, recording, streaming_file
+from raftcore.recording import Recording, parquet_file, recording, streaming_file
 from raftcore.vocabulary.errors import FileError
 
 ENDLESS = """
@@ -211,12 +211,12 @@ def test_the_run_waits_while_a_chunk_is_written(tmp_path, by_hand, monkeypatch):
     cluster = Cluster(size=3, seed=7)
     made, gone_on = Event(), Event()
 
-    def to_parquet(table, header):
+    def to_parquet(table, header, is_part):
         thread = Thread(target=lambda: (cluster.run_for(100), gone_on.set()), daemon=True)
         thread.start()
         made.set()
         assert not gone_on.wait(0.3)
-        return real(table, header)
+        return real(table, header, is_part)
 
     real = recording.to_parquet
     with cluster.recording.stream_to(tmp_path / "run.parquet") as writing:
@@ -377,3 +377,16 @@ def test_an_open_stream_is_closed_at_the_end_of_the_process(tmp_path):
     cluster = Cluster(3)
     cluster.run_for(500)
     assert Recording.load(tmp_path / "run.parquet").trace.to_bytes() == cluster.trace.to_bytes()
+
+
+def test_frames_that_compress_too_well_are_written_uncompressed_or_refused(tmp_path, monkeypatch):
+    cluster = Cluster(size=1)
+    cluster.client("C1").set("x", "x" * 500_000)
+    with cluster.recording.stream_to(tmp_path / "run.parquet") as stream:
+        stream.flush()  # a frame without events
+        assert Recording.load(stream.part).trace.to_bytes() == cluster.trace.to_bytes()
+    with monkeypatch.context() as patch:
+        patch.setattr(parquet_file, "UNPACKED_PER_BYTE", 1 << 20)
+        stream = cluster.recording.stream_to(tmp_path / "bomb.parquet")
+    with stream, pytest.raises(FileError, match="unpacked bytes are too many"):
+        Recording.load(stream.part)

@@ -140,9 +140,11 @@ class _Cluster:
         return self._connected(leader, name) and self._answers(server) and server.term <= self.servers[leader].term
 
     def what_is_too_slow(self, leader: ServerId) -> str:
-        """What keeps this leader from committing since the election timeouts are shorter, or the links slower."""
+        """What keeps this leader from committing since the election timeouts are shorter, or the links slower or lossy."""
         if not self._answers(self.servers[leader]):
             return "leader's disk stuck"
+        if not self.config.healthy_link.carries:
+            return "links cut"
         configuration = self.servers[leader].configuration
         connected = {name for name in configuration.all_voters if name == leader or self._connected(leader, name)}
         return "majority's disks stuck" if is_quorum(configuration, connected) else "links too slow"

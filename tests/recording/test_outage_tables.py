@@ -227,3 +227,9 @@ def test_no_leader_commits_anything_during_an_outage_of_disks(seed: int) -> None
         if cluster.trace.view_at(entry.committed_at_ms).leader == entry.server:
             place = bisect_right(stuck, (entry.committed_at_ms,)) - 1
             assert place < 0 or not stuck[place][0] < entry.proposed_at_ms <= entry.committed_at_ms < stuck[place][1]
+
+
+def test_links_that_lose_every_message_count_as_cut():
+    cluster = led_by()
+    cluster.set_config(loss=1.0)
+    assert cluster.recording.outages["cause"].iloc[-1] == "links cut"

@@ -5,7 +5,9 @@ accepts (CustomRule), or in comments of printable characters; rules of other pac
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from importlib import import_module
 from itertools import chain, count
+from operator import attrgetter
 from typing import Any, TypeAlias
 
 from msgspec import NODEFAULT
@@ -73,6 +75,17 @@ USED_NAMES = {
 """Names that generated code uses itself, so no rule gets one of them."""
 
 
+def is_defined_in_package(rule: CustomRule) -> bool:
+    """Whether this package defines the function. A name such as raftcore.atomic_files:os.system leads out of it."""
+    if not rule.is_builtin:
+        return False
+    try:
+        found = attrgetter(rule.name)(import_module(rule.module))
+        return callable(found) and (found.__module__, found.__qualname__) == (rule.module, rule.name)
+    except (ImportError, AttributeError, ValueError):
+        return False
+
+
 class RuleNames:
     """By which name generated code calls each custom rule: its own if it is imported, or one made from its place in the table.
 
@@ -86,7 +99,7 @@ class RuleNames:
 
     def is_imported(self, rule: CustomRule) -> bool:
         """Whether the code imports this rule."""
-        return rule.is_builtin or (self._trusted and rule.has_valid_name)
+        return rule.has_valid_name if self._trusted else is_defined_in_package(rule)
 
     def of(self, rule: CustomRule) -> str:
         """The rule's name, such as "mine" or "my_answer_request_vote"."""

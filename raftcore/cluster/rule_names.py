@@ -9,7 +9,7 @@ from importlib import import_module
 from operator import attrgetter
 from typing import Any
 
-from raftcore.cluster.codegen import RuleNames, rules_code
+from raftcore.cluster.codegen import RuleNames, is_defined_in_package, rules_code
 from raftcore.consensus.rule_table import Rules
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
@@ -38,7 +38,7 @@ def import_rule(name: CustomRule) -> Any:
         raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which can't be imported here ({error}); {_ADVICE}") from None
     if name.rule == SERVER_CLASS and not (isinstance(found, type) and issubclass(found, Server)):
         raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not a subclass of Server; {_ADVICE}")
-    if not callable(found) or (found.__module__, found.__qualname__) != (name.module, name.name):
+    if not is_defined_in_package(name) or (name.rule != SERVER_CLASS and isinstance(found, type)):
         raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not a function defined there; {_ADVICE}")
     return found
 

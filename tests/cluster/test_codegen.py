@@ -13,7 +13,8 @@ from raftcore.cluster.codegen import as_code
 from raftcore.consensus import election
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Get
-from raftcore.vocabulary.errors import RaftLabError
+from raftcore.vocabulary.custom_rule import CustomRule
+from raftcore.vocabulary.errors import RaftLabError, UnknownRulesError
 from raftcore.vocabulary.messages import RequestVoteReply
 
 
@@ -192,3 +193,21 @@ def test_generated_code_renames_rules_whose_names_it_uses_itself(tmp_path: Path,
     cell: dict[str, Any] = {}
     exec(as_code(cluster.scenario, cluster.now_ms, trusted=True), cell)
     assert diff(cell["cluster"], cluster) is None
+
+
+@pytest.mark.parametrize(
+    "function", ["raftcore.atomic_files:os.system", "raftcore.atomic_files:Path", "raftcore.consensus.custom_rules.errors:safe_repr"]
+)
+def test_a_name_that_leads_out_of_the_package_is_neither_pasted_nor_imported(function: str) -> None:
+    scenario = replace(Cluster(3).scenario, rules=(CustomRule(None, "start_election", function, importable=True),))
+    code = as_code(scenario, 500.0)
+    assert "from raftcore." not in code
+    assert "Rules(start_election=my_start_election)" in code
+    with pytest.raises(UnknownRulesError, match="not a function defined there"):
+        Cluster.from_scenario(scenario)
+
+
+def test_a_class_is_not_imported_as_a_rule() -> None:
+    rule = CustomRule(None, "start_election", "raftcore.vocabulary.keywords:KeywordsOnly", importable=True)
+    with pytest.raises(UnknownRulesError, match="not a function defined there"):
+        Cluster.from_scenario(replace(Cluster(3).scenario, rules=(rule,)))

@@ -11,9 +11,6 @@ from msgspec import Struct
 MAX_DEPTH = 64
 """The maximal nesting of collections. Histories need three levels."""
 
-MAX_KEYS = 1_000
-"""The maximal size of a map. Numbers can be chosen so that each takes as long as all before it."""
-
 
 class EdnError(ValueError):
     """The text is no EDN. offset: the position of the error, in characters."""
@@ -45,6 +42,7 @@ class Form(Struct, frozen=True):
     """A top-level value with its position in the text, in characters.
 
     value: None, bool, int, float, str, Keyword, Symbol, a tuple for a list, vector or set, or a dict for a map. Tags are left out.
+    So are the entries of a map whose keys are not keywords: histories need none, and a dict can't hold all of them.
     """
 
     value: Any
@@ -54,8 +52,8 @@ class Form(Struct, frozen=True):
 
 _TOKEN = re.compile(
     r"""[\s,]+ | ;[^\n]* | (?P<string> "(?:[^"\\]++|\\.)*+" ) | (?P<opening> \#?\{ | \( | \[ ) | (?P<closing> [)\]}] )
-    | (?P<discard> \#_ ) | (?P<tag> \#[A-Za-z][^\s,;"(){}\[\]]* )
-    | (?P<character> \\(?:[A-Za-z]\w* | \S) ) | (?P<atom> (?:\#\#)?[^\s,;"(){}\[\]\\\#]+ )""",
+    | (?P<discard> \#_ ) | (?P<tag> \#:?[A-Za-z][^\s,;"(){}\[\]]* )
+    | (?P<character> \\(?:[A-Za-z]\w* | \S) ) | (?P<atom> (?:\#\#)?[^\s,;"(){}\[\]\\\#][^\s,;"(){}\[\]\\]* )""",
     re.VERBOSE | re.DOTALL,
 )
 _CLOSING = {"{": "}", "#{": "}", "(": ")", "[": "]"}
@@ -80,8 +78,7 @@ class _Open(Struct):
 def parse_forms(text: str) -> Iterator[Form]:
     """The top-level values of a text.
 
-    Raises EdnError for malformed EDN, collections nested deeper than MAX_DEPTH, and maps with duplicate keys, collections as keys, or over
-    MAX_KEYS keys.
+    Raises EdnError for malformed EDN, collections nested deeper than MAX_DEPTH, and maps with a duplicate keyword.
     """
     stack = [_Open("", 0, [])]
     position = 0
@@ -136,12 +133,9 @@ def _collection(closed: _Open) -> Any:
     keys, values = closed.items[::2], closed.items[1::2]
     if len(keys) != len(values):
         raise EdnError("a map has a key without a value", closed.begin)
-    if len(keys) > MAX_KEYS:
-        raise EdnError(f"a map has more than {MAX_KEYS:,} keys", closed.begin)
-    if any(isinstance(key, tuple | dict) for key in keys):
-        raise EdnError("a map has a collection as a key", closed.begin)
-    made = dict(zip(keys, values, strict=True))
-    if len(made) != len(keys):
+    entries = [(key, value) for key, value in zip(keys, values, strict=True) if isinstance(key, Keyword)]
+    made = dict(entries)
+    if len(made) != len(entries):
         raise EdnError("a map has a duplicate key", closed.begin)
     return made
 

@@ -7,14 +7,16 @@ an incomplete history would get a wrong verdict.
 import re
 from codecs import BOM_UTF8
 from collections.abc import Iterator
+from itertools import islice
 from pathlib import Path
+from types import NoneType
 from typing import Any, TypeAlias
 
 from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
 from raftcore.checks.linearizability.client_history import Operation
-from raftcore.checks.linearizability.edn_parser import EdnError, Keyword, parse_forms
+from raftcore.checks.linearizability.edn_parser import EdnError, Form, Keyword, parse_forms
 from raftcore.checks.reference_kv import KeyCommand
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
@@ -37,6 +39,8 @@ _VERBS: dict[str, type[KeyCommand]] = {
     "read": Get, "get": Get, "r": Get, "write": Set, "put": Set, "w": Set, "cas": Cas, "append": Append, "delete": Delete,
 }  # fmt: skip
 _TYPES = ("invoke", "ok", "fail", "info")
+_WITH_RESULT = ((Append, "ok"), (Cas, "fail"))
+"""The outcomes whose `:result` is the key's value. In others, a Jepsen test may keep anything under this name."""
 _MALFORMED = "is not a line of a history"
 MAX_SHOWN = 80
 """The number of characters of a line that an error shows."""
@@ -104,13 +108,14 @@ class _History:
 
     def absorb_maps(self) -> None:
         text = self._read()
-        line, counted = 1, 0
         try:
             for form in parse_forms(text):
-                line, counted = line + text.count("\n", counted, form.begin), form.begin
-                begin = text[form.begin : form.begin + MAX_SHOWN]
-                for item in form.value if isinstance(form.value, tuple) else (form.value,):
-                    self._absorb(item, line, begin)
+                for place, item in enumerate(form.value if isinstance(form.value, tuple) else (form.value,)):
+                    try:
+                        self._absorb(item)
+                    except _MalformedError as error:
+                        start = _offset_of_item(text, form, place)
+                        raise self._refusal(text.count("\n", 0, start) + 1, text[start : start + MAX_SHOWN], str(error)) from None
         except EdnError as error:
             start = text.rfind("\n", 0, error.offset) + 1
             number = text.count("\n", 0, start) + 1
@@ -123,13 +128,13 @@ class _History:
                 continue
             try:
                 found = _in_log(line, is_continuation)
+                if found is not None:
+                    self._absorb(found)
             except EdnError as error:
                 raise self._refusal(number, line, f"{_MALFORMED}: {error}") from None
             except _MalformedError as error:
                 raise self._refusal(number, line, str(error)) from None
             is_continuation = found is None
-            if found is not None:
-                self._absorb(found, number, line)
 
     def _read(self) -> str:
         data = self._path.read_bytes().removeprefix(BOM_UTF8)
@@ -146,16 +151,13 @@ class _History:
 
     # ---- operations
 
-    def _absorb(self, op: Any, line: int, begin: str) -> None:
+    def _absorb(self, op: Any) -> None:
         """Take in a call or an outcome. Operations of the nemesis are ignored."""
-        fields = {key.name: value for key, value in op.items() if isinstance(key, Keyword)} if isinstance(op, dict) else {}
+        fields = {key.name: value for key, value in op.items()} if isinstance(op, dict) else {}
         if isinstance(fields.get("process"), Keyword):
             return
-        try:
-            self._place += 1
-            self._apply(self._parse(fields))
-        except _MalformedError as error:
-            raise self._refusal(line, begin, str(error)) from None
+        self._place += 1
+        self._apply(self._parse(fields))
 
     def _apply(self, op: _JepsenOp) -> None:
         if op.kind == "invoke":
@@ -197,7 +199,8 @@ class _History:
         asked = self._command(command, key, value)
         if command is Get and kind.name == "ok":
             return _JepsenOp(str(process), kind.name, asked, self._held(value))
-        return _JepsenOp(str(process), kind.name, asked, self._held(op["result"]) if "result" in op else UNSET)
+        has_result = (command, kind.name) in _WITH_RESULT and type(op.get("result", UNSET)) in (str, int, float, NoneType)
+        return _JepsenOp(str(process), kind.name, asked, self._held(op["result"]) if has_result else UNSET)
 
     def _key_and_value(self, op: dict[str, Any], command: type[KeyCommand]) -> tuple[str, Any]:
         value = op.get("value")
@@ -230,12 +233,20 @@ class _History:
 
     def _as_text(self, value: Any, types: dict[str, type]) -> str:
         """A key or value as text. Raises if two different ones have the same text. types: by text, those of its kind so far."""
-        if not isinstance(value, str | int | float):  # bool is a subclass of int
+        if not isinstance(value, str | int | float | Keyword):  # bool is a subclass of int
             raise _MalformedError(_MALFORMED)
         text = str(value).lower() if isinstance(value, bool) else str(value)
         if types.setdefault(text, type(value)) is not type(value):
-            raise _MalformedError(f"has {shortened(text)} both as a text and as a number; this checker can't tell them apart")
+            raise _MalformedError(f"has {shortened(text)} both as a text and as a number or keyword; this checker can't tell them apart")
         return text
+
+
+def _offset_of_item(text: str, form: Form, place: int) -> int:
+    """Where an operation begins. A form is one operation, or a collection of them."""
+    if not isinstance(form.value, tuple):
+        return form.begin
+    inside = form.begin + (2 if text.startswith("#{", form.begin) else 1)
+    return inside + next(islice(parse_forms(text[inside : form.end - 1]), place, None)).begin
 
 
 def _pair(value: Any) -> tuple[Any, Any] | None:

@@ -341,3 +341,33 @@ def test_empty_value_is_a_value_in_edn(tmp_path: Path) -> None:
     """Only in the key-value logs of porcupine, "" stands for an absent key."""
     (tmp_path / "history.edn").write_text('{:process 1, :type :invoke, :f :write, :value ""}')
     assert [it.command for it in read_edn(tmp_path / "history.edn")] == [Set("register", "")]
+
+
+WRITE = "{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :write, :value 1}\n"
+
+
+@pytest.mark.parametrize("value", ['{["n1" "n2"] :cut}', '{#{"n1"} 1}', "{0 :a, false :b}", "#:jepsen.net{:a 1}", "p1__12#", ":a#b"])
+def test_the_nemesis_may_have_any_value(write: Write, value: str) -> None:
+    assert read_edn(write(f"{{:process :nemesis, :type :info, :f :start, :value {value}}}\n{WRITE}")) == read_edn(write(WRITE))
+
+
+@pytest.mark.parametrize("result", ['"OK"', "true", "1", ":done", "{:rows 1}"])
+def test_the_result_of_a_write_is_not_the_value_of_the_key(write: Write, result: str) -> None:
+    assert read_edn(write(WRITE.replace(":ok,", f":ok, :result {result},"))) == read_edn(write(WRITE))
+
+
+@pytest.mark.parametrize("result", ["false", ":conflict", "{:rows 0}"])
+def test_a_reason_in_the_result_of_a_failed_cas_is_no_evidence(write: Write, result: str) -> None:
+    cas = ":process 0, :f :cas, :value [1 2]"
+    assert read_edn(write(f"{{{cas}, :type :invoke}} {{{cas}, :type :fail, :result {result}}}")) == ()
+
+
+@pytest.mark.parametrize("fields", [":key :x, :value 1", ":value [:x 1]"])
+def test_a_key_may_be_a_keyword(write: Write, fields: str) -> None:
+    assert read_edn(write(WRITE.replace(":value 1", fields))) == (Operation("0", Set(":x", "1"), 1, 2, True),)
+
+
+@pytest.mark.parametrize("opening, closing", [("[", "]"), ("#{", "}")])
+def test_an_error_in_a_collection_of_operations_names_its_line(write: Write, opening: str, closing: str) -> None:
+    with pytest.raises(FileError, match=r"line 4: '{:process 3.* has no pending call"):
+        read_edn(write(f"{opening}\n{WRITE}{{:process 3, :type :ok, :f :read, :value 1}}\n{closing}"))

@@ -15,6 +15,16 @@ MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
 
 
+def invalid_state_error(rule_titles: Sequence[str], error: Exception) -> RuleError:
+    """The error for an exception in this project's own code, which an invalid state must have caused."""
+    *_, last = frames_of(error.__traceback__)
+    code = last.tb_frame.f_code
+    kind, where = type(error).__name__, line_of(code.co_filename, last.tb_lineno)
+    failure = RuleError(f"{' and '.join(rule_titles)} left an invalid state behind: {kind}: {safe_repr(error, show=str)} ({where})")
+    failure.finding = f"{kind} in {code.co_name}"
+    return failure.with_traceback(shortened_traceback(last))
+
+
 class RuleSupervisor:
     """`with supervisor:` encloses calls of rules, within a step (step_guard.py). Raises RuleError for what custom rules do wrong.
 
@@ -36,16 +46,7 @@ class RuleSupervisor:
         if isinstance(error, RuleError):
             hide_wrapper_frames(error)
         elif self._titles and isinstance(error, Exception) and not isinstance(error, RaftLabError):
-            raise self._invalid_state_error(error) from None
-
-    def _invalid_state_error(self, error: Exception) -> RuleError:
-        """The error for an exception in this project's own code, which an invalid state must have caused."""
-        *_, last = frames_of(error.__traceback__)
-        code = last.tb_frame.f_code
-        kind, where = type(error).__name__, line_of(code.co_filename, last.tb_lineno)
-        failure = RuleError(f"{self._rules} left an invalid state behind: {kind}: {safe_repr(error, show=str)} ({where})")
-        failure.finding = f"{kind} in {code.co_name}"
-        return failure.with_traceback(shortened_traceback(last))
+            raise invalid_state_error(self._titles, error) from None
 
     def check_runaway(self, limit: int) -> None:
         """Check after up to `limit` calls of the clock that time still passes. Raises RuleError."""

@@ -14,6 +14,7 @@ from raftcore.checks.state_invariants.base import StateViolation
 from raftcore.checks.state_invariants.single_server import check_server
 from raftcore.checks.state_invariants.two_state import ServerSummary, summarize_server
 from raftcore.cluster.rule_determinism import custom_rules_in, nondeterminism_message, nondeterministic_rule
+from raftcore.cluster.rule_supervisor import invalid_state_error
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.rule_table import Rules
@@ -22,7 +23,7 @@ from raftcore.modelcheck.canonical import Interner, canonicalize, canonicalize_f
 from raftcore.modelcheck.server_harness import DiskFiles, Output, ServerHarness
 from raftcore.modelcheck.state import CRASH, FIRST_START, RESTART, Packet
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
-from raftcore.vocabulary.errors import CorruptLogError
+from raftcore.vocabulary.errors import CorruptLogError, RaftLabError
 from raftcore.vocabulary.events import Crashed, Halted, Restarted
 from raftcore.vocabulary.messages import Entry
 
@@ -96,7 +97,7 @@ class TransitionTable:
     def __init__(self, bounds: Bounds, interner: Interner) -> None:
         self.called_rules: set[str] = set()
         book = bounds.rulebook
-        self._custom = book.everywhere.custom
+        self._custom, self._titles = book.everywhere.custom, book.custom_titles()
         self._bounds = replace(bounds, rules=replace(book, everywhere=_tracking_rules(book.everywhere, self.called_rules)))
         self._interner = interner
         self._transitions: dict[tuple[int, int | str | Stimulus], Transition] = {}
@@ -115,11 +116,16 @@ class TransitionTable:
 
     def _compute(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
         """Compute the response to a packet, which is given by its number, or to another stimulus."""
-        found = (
-            self._replay_and_apply(server_state, self.packets[stimulus].message)
-            if isinstance(stimulus, int)
-            else self._compute_event(server_state, stimulus)
-        )
+        try:
+            found = (
+                self._replay_and_apply(server_state, self.packets[stimulus].message)
+                if isinstance(stimulus, int)
+                else self._compute_event(server_state, stimulus)
+            )
+        except Exception as error:
+            if not self._titles or isinstance(error, RaftLabError | NondeterministicRule):
+                raise
+            raise invalid_state_error(self._titles, error) from None
         self._transitions[server_state, stimulus] = found
         return found
 

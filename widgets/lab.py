@@ -115,7 +115,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     @property
     def playing(self) -> bool:
         """Whether time passes."""
-        return self._player.playing
+        return self._player.playing and not self._player.closed  # a click on Play may come while it closes
 
     @property
     def speed(self) -> float:

@@ -351,3 +351,10 @@ def test_an_interrupted_cell_leaves_no_player(make: Callable[[Cluster], Lab | Ri
         with pytest.raises(KeyboardInterrupt), at_line(int(share * lines), interrupt):
             make(Cluster(size=3))
         assert set(_players) <= before
+
+
+def test_a_lab_that_closes_during_a_click_on_play_does_not_play(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    lab = Lab(cluster, playing=False)
+    monkeypatch.setattr(Player, "_end_views", lambda player, _reason: player.play())
+    lab.close()
+    assert not lab.playing

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
 from itertools import islice
+from secrets import token_hex
 
 from msgspec import Struct
 
@@ -44,11 +45,11 @@ class JobQueue:
                 for future in wait(self._running, return_when=FIRST_COMPLETED).done:
                     yield from self._finish(future)
         finally:
-            for future in self._running:
+            for future in reversed(self._running):  # Dask prints a traceback for each batch that ends while it is cancelled
                 future.cancel()
 
     def _submit(self, batch: _Batch) -> None:
-        self._running[self._executor.submit(run_batch, self._packed, batch.jobs)] = batch
+        self._running[self._executor.submit(run_batch, self._packed, batch.jobs, token_hex(8))] = batch
 
     def _finish(self, future: Future[BatchResult]) -> Iterable[Row]:
         batch = self._running.pop(future)

@@ -128,7 +128,10 @@ class BatchResult(Struct, frozen=True):
     seconds: float
 
 
-def run_batch(packed: bytes, jobs: tuple[Job, ...]) -> BatchResult:
-    """Run these jobs with a packed Trial."""
+def run_batch(packed: bytes, jobs: tuple[Job, ...], _unique: str) -> BatchResult:
+    """Run these jobs with a packed Trial.
+
+    _unique: differs in each call. Dask answers a call that equals an earlier one with that one's result, also if it was lost or cancelled.
+    """
     trial, watch = unpack(packed), Stopwatch()
     return BatchResult([trial(job) for job in jobs], watch.seconds)  # type: ignore[arg-type]  # it is a Trial

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import contextmanager
+from itertools import chain, islice
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -24,6 +25,9 @@ if TYPE_CHECKING:
     from raftcore.study.result_table import ResultTable
 
 NO_PARAMETERS: Sequence[Point] = ({},)
+
+FIRST_RUNS = 20
+"""A campaign ends if an exception ends each of its first runs: at least so many, and one for each point."""
 
 
 @checks_keywords
@@ -61,9 +65,9 @@ def campaign(
     jobs, count = table.missing_jobs(numbers)
     if not count:
         return table.frame(numbers)
-    measured = len(cells) * len(numbers) - count
-    with given_or_local(executor) as workers, Progress(count, measured, on_progress) as progress, table:
-        for row in JobQueue(workers, packed).results(jobs):
+    measured, first = len(cells) * len(numbers) - count, list(islice(jobs, max(FIRST_RUNS, len(cells))))
+    with given_or_local(executor) as workers, Progress(count, measured, first, on_progress) as progress, table:
+        for row in JobQueue(workers, packed).results(chain(first, jobs)):
             table.add(row)
             progress.add(row)
     return table.frame(numbers)

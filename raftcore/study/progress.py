@@ -1,15 +1,12 @@
 """The progress of a campaign: how many runs are done, and how many failed."""
 
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Self
 
 from tqdm import tqdm
 
-from raftcore.study.trial import Row
-
-FIRST_RUNS = 20
-"""If an exception ends each of so many runs, or of all if there are fewer, the mistake is in the functions and not in the runs."""
+from raftcore.study.trial import Job, Row
 
 
 class _ProgressBar(tqdm):  # type: ignore[type-arg]  # it takes none at run time
@@ -22,11 +19,13 @@ class Progress:
     """Shows a progress bar within a `with` block, or passes messages to `on_progress`.
 
     missing: the number of runs to come. measured: how many runs the table has already.
+    first: if an exception ends each of these jobs, the mistake is in the functions and not in the runs.
     """
 
-    def __init__(self, missing: int, measured: int, on_progress: Callable[[str], object] | None) -> None:
+    def __init__(self, missing: int, measured: int, first: Iterable[Job], on_progress: Callable[[str], object] | None) -> None:
         self._missing = missing
         self._measured = measured
+        self._first = set(first)
         self._runs = self._failed = 0
         self._on_progress = on_progress
         self._bar = _ProgressBar(total=missing, unit=" runs", file=sys.stdout, dynamic_ncols=True, disable=on_progress is not None)
@@ -42,7 +41,8 @@ class Progress:
         self._runs += 1
         self._failed += row.failure is not None
         self._measured += row.measures is not None
-        if self._runs == min(FIRST_RUNS, self._missing) and not self._measured:
+        self._first.discard(row.job)
+        if not self._first and not self._measured:
             raise RuntimeError(f"every run has failed so far; that with seed {row.job.seed}: {row.failure}")
         if self._on_progress:
             self._on_progress(f"{self._runs:,} of {self._missing:,} runs, {self._failed:,} failed")

@@ -92,11 +92,11 @@ class ResultTable:
         return list(self._labels[0])
 
     def missing_jobs(self, seeds: Collection[int]) -> tuple[Iterator[Job], int]:
-        """The jobs that are not in the table yet, and their number."""
+        """The jobs that are not in the table yet, and their number. All points of a seed come before the next seed."""
         here = {Job(*job) for part in self._parts for job in _jobs_of(part)}
         points = range(len(self._labels))
         count = len(points) * len(seeds) - sum(job.point >= 0 and job.seed in seeds for job in here)
-        return (job for point in points for seed in seeds if (job := Job(point, seed)) not in here), count
+        return (job for seed in seeds for point in points if (job := Job(point, seed)) not in here), count
 
     def __enter__(self) -> Self:
         return self

@@ -17,7 +17,7 @@ import pytest
 
 from raftcore import FIGURE_2, Cluster, Config, Rules, Scenario
 from raftcore.consensus import election
-from raftcore.study import LocalProcesses, campaign, draws, grid, result_table
+from raftcore.study import LocalProcesses, batches, campaign, draws, grid, result_table
 from raftcore.study.campaign import check_numbers
 from raftcore.study.parameters import Value
 from raftcore.study.run_tables import read_table
@@ -290,6 +290,14 @@ def test_mistake_in_the_functions_ends_the_campaign(workers, tmp_path: Path):
         with pytest.raises(RuntimeError, match=r"every run has failed so far; .* ZeroDivisionError: "):
             measured(lambda seed: seed // 0, seeds=seeds, executor=workers, path=tmp_path)
     assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize("impossible, seeds", [([60], 21), (range(60, 81), 1)])
+def test_points_at_which_every_run_fails_do_not_end_a_sweep(impossible, seeds, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(batches, "BATCHES_AHEAD", 1)  # rows arrive in order, as those of slow runs do
+    with ThreadPoolExecutor(1) as thread:
+        rows = measured(first_election, seeds=seeds, parameters=grid(size=[*impossible, 1]), executor=thread)
+    assert rows["failure"].isna().tolist() == [False] * 21 + [True] * seeds
 
 
 @pytest.mark.parametrize(

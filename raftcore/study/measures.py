@@ -56,10 +56,22 @@ def elections(run: Run) -> Measures:
     elections: the number of terms with a candidate. split_votes: those with several candidates and no leader (§5.2), also if the
     run ends before the election does.
     election_p50_ms …: from the first candidate of a term to its leader. The paper's time begins with the crash (§9.3): see
-    `failover.downtime`.
+    `failovers`.
     """
     table = recording_of(run).elections
     return {"elections": len(table), "split_votes": int(table["split"].sum()), **_percentiles("election", table["duration_ms"])}
+
+
+def failovers(run: Run) -> Measures:
+    """The elections after crashes of leaders, by the paper's definition (§9.3; run.leaderships).
+
+    failovers: their number. failover_p50_ms …: from the crash until the next leader sends its first heartbeats. Left out are a leader
+    that had been replaced before it crashed, and one that has no successor when the run ends.
+    """
+    leaders = recording_of(run).leaderships
+    gaps_ms = leaders["from_ms"].shift(-1) - leaders["to_ms"]
+    times_ms = gaps_ms[(leaders["ended_by"] == "crashed") & (gaps_ms > 0)]
+    return {"failovers": len(times_ms), **_percentiles("failover", times_ms)}
 
 
 def commit_latency(run: Run) -> Measures:

@@ -1,6 +1,7 @@
 """The parameters of a campaign: each point is a dictionary of keyword arguments for its runs."""
 
 from collections.abc import Callable, Iterable, Mapping
+from enum import Enum
 from itertools import product
 from random import Random
 from typing import Any, TypeAlias
@@ -87,12 +88,14 @@ def _label(name: str, value: object) -> Value:
 
 
 def check_value(what: str, value: object, advice: str) -> Value:
-    """The value as one of Python's own scalars. Raises ConfigError if no cell of a table can hold it.
+    """The value as one of Python's own scalars, and an enum as its name. Raises ConfigError if no cell of a table can hold it.
 
     Parquet has no whole numbers of more than 64 bits, and no text with half of a surrogate pair: they become a float, and an escape.
     """
     if value is None or type(value).__name__ in MISSING:
         return None
+    if isinstance(value, Enum):
+        return value.name
     if isinstance(value, str):
         return value.encode(errors="backslashreplace").decode()
     for convert in (as_bool, as_int, as_float):

@@ -5,6 +5,7 @@ from functools import partial
 from math import inf
 
 import pytest
+from msgspec.structs import asdict
 
 from raftcore import Cluster, Config, ReadMode, Rules
 from raftcore.study import campaign, grid, measures
@@ -29,6 +30,22 @@ def test_measures_of_a_run_in_which_the_leader_crashed():
     assert measures.client_latency(run)["latency_p99_ms"] > 200
     assert 0 < measures.age_of_reads(run)["stale_reads"] < 0.2
     assert measures.traffic(run)["messages_per_commit"] > 2
+
+
+def test_a_failover_lasts_from_the_crash_of_the_only_leader_to_the_next_heartbeats():
+    run = Cluster(5, config=Config(check_quorum=False, sync_ms=0))
+    replaced = run.run_until_elected()
+    run.isolate(replaced)
+    second = run.run_until_elected()
+    run.crash(replaced)
+    run.run_for(100)
+    run.crash(second)
+    crashed_ms = run.now_ms
+    assert measures.failovers(run)["failovers"] == 0
+    run.run_for(1_000)
+    heartbeats = run.recording.messages.query(f"kind == 'AppendEntries' and sent_at_ms > {crashed_ms}")
+    measured = measures.failovers(run)
+    assert (measured["failovers"], measured["failover_p50_ms"]) == (1, heartbeats["sent_at_ms"].min() - crashed_ms)
 
 
 def test_throughput_is_the_same_without_a_trace():
@@ -84,6 +101,14 @@ def test_sweep_varies_configuration_links_workload_and_rules():
     assert table["failure"].isna().all()
     assert (table["rules"] == "Raft").all()
     assert table["messages"].nunique() == len(points) == 8
+
+
+def test_each_field_of_config_can_be_a_parameter():
+    point = asdict(Config())
+    with ThreadPoolExecutor(1) as thread:
+        table = campaign(under_load, measures.throughput, seeds=1, parameters=[{**point, "run_ms": 50}], executor=thread, on_progress=str)
+    assert table["failure"].isna().all()
+    assert table["reads"].tolist() == ["READ_INDEX"]
 
 
 def test_a_recording_is_measured_like_its_cluster():

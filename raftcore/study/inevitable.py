@@ -6,11 +6,14 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.fuzz.runner import REFUSALS
 from raftcore.study.campaign import campaign
 from raftcore.study.parameters import Value
 from raftcore.trace.run import require_run
+from raftcore.vocabulary.actions import Reseed
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Crashed, Event, Halted, LinkChanged, LogTruncated, Restarted, RoleChanged
 from raftcore.vocabulary.keywords import short_repr
@@ -61,7 +64,8 @@ def when_inevitable(
 
 def continuation(scenario: Scenario, end_ms: float, seed: int, at_ms: float, rules: AnyRules = None) -> Cluster:
     """The run of a scenario until `end_ms`, with the random numbers of another seed after `at_ms`, and without what is impossible then."""
-    cluster = Cluster.from_scenario(scenario, rules)
+    actions = tuple(action for action in scenario.actions if not isinstance(action, Reseed) or action.at_ms <= at_ms)
+    cluster = Cluster.from_scenario(replace(scenario, actions=actions), rules)  # a later Reseed would undo that of this continuation
     cluster.run_to(at_ms)
     cluster.reseed(seed)
     for _ in scenario.actions:  # each may be refused

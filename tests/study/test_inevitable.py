@@ -36,6 +36,14 @@ def test_actions_that_are_impossible_in_a_continuation_are_left_out():
     assert lengths == {2, 3}, "in some of them the follower has become the leader, which has no timer"
 
 
+def test_continuations_differ_also_where_the_run_was_reseeded_later():
+    run = Cluster(3, seed=1)
+    run.run_for(10)
+    run.reseed(5)
+    first, second = (continuation(run.scenario, 500, seed, at_ms=0) for seed in range(2))
+    assert first.trace[-1] != second.trace[-1]
+
+
 def test_leader_is_certain_only_after_its_election():
     run = Cluster(3, seed=1)
     first = run.run_until_elected()

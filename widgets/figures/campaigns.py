@@ -1,6 +1,7 @@
 """The results of campaigns: how a measure depends on a parameter, and how it is distributed."""
 
 from collections.abc import Sequence
+from typing import Any
 
 import numpy as np
 import pandas as pd
@@ -67,17 +68,18 @@ def _share(values: "pd.Series[bool]") -> tuple[float, float, float]:
 
 
 def distributions(
-    table: pd.DataFrame, x: str, by: str | Sequence[str], published: Lines | None = None, log: bool = False, title: str = ""
+    table: pd.DataFrame, x: str, by: str | Sequence[str] = (), published: Lines | None = None, log: bool = False, title: str = ""
 ) -> Figure:
-    """The share of runs in which a measure was at most so high, with one line for each value of a parameter.
+    """The share of runs in which a measure was at most so high, with one line for each value of `by`.
 
     published: points to compare with, drawn in the colours of their lines. log: whether the horizontal axis is logarithmic.
     A line ends below 100 % if some runs have no value. Raises ConfigError for columns that the table does not have, and if `x` is a text.
     """
-    names = as_list(by) or [by]
+    given = as_list(by)
+    names: list[Any] = [by] if given is None else given
     check_columns(table, x, *names)
     traces = []
-    groups = table.groupby(names, sort=False, dropna=False)
+    groups = table.groupby(names, sort=False, dropna=False) if names else [((x,), table)]
     for colour, (cells, runs) in zip(COLOURS * len(table), groups, strict=False):
         label = ", ".join(map(str, cells))
         values = _numbers(runs[x])
@@ -95,4 +97,4 @@ def distributions(
     xaxis = {"title": x, "exponentformat": "none", "separatethousands": True, **(LOGARITHMIC if log else {}), **GRID}
     yaxis = {"title": "share of runs", "ticksuffix": " %", **GRID}
     title = title or ("lines: these runs; circles: published" if published else "")
-    return canvas(traces, title, height=380, showlegend=True, legend={"title": ", ".join(names)}, xaxis=xaxis, yaxis=yaxis)
+    return canvas(traces, title, height=380, showlegend=bool(names), legend={"title": ", ".join(names)}, xaxis=xaxis, yaxis=yaxis)

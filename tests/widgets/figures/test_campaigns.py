@@ -40,6 +40,11 @@ def test_distributions_show_published_points():
     assert three.y[-1] == 100
 
 
+def test_a_campaign_without_parameters_has_one_distribution():
+    (line,) = distributions(TABLE, "waited_ms").data
+    assert (line.x[0], line.x[-1], line.y[-1]) == (0, 199, 100)
+
+
 def test_random_points_and_runs_without_a_value_are_shown_as_they_are():
     """As from `draws`, and from runs in which nothing was committed."""
     table = pd.DataFrame({"loss": [0.9, 0.1, 0.5, 0.5], "latency_ms": pd.array([None, 10, 30, 30], dtype="Int64"), "size": [5, 3, 3, 5]})

@@ -36,12 +36,13 @@ def crash_leader(
     config: Config = PAPER_NETWORK,
     logs: Mapping[ServerId, str] = TWO_CANNOT_WIN,
     rules: Rules | None = None,
+    limit_ms: float = 1e7,
 ) -> Cluster:
     """A cluster in which a majority has just heard from a new leader, for `campaign(crash_leader, measure=downtime)`.
 
     The run begins when the leader, S1, sends heartbeats to all others. It crashes at a random time before the next ones. A follower's timer
     starts again when the heartbeat arrives. The heartbeat interval is half of the shortest timeout. The run ends when a majority, with
-    the new leader, has heard from it. Raises ConfigError.
+    the new leader, has heard from it. Raises ConfigError, and ConditionNotReached if nobody wins within `limit_ms`.
     """
     shortest, longest = check_range("timeout_ms", timeout_ms, minimum=SHORTEST_TIMEOUT_MS)
     if not isinstance(config, Config):
@@ -55,7 +56,7 @@ def crash_leader(
     heard = {server: _draw_delay_ms(config, random) for server in cluster.server_ids[1:]}
     cluster.run_to(max(heard.values()))
     cluster.set_timers({server: at_ms + random.uniform(shortest, longest) - cluster.now_ms for server, at_ms in heard.items()})
-    cluster.run_until_elected(limit_ms=1e7)
+    cluster.run_until_elected(limit_ms)
     while cluster.leader is None:  # until a majority follows it
         cluster.step()
     return cluster

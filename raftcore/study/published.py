@@ -36,6 +36,7 @@ def _lines(percents: tuple[int, ...], table: Mapping[Any, tuple[float, ...]]) ->
 FIGURE_16 = _lines(
     (1, 5, 10, 25, 50, 75, 90, 95, 99),
     {
+        "150–150": (13_779, 17_349, 19_847, 28_416, 40_882, 60_537, 84_150, 105_797, 258_150),
         "150–151": (114, 287, 434, 737, 1_198, 1_940, 3_132, 3_906, 5_982),
         "150–155": (93, 106, 119, 154, 287, 435, 607, 763, 1_224),
         "150–175": (90, 102, 107, 121, 141, 164, 291, 313, 463),
@@ -47,10 +48,7 @@ FIGURE_16 = _lines(
         "12–24": (17, 18, 20, 24, 30, 42, 52, 66, 87),
     },
 )
-"""Raft paper, Figure 16: 1,000 elections for each range of timeouts, by `timeout_ms`. The percentiles are from the raw data.
-
-The line 150–150 is missing: without randomness, only the irregular speed of real machines ends an election.
-"""
+"""Raft paper, Figure 16: percentiles of the raw data, by `timeout_ms`. Each line has 1,000 elections, but 150–150 has 100."""
 
 REFLOATED = _lines(
     (5, 25, 50, 75, 95, 99),

@@ -12,7 +12,9 @@ from raftcore.study.failover import SHORTEST_TIMEOUT_MS
 from raftcore.study.networks import normal
 from raftcore.study.parameters import Value
 from raftcore.trace.run import Run, require_run
+from raftcore.vocabulary.basic_types import CANDIDATE
 from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.messages import PreVote, RequestVote
 from raftcore.vocabulary.scalars import check_range
 
 NETWORK = replace(FIGURE_2, sync_ms=0.0, **normal(5, 3))
@@ -78,3 +80,22 @@ TIMERS = {
     "both": Rules(start_election=start_with_both),
 }
 """The four variants, for `grid(rules=TIMERS)`."""
+
+
+# ---- where the authors' simulator differs from Figure 2
+
+
+def refuse_as_candidate(me: NodeState, request: RequestVote | PreVote) -> bool:
+    """Let a candidate that is asked for its vote in a later term refuse, and wait as long as a follower. In Figure 2, it votes.
+
+    It replaces `hears_leader`, the only rule that is called before a server enters the later term.
+    """
+    if me.role is not CANDIDATE or not isinstance(request, RequestVote) or request.term <= me.current_term:
+        return False
+    me.become_follower(request.term)
+    me.reset_election_timer()
+    return True
+
+
+AUTHORS_TIMERS = {name: replace(rules, hears_leader=refuse_as_candidate) for name, rules in TIMERS.items()}
+"""The four variants with candidates as in the authors' simulator (github.com/heidihoward/ocaml-raft, lib/simulator.ml)."""

@@ -7,16 +7,16 @@ import pandas as pd
 import pytest
 from msgspec.structs import replace
 
-from raftcore import Cluster
+from raftcore import FIGURE_2, Cluster
 from raftcore.study.failover import ALL_CAN_WIN, PAPER_NETWORK, crash_leader, downtime
-from raftcore.study.formulas import expected_downtime, split_vote_rate
+from raftcore.study.formulas import earliest_timeout, expected_downtime, split_vote_rate
 from raftcore.study.log_repair import BACKTRACKING, messages_to_repair, repair_logs
 from raftcore.study.measures import availability
 from raftcore.study.partial_connectivity import NO_MAJORITY, lose_links
 from raftcore.study.published import FIGURE_16, REFLOATED, Line, compare
-from raftcore.study.refloated import TIMERS, elect_leader, election_time
+from raftcore.study.refloated import AUTHORS_TIMERS, TIMERS, elect_leader, election_time
 from raftcore.vocabulary.actions import Crash
-from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError
 
 
 def downtimes(timeout_ms: tuple[float, float], runs: int) -> pd.Series:
@@ -37,6 +37,27 @@ def test_elections_take_as_long_as_in_raft_refloated(timer, line, most):
     shortest, longest = map(float, line.split("–"))
     times = [election_time(elect_leader(seed, (shortest, longest), TIMERS[timer]))["downtime_ms"] for seed in range(60)]
     assert REFLOATED[timer, line].distance(pd.Series(times)) < most
+
+
+def test_equal_timeouts_may_split_every_vote():
+    with pytest.raises(ConditionNotReached, match="within 2,000 ms"):
+        crash_leader(0, (150, 150), limit_ms=2_000)
+
+
+def test_the_authors_candidates_come_closer_to_raft_refloated():
+    def distance(rules) -> float:
+        times = [election_time(elect_leader(seed, (150, 155), rules))["downtime_ms"] for seed in range(100)]
+        return REFLOATED["fixed", "150–155"].distance(pd.Series(times))
+
+    assert distance(AUTHORS_TIMERS["fixed"]) < 0.1 < distance(TIMERS["fixed"])
+
+
+def test_the_earliest_timeout_is_as_in_the_thesis():
+    clusters = [Cluster(4, seed, replace(FIGURE_2, election_timeout_ms=(100, 200)), checks=False) for seed in range(100)]
+    for cluster in clusters:
+        cluster.run_until(lambda view: view.messages)
+    mean_ms = sum(cluster.now_ms for cluster in clusters) / len(clusters)
+    assert mean_ms == pytest.approx(100 + 100 * earliest_timeout(4), abs=4)
 
 
 def test_formulas_of_the_thesis_agree_with_the_simulation():
@@ -74,7 +95,7 @@ def test_comparison_names_medians_and_distance():
     assert (row["runs"], row["median_ms"], row["published_ms"], row["ratio"]) == (3, 60, 30, 2)
     assert row["distance"] == pytest.approx(0.9 - 1 / 3)
     assert Line({50: 30, 90: 52}).distance(pd.Series([30, 31])) == pytest.approx(0.1)
-    with pytest.raises(ConfigError, match="there is no published line '1–2'; there are 150–151"):
+    with pytest.raises(ConfigError, match="there is no published line '1–2'; there are 150–150"):
         compare(table.assign(timeout_ms="1–2"), FIGURE_16)
     with pytest.raises(ConfigError, match="the table has no column 'size'"):
         compare(table, FIGURE_16, by="size")

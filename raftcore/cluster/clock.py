@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from heapq import heapify, heappop, heappush
+from itertools import repeat
 from math import inf
 from typing import Any, TypeAlias, TypeVar
 
@@ -46,7 +47,7 @@ class VirtualClock:
     def run(self, until_ms: float, limit: int) -> bool:
         """Make up to `limit` calls, up to and including `until_ms`, a finite time. Returns whether that time was reached."""
         queue, self._is_stopped = self.queue, False
-        for _ in range(limit):
+        for _ in repeat(None, limit):
             if queue[0][0] > until_ms:
                 return True
             self.now_ms, _, act, subject = heappop(queue)

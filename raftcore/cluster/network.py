@@ -260,7 +260,8 @@ class SimNetwork:
             flight = MessageSent(clock.now_ms, number, source, target, message, arrival_ms)
             if emit:
                 emit(flight)
-            clock.call_at(arrival_ms, direction.arrive, flight)
+            clock.planned = planned = clock.planned + 1
+            heappush(clock.queue, (arrival_ms, planned, direction.arrive, flight))
 
     def _send_through_faults(self, direction: _DirectedLink, flight: MessageSent) -> None:
         """Send a message over a faulty link. A duplicate arrives after its original, and later messages may overtake it."""

@@ -142,16 +142,16 @@ class RaftNode:
         if term > me.current_term:  # all servers, §5.1
             me.become_follower(term)
         match stimulus:
-            case Saved():
-                me.synced_index = me.log.last_index
-                if me.role is LEADER:
-                    self._advance_commit()
             case DeadlineReached():
                 self._handle_deadline()
             case ClientRequest():
                 self._answer_client_requests((stimulus,))
             case ProposalBatch():
                 self._answer_client_requests(stimulus.requests)
+            case Saved():
+                me.synced_index = me.log.last_index
+                if me.role is LEADER:
+                    self._advance_commit()
             case RequestVote() | RequestVoteReply() | PreVote() | PreVoteReply() | TimeoutNow():
                 self._step_election(stimulus)
             case InstallSnapshot() | InstallSnapshotReply() | SnapshotReady():

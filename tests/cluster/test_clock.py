@@ -43,3 +43,13 @@ def test_a_call_may_schedule_more_calls_for_the_same_time() -> None:
     clock.call_after(3.0, again, 2)
     clock.run(3.0, 100)
     assert seen == [(3.0, 2), (3.0, 1), (3.0, 0)]
+
+
+def test_a_limit_costs_nothing_and_a_call_may_stop_the_run() -> None:
+    clock, seen = VirtualClock(), []
+    clock.call_at(1.0, lambda _: clock.stop(), None)
+    clock.call_at(2.0, seen.append, 2.0)
+    assert not clock.run(10.0, 10**18)
+    assert seen == []
+    assert clock.run(10.0, 10**18)
+    assert seen == [2.0]

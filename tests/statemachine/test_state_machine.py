@@ -267,6 +267,19 @@ def test_equal_states_have_equal_snapshot_data() -> None:
     assert list(msgspec.msgpack.decode(one.snapshot_data(), type=SnapshotData).kv_store) == ["a", "b"]
 
 
+@pytest.mark.parametrize("is_restored", [False, True])
+@pytest.mark.parametrize("last_ms, active_at_ms", [(600.0, 500.0), (2_000.0, 100.0)], ids=["sessions are left", "all have expired"])
+def test_a_clock_that_is_behind_counts_only_without_later_sessions(is_restored: bool, last_ms: float, active_at_ms: float) -> None:
+    history = History()
+    history.open("C2", 500.0)
+    history.apply(Entry(1, at_ms=last_ms))
+    if is_restored:
+        data, history.machine = history.machine.snapshot_data(), machine_with()
+        history.machine.restore(data)
+    history.open("C3", 100.0)
+    assert history.machine.sessions[4].active_at_ms == active_at_ms
+
+
 def test_restored_session_expires_in_time() -> None:
     history = History()
     machine = machine_with()

@@ -124,20 +124,20 @@ class _Table:
 
     def add(self, server: int, at_ms: float, first_index: Index, entries: Sequence[EntryFields]) -> range:
         """Add rows for these entries, and return their numbers."""
-        count, unknown = len(entries), [nan] * len(entries)
-        self.entries += entries
-        self.server += [server] * count
-        self.index += range(first_index, first_index + count)
-        self.appended_at_ms += [at_ms] * count
-        self.committed_at_ms += unknown
-        self.applied_at_ms += unknown
-        self.removed_at_ms += unknown
-        self.removed_by += [None] * count
-        return range(len(self.entries) - count, len(self.entries))
+        first_row = len(self.entries)
+        for index, entry in enumerate(entries, first_index):
+            self.entries.append(entry)
+            self.server.append(server)
+            self.index.append(index)
+            self.appended_at_ms.append(at_ms)
+            self.committed_at_ms.append(nan)
+            self.applied_at_ms.append(nan)
+            self.removed_at_ms.append(nan)
+            self.removed_by.append(None)
+        return range(first_row, len(self.entries))
 
     def frame(self, servers: Sequence[str]) -> pd.DataFrame:
-        fields = zip(*self.entries, strict=True) if self.entries else ((),) * len(EntryFields._fields)
-        data: dict[str, Any] = dict(zip(EntryFields._fields, fields, strict=True))
+        data = {name: [entry[place] for entry in self.entries] for place, name in enumerate(EntryFields._fields)}
         return to_frame(LOG, data | vars(self) | {"server": CategoryValues.of(self.server, servers)})
 
 

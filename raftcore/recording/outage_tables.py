@@ -1,7 +1,7 @@
-"""The table of outages: times in which no leader could commit an entry.
+"""The table of outages: times in which no leader could commit an entry in time.
 
 A leader can commit while a majority of its configuration can append, sync and answer in time. By the paper's timing requirement (§5.6),
-a sync or a message that takes as long as an election timeout is too slow.
+a sync or a message that takes as long as an election timeout is too slow, although entries may still be committed late.
 """
 
 from collections.abc import Mapping

@@ -17,6 +17,7 @@ from msgspec.structs import asdict, replace
 from raftcore.atomic_files import save_atomically
 from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
+from raftcore.interrupts import Uninterrupted
 from raftcore.recording.election_tables import elections_frame, leaderships_frame, pre_votes_frame
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.exports import edn_lines, shiviz_lines
@@ -184,7 +185,7 @@ class Recording:
     @property
     @_document_columns
     def outages(self) -> pd.DataFrame:
-        """One row for each period in which no leader could commit an entry, in order of `from_ms`. The first begins with the run."""
+        """One row for each period in which no leader could commit an entry in time (§5.6), in order of `from_ms`, from the start."""
         return self._frame("outages", lambda rows: outages_frame(rows, self.scenario.config))
 
     @property
@@ -203,9 +204,9 @@ class Recording:
         with self._lock:
             rows = self._all_rows()
             if name not in self._frames:
-                with self.errors_name_file():
+                with self.errors_name_file(), Uninterrupted():  # pandas loses an interrupt that arrives while it compares dtypes
                     made = make(rows)
-                self._frames |= made if isinstance(made, dict) else {name: made}
+                    self._frames |= made if isinstance(made, dict) else {name: made}
             return self._frames[name].copy(deep=False)  # pandas copies on write, so the stored table never changes
 
     def _all_rows(self) -> EventRows:

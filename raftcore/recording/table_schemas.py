@@ -188,7 +188,7 @@ REMOVALS: Columns = {
 }
 
 OUTAGES: Columns = {
-    "from_ms": Column(TIME, "from when no leader could commit: no leader reached a majority that could save entries and reply in time"),
+    "from_ms": Column(TIME, "from when no leader reached a majority whose syncs and messages take less than an election timeout"),
     "to_ms": Column(TIME, "when it ended; none if it lasts when the recording ends"),
     "duration_ms": Column(TIME, "the duration"),
     "leader": Column(TEXT, "the leader before"),

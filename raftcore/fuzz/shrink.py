@@ -14,6 +14,7 @@ from typing import TypeAlias
 from msgspec import UNSET, msgpack
 from msgspec.structs import replace
 
+from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.cluster.cluster import AnyRules
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.fuzz.failure import Failure
@@ -61,9 +62,10 @@ def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
 def _run_passes(shrinking: "Shrinker", explicit_timeouts: bool) -> Failure:
     if explicit_timeouts:
         shrinking.make_timeouts_explicit()
+    is_liveness = shrinking.failure.violation.property in (CONVERGENCE, ANSWERED)
     while True:
         before = shrinking.failure
-        shrinking.try_simplifications(_with_constant_delays)
+        shrinking.try_simplifications(partial(_with_constant_delays, is_liveness=is_liveness))
         shrinking.remove_actions()
         shrinking.try_simplifications(_with_fewer_servers)
         shrinking.try_simplifications(_with_shorter_logs)
@@ -164,10 +166,13 @@ class Shrinker:
 # ---- simplifications
 
 
-def _with_constant_delays(scenario: Scenario) -> Iterator[Simplification]:
-    """With a constant delay, the delay of a message does not depend on how many messages were sent before it."""
+def _with_constant_delays(scenario: Scenario, is_liveness: bool) -> Iterator[Simplification]:
+    """With a constant delay, the delay of a message does not depend on how many messages were sent before it.
+
+    A failure of liveness gets no less than the mean delay. It may be a livelock, whose replay takes as much longer as messages are faster.
+    """
     shortest_ms, longest_ms = scenario.config.delay_ms
-    for step in range(DELAY_STEPS + 1 if shortest_ms < longest_ms else 0):
+    for step in range(DELAY_STEPS // 2 if is_liveness else 0, DELAY_STEPS + 1 if shortest_ms < longest_ms else 0):
         yield partial(_with_delay, round(shortest_ms + (longest_ms - shortest_ms) * step / DELAY_STEPS, 1))
 
 

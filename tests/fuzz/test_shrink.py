@@ -15,7 +15,7 @@ from raftcore.fuzz import silent
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import replay, run_seed
-from raftcore.fuzz.shrink import Shrinker, shrink
+from raftcore.fuzz.shrink import Shrinker, _run_passes, shrink
 from raftcore.server import Server
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import Recovered
@@ -55,6 +55,19 @@ def test_evidence_of_a_convergence_failure_is_its_kind() -> None:
     assert failure_of(Scenario(size=3, seed=1), NOBODY).evidence_kinds == ("no leader",)
     crash = Scenario(size=3, seed=1, actions=(Crash(1_000, "S1"),))
     assert failure_of(crash, Rulebook(server=StartsOnce)).evidence_kinds == ("down",)
+
+
+def test_shrinking_does_not_speed_up_the_messages_of_a_possible_livelock() -> None:
+    failure = failure_of(Scenario(size=2, seed=1, config=Config(delay_ms=(1.0, 31.0))), NOBODY)
+    tried = []
+
+    class Watching(Shrinker):
+        def try_scenario(self, scenario: Scenario) -> bool:
+            tried.append(scenario.config.delay_ms)
+            return super().try_scenario(scenario)
+
+    _run_passes(Watching(failure, NOBODY, silent), explicit_timeouts=False)
+    assert tried[0] == (16.0, 16.0)
 
 
 def test_shrinking_keeps_the_cause_of_a_convergence_failure() -> None:

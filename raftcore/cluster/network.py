@@ -260,7 +260,7 @@ class SimNetwork:
             flight = MessageSent(clock.now_ms, number, source, target, message, arrival_ms)
             if emit:
                 emit(flight)
-            clock.planned = planned = clock.planned + 1
+            clock.planned = planned = clock.planned + 1  # as above
             heappush(clock.queue, (arrival_ms, planned, direction.arrive, flight))
 
     def _send_through_faults(self, direction: _DirectedLink, flight: MessageSent) -> None:

@@ -8,6 +8,8 @@ import sys
 from collections.abc import Callable, Iterable, Iterator
 from importlib.metadata import version
 from io import BytesIO
+from tempfile import SpooledTemporaryFile
+from typing import IO
 from zlib import crc32
 
 import msgspec
@@ -34,6 +36,9 @@ _UNSEALED = b"0" * 8  # stands in for the checksum, a hexadecimal CRC-32, while 
 
 ROW_GROUP_EVENTS = 1 << 16
 """The events that are in memory as columns while a file is written."""
+
+SPOOLED_BYTES = 1 << 24
+"""A larger file waits on the disk while it is written, since the writer needs ten times the size of the header at the end."""
 
 ROWS_PER_BYTE = 0.5
 """The limit on events per byte of a file; normal files have one in ten bytes."""
@@ -107,20 +112,26 @@ def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:
 
 
 def _written(tables: Iterable[pa.Table], encode_header: Callable[[], bytes], compression: str) -> bytes:
-    file = BytesIO()
+    with SpooledTemporaryFile(SPOOLED_BYTES) as file:
+        _write(file, tables, encode_header, compression)
+        file.seek(0)
+        return sealed(BytesIO(file.read()))
+
+
+def _write(file: IO[bytes], tables: Iterable[pa.Table], encode_header: Callable[[], bytes], compression: str) -> None:
     with pq.ParquetWriter(
         file,
         _TYPED,
         compression=compression,
         compression_level=9 if compression == "zstd" else None,
         use_dictionary=list(STRING_COLUMNS),
+        data_page_version="1.0",  # parquet_pages.py reads no other
         write_statistics=False,  # nothing filters these files
     ) as writer:
         for table in tables:
             writer.write_table(table.cast(_TYPED))
         # metadata of the schema would be written twice
         writer.add_key_value_metadata({_HEADER: encode_header(), _CHECKSUM: _UNSEALED})
-    return sealed(file)
 
 
 def sealed(file: BytesIO) -> bytes:

@@ -185,7 +185,7 @@ class Recording:
     @property
     @_document_columns
     def outages(self) -> pd.DataFrame:
-        """One row for each period in which no leader could commit an entry in time (§5.6), in order of `from_ms`, from the start."""
+        """One row for each period in which no leader could commit in time (§5.6), in order of `from_ms`. The first begins with the run."""
         return self._frame("outages", lambda rows: outages_frame(rows, self.scenario.config))
 
     @property

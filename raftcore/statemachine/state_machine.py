@@ -37,8 +37,8 @@ class StateMachine:
         self._session_timeout_ms = session_timeout_ms
         # No session expires before this time, so the sessions are not checked earlier.
         self._none_expires_before_ms = inf
-        # When the last of the sessions was active. With real clocks, a new leader's may be behind the last one's; then this time counts
-        # for a session that is used, so that they stay in order of time.
+        # When a session was last active. A new leader's clock may be behind the old leader's. Then a session that is used gets this
+        # time, so that the sessions stay in order of time.
         self._latest_ms = -inf
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 NO_PARAMETERS: Sequence[Point] = ({},)
 
 FIRST_RUNS = 20
-"""A campaign ends if an exception ends each of its first runs: at least so many, and one for each point."""
+"""If so many runs at the beginning all raise an exception, the campaign ends. With more points than that, each point gets one run."""
 
 
 @checks_keywords

@@ -397,3 +397,12 @@ def test_nothing_is_pickled():
     sources = [path.read_text(encoding="utf-8") for path in Path(recording.__file__).parent.glob("*.py")]
     assert len(sources) > 5
     assert not any("pickle" in source for source in sources)
+
+
+def test_a_file_that_waits_on_the_disk_has_the_same_bytes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = Cluster(size=3)
+    cluster.run_for(1_000)
+    cluster.recording.save(tmp_path / "short.parquet")
+    monkeypatch.setattr(parquet_file, "SPOOLED_BYTES", 100)
+    cluster.recording.save(tmp_path / "long.parquet")
+    assert (tmp_path / "long.parquet").read_bytes() == (tmp_path / "short.parquet").read_bytes()

@@ -48,7 +48,7 @@ SILENCE_LIMIT_S = 20
 """A worker without a heartbeat for so long is killed: code that does not return holds its interpreter lock."""
 
 UNPACKING = Lock()
-"""The workers of other executors may have several threads."""
+"""Protects the user's modules while they are imported again and get their values. A worker of Dask may unpack in several threads."""
 
 
 def count_cores(cores: int | None) -> int:
@@ -93,7 +93,7 @@ def pack(work: object) -> bytes | None:
     states: dict[str, ModuleState] = {}
     while missing := needed - states.keys():
         name = min(missing)
-        states[name] = state_of(sys.modules[name], partial(_dump, needed=needed))
+        states[name] = state_of(sys.modules[name], partial(_dump, needed=needed), needed)
     return pickle.dumps((_this_process(), states, pickled))
 
 
@@ -313,7 +313,7 @@ def unpack(packed: bytes) -> Callable[[int], Result]:
 def _load(packed: bytes) -> object:
     process, states, pickled = pickle.loads(packed)  # noqa: S301  our own parent packed it
     if process != _this_process():
-        restore(states, partial(_dump, needed=set()))
+        restore(states)
     return pickle.loads(pickled)  # noqa: S301  the same
 
 

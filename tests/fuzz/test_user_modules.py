@@ -9,20 +9,30 @@ from typing import Any
 
 import pytest
 
-from raftcore.fuzz.worker_pool import map_seeds
+from raftcore.fuzz.worker_pool import map_seeds, pack
 from raftcore.study import LocalProcesses, campaign
 from raftcore.vocabulary.errors import ConfigError
 
 SETTINGS = """
-import enum, threading
+import enum, os, random, threading
 from dataclasses import dataclass
 from functools import cache
 from msgspec import Struct
+from raftcore import Config, Rules
 
 LOSS = 1
 TABLE = {"loss": 1}
 LOCK = threading.Lock()
 NOTHING = object()
+CONFIG, RULES = Config(), Rules()
+PAIR = ([1], 2)
+FIRST = PAIR[0]
+CURRENT = DEFAULTS = {"loss": 1}
+PROCESS = os.getpid()
+RNG = random.Random()
+draw = RNG.random
+is_nothing = lambda given: given is NOTHING
+LOG = None
 
 class Kind(enum.Enum):
     ONE = 1
@@ -45,6 +55,14 @@ def loss(given=NOTHING):
 def cached(): return LOSS
 
 def fixed(): return 1
+
+def is_missing(given=NOTHING, kinds=frozenset("abcdefgh")): return given is NOTHING
+
+class Holder:
+    def __init__(self, held): self.held, self.kinds = held, set("abcdefgh")
+
+HOLDER, OLD = Holder(TABLE), Holder(DEFAULTS)
+ALL = {"holder": HOLDER}
 """
 MODEL = """
 def loss():
@@ -78,6 +96,12 @@ CELLS = {
     "an item": "settings.TABLE['loss'] = 3\ndef work(seed): return settings.TABLE['loss']",
     "an attribute of a class": "settings.Limits.most = 3\ndef work(seed): return settings.Limits().most",
     "a function": "settings.fixed = lambda: 3\ndef work(seed): return settings.fixed()",
+    "a config": "settings.CONFIG = settings.Config(snapshot_every=3)\ndef work(seed): return settings.CONFIG.snapshot_every",
+    "a rule": "settings.RULES = settings.Rules(answer_request_vote=lambda me, ask: 3)\n"
+    "def work(seed): return settings.RULES.answer_request_vote(0, 0)",
+    "an item that an object holds": "settings.TABLE['loss'] = 3\ndef work(seed): return settings.HOLDER.held['loss']",
+    "a list in a tuple": "settings.FIRST[0] = 3\ndef work(seed): return settings.PAIR[0] is settings.FIRST and settings.FIRST[0]",
+    "one of two names": "settings.CURRENT = {'loss': 2}\ndef work(seed): return settings.CURRENT['loss'] + settings.OLD.held['loss']",
     "what a function reads": "settings.LOSS = 3\nloss = settings.loss\ndef work(seed): return loss()",
     "what a cached function reads": "settings.LOSS = 3\nloss = settings.cached\ndef work(seed): return loss()",
     "what an object reads": "settings.LOSS = 3\nlimits = settings.Limits()\ndef work(seed): return limits.loss",
@@ -91,6 +115,28 @@ CELLS = {
 @pytest.mark.parametrize("cell", CELLS.values(), ids=CELLS)
 def test_workers_see_a_change_of(cell: str) -> None:
     assert list(map_seeds(notebook(cell)["work"], [0], cores=2)) == [(0, 3)]
+
+
+UNCHANGED = {
+    "a sentinel": "def work(seed): return settings.is_missing() and settings.is_nothing(settings.NOTHING)",
+    "an alias": "def work(seed): return settings.ALL['holder'] is settings.HOLDER",
+    "a method of a generator": "def work(seed): return settings.draw.__self__ is settings.RNG",
+    "what was opened later": "settings.LOG = settings.LOCK\ndef work(seed): return settings.LOG is None",
+    "what each import makes anew": "here = settings.PROCESS\ndef work(seed): return settings.PROCESS == here",
+}
+
+
+@pytest.mark.usefixtures("file")
+@pytest.mark.parametrize("cell", UNCHANGED.values(), ids=UNCHANGED)
+def test_a_module_works_with(cell: str) -> None:
+    assert list(map_seeds(notebook(cell)["work"], [0], cores=2)) == [(0, True)]
+
+
+@pytest.mark.usefixtures("file")
+def test_large_objects_are_not_sent() -> None:
+    packed = pack(notebook("settings.DATA = bytes(1_000_000)\ndef work(seed): return settings.LOSS")["work"])
+    assert packed
+    assert len(packed) < 50_000
 
 
 def measured(names: dict[str, Any], executor: Any) -> int:
@@ -124,14 +170,21 @@ def test_a_value_that_was_edited_but_not_reloaded_stays(file: Path) -> None:
 def test_a_function_that_was_edited_but_not_reloaded_is_refused(file: Path) -> None:
     names = notebook(STUDY)
     file.write_text(SETTINGS.replace("return 1", "return 10"))
-    with pytest.raises(ConfigError, match=r"the file of mine\.settings\.fixed was edited after its import"):
+    with pytest.raises(ConfigError, match=r"mine\.settings\.fixed was edited after its import; call importlib\.reload\(mine\.settings\)"):
         measured(names, None)
 
 
+def test_a_new_comment_is_no_edit(file: Path) -> None:
+    names = notebook(STUDY)
+    file.write_text("# a comment" + SETTINGS.replace("    with LOCK", "    # another\n    with LOCK").replace("LOSS = 1", "\nLOSS = 1"))
+    assert measured(names, None) == 1
+
+
 @pytest.mark.usefixtures("file")
-def test_a_changed_value_that_cannot_be_sent_is_refused() -> None:
-    names = notebook(f"settings.TABLE['lock'] = settings.LOCK\n{STUDY}")
-    with pytest.raises(ConfigError, match=r"mine\.settings\.TABLE was set to an object that can't be sent"):
+@pytest.mark.parametrize("function", ["lambda lock=settings.LOCK: 1", "settings.draw"])
+def test_a_replaced_function_that_cannot_be_sent_is_refused(function: str) -> None:
+    names = notebook(f"settings.fixed = {function}\n{STUDY}")
+    with pytest.raises(ConfigError, match=r"mine\.settings\.fixed was set to an object that can't be sent"):
         measured(names, None)
 
 

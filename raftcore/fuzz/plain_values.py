@@ -1,0 +1,97 @@
+"""Tells values, for which an equal copy is as good as the original, from other objects, and makes one value equal to another."""
+
+import sys
+from collections.abc import Iterable
+from enum import Enum
+from functools import partial, reduce
+from itertools import chain, islice, repeat
+from numbers import Number
+from pathlib import PurePath
+from typing import Any, cast
+
+from msgspec import Struct, structs
+
+MAX_SIZE = 10_000
+"""Items and characters in one value. Values are sent with each batch of a campaign."""
+
+MUTABLE = (dict, list, set)
+
+
+def is_value(value: object) -> bool:
+    """Whether it is small, and consists only of values."""
+    found = contents(value)
+    size = len(found) + sum(len(it) for it in found if isinstance(it, str | bytes))
+    return size <= MAX_SIZE and all(_parts(it) is not None for it in found)
+
+
+def contents(value: object) -> list[object]:
+    """The object and what it contains, at any depth. Ends right after MAX_SIZE."""
+    found = [value]
+    for it in found:
+        found.extend(islice(_parts(it) or (), MAX_SIZE + 1 - len(found)))
+    return found
+
+
+def _parts(value: Any) -> Iterable[object] | None:
+    """What a value consists of; None for other objects."""
+    kind = type(value)
+    if value is None or _is_code_of_notebook(value):
+        return ()
+    if callable(value):
+        return () if _has_name(value) else None
+    if not (_has_name(kind) or _is_code_of_notebook(kind)):
+        return None
+    if isinstance(value, Number | str | bytes | range | PurePath | Enum):
+        return ()
+    if kind is dict:
+        return chain(value, value.values())
+    if kind in (list, set, frozenset) or isinstance(value, tuple):
+        return cast("Iterable[object]", value)
+    if isinstance(value, Struct):
+        return structs.astuple(value) if _is_frozen(value.__struct_config__) else None
+    return [object.__getstate__(value)] if _is_frozen(getattr(kind, "__dataclass_params__", None)) else None
+
+
+def _is_frozen(options: Any) -> bool:
+    return options is not None and bool(options.frozen and options.eq)
+
+
+def _is_code_of_notebook(value: object) -> bool:
+    """No import makes such a function or class, so its copy replaces nothing that should stay."""
+    function = value.func if isinstance(value, partial) else value
+    return callable(function) and getattr(function, "__module__", None) == "__main__"
+
+
+def _has_name(code: Any) -> bool:
+    """Whether another process finds this function or class by its name, and needs no copy."""
+    try:
+        return reduce(getattr, code.__qualname__.split("."), sys.modules[code.__module__]) is code
+    except (AttributeError, KeyError):
+        return False
+
+
+def is_equal(own: object, wanted: object) -> bool:
+    """Whether an object equals a value."""
+    return type(own) is type(wanted) and is_value(own) and own == wanted
+
+
+def updated(own: Any, wanted: Any, settled: dict[int, object]) -> object:
+    """What equals `wanted`: `own` if it does or can be changed in place, so that its other names see the change; else `wanted`.
+
+    settled: the objects that are right under another name and must not change, by their ids. It adds to them.
+    """
+    if is_equal(own, wanted):
+        settled.update((id(it), it) for it in contents(own))
+        return own
+    can_change = type(own) is type(wanted) and type(own) in MUTABLE and id(own) not in settled
+    if not can_change:
+        return wanted
+    settled[id(own)] = own
+    if isinstance(own, list):
+        own[:] = [updated(old, new, settled) for old, new in zip(chain(own, repeat(None)), wanted, strict=False)]
+        return own
+    if isinstance(own, dict):
+        wanted = {key: updated(own.get(key), new, settled) for key, new in wanted.items()}
+    own.clear()
+    own.update(wanted)
+    return own

@@ -8,7 +8,7 @@ from contextlib import suppress
 from multiprocessing import connection, get_context
 from multiprocessing.process import BaseProcess
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import mkdtemp
 from threading import enumerate as running_threads
 from threading import main_thread
 
@@ -22,7 +22,7 @@ from raftcore.grading.recorded_calls import recorded_calls
 from raftcore.grading.report import Grade, viewer
 from raftcore.grading.submissions.definitions import NotFound, find_function
 from raftcore.grading.submissions.isolation import PROCESSOR_S, isolate, limit_resources
-from raftcore.grading.submissions.scratch_folder import SCRATCH, flatten, work_in
+from raftcore.grading.submissions.scratch_folder import SCRATCH, remove_folder, work_in
 from raftcore.grading.submissions.source_text import read_submission
 from raftcore.stopwatch import Stopwatch
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, ControlError, RuleError
@@ -89,10 +89,10 @@ class GradingProcess:
             if FORK and thread is not main_thread():
                 thread.join()  # the watchdog of earlier calls, which ends by itself; a fork would not have it
         self._task = task
-        self._folder = TemporaryDirectory(prefix="raft-grading-", ignore_cleanup_errors=True)
+        self._folder = Path(mkdtemp(prefix="raft-grading-"))
         self._watch = Stopwatch()
         start = get_context("fork").Process if FORK else get_context("spawn").Process
-        self.process: BaseProcess = start(target=_work, args=(task, Path(self._folder.name)))
+        self.process: BaseProcess = start(target=_work, args=(task, self._folder))
         self.process.start()
 
     def has_ended(self) -> bool:
@@ -105,9 +105,8 @@ class GradingProcess:
     def outcome(self) -> Outcome:
         """What it left, or no points where it left nothing."""
         try:
-            folder = Path(self._folder.name)
-            points = msgspec.json.decode((folder / GRADE).read_bytes(), type=Grade)
-            replay = (folder / REPLAY).read_bytes() if (folder / REPLAY).is_file() else b""
+            points = msgspec.json.decode((self._folder / GRADE).read_bytes(), type=Grade)
+            replay = (self._folder / REPLAY).read_bytes() if (self._folder / REPLAY).is_file() else b""
         except (OSError, *UNREADABLE):
             return Outcome(self._task.student, no_points(EXERCISES[self._task.exercise], self._why_nothing()))
         else:
@@ -125,8 +124,7 @@ class GradingProcess:
         """End it, and remove its folder."""
         self.process.kill()
         self.process.join()
-        flatten(Path(self._folder.name, SCRATCH))
-        self._folder.cleanup()
+        remove_folder(self._folder)
 
 
 def _work(task: Task, folder: Path) -> None:

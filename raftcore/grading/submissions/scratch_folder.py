@@ -3,6 +3,7 @@
 import builtins
 import io
 import os
+import shutil
 import tempfile
 from contextlib import suppress
 from pathlib import Path
@@ -31,11 +32,20 @@ def work_in(scratch: Path) -> None:
     builtins.open = io.open = open_here  # type: ignore[assignment]  # it passes on all forms of the call
 
 
-def flatten(scratch: Path) -> None:
-    """Move all nested folders to the top. Python removes folders by recursion, which fails if a submission nests thousands."""
-    waiting = [] if scratch.is_symlink() else [scratch]
+def remove_folder(top: Path) -> None:
+    """Remove the folder of a process that has ended, as far as that is possible. Raises nothing, and follows no link."""
+    with suppress(OSError, RecursionError):
+        if not top.is_symlink():
+            _flatten(top)
+            shutil.rmtree(top, ignore_errors=True)
+
+
+def _flatten(top: Path) -> None:
+    """Unlock all nested folders and move them to the top. Python removes folders by recursion, which fails if there are thousands."""
+    top.chmod(0o700)
+    waiting = [top]
     while waiting:
         with suppress(OSError), os.scandir(waiting.pop()) as entries:
             for folder in [Path(entry) for entry in entries if entry.is_dir(follow_symlinks=False)]:
                 folder.chmod(0o700)
-                waiting.append(folder.rename(scratch / os.urandom(16).hex()))
+                waiting.append(folder.rename(top / os.urandom(16).hex()))

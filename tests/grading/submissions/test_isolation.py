@@ -32,6 +32,7 @@ attempt("writes a copy in its scratch folder", lambda: (folder / "secret").write
 attempt("makes a folder among the results", (folder / "own" / "replay").mkdir)
 attempt("makes a scratch folder", lambda: os.mkdir("logs"))
 attempt("links in its scratch folder", lambda: os.symlink(folder / "secret", "link"))
+attempt("locks its folder", lambda: os.fchmod(os.open("..", os.O_RDONLY), 0o500))
 attempt("lists", lambda: os.listdir(folder))
 attempt("links", lambda: os.symlink(folder / "secret", folder / "own" / "link"))
 attempt("connects", socket.socket)

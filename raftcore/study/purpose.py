@@ -1,6 +1,5 @@
 """What the rows of a campaign were made with. A dataset is continued only with the same functions, settings and rules."""
 
-import dis
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -14,7 +13,7 @@ from msgspec import Struct, structs
 
 from raftcore.study.parameters import Named, Point
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.source_lines import global_names, is_user_code
+from raftcore.vocabulary.source_lines import all_instructions, global_names, is_user_code
 
 
 def purpose_of(run: object, measure: object, parameters: Sequence[Point], tables: Iterable[str]) -> dict[str, str]:
@@ -95,13 +94,10 @@ def _attributes(value: ModuleType | type) -> dict[str, object]:
 
 def _imports(code: CodeType) -> Iterator[tuple[str, object]]:
     """The modules that a function imports itself."""
-    for step in dis.get_instructions(code):
+    for step in all_instructions(code):
         if step.opname == "IMPORT_NAME":
             with suppress(ImportError, ValueError):  # the function may handle that, or import relatively
                 yield step.argval, import_module(step.argval)
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from _imports(constant)
 
 
 def _is_of_user(kind: type) -> bool:

@@ -68,7 +68,7 @@ def global_names_across_modules(function: Callable[..., Any]) -> Iterator[tuple[
         current = waiting.pop()
         used = deque(global_names(current))
         codes = [code_of(it) for it in (current, *(value for _, value in used if isinstance(value, FunctionType)))]
-        attributes = {name for code in codes if code for name in _all_names(code)}
+        attributes = {step.argval for code in codes if code for step in all_instructions(code) if step.opcode in dis.hasname}
         modules = set[ModuleType]()
         while used:
             name, value = used.popleft()
@@ -76,22 +76,17 @@ def global_names_across_modules(function: Callable[..., Any]) -> Iterator[tuple[
             if isinstance(value, FunctionType) and value not in seen and is_user_code(value.__code__.co_filename):
                 seen.add(value)
                 waiting.append(value)
-            elif isinstance(value, ModuleType) and value not in modules and _is_user_module(value):
+            elif isinstance(value, ModuleType) and value not in modules and is_user_module(value):
                 modules.add(value)
                 used += [(f"{name}.{key}", it) for key, it in vars(value).items() if key in attributes]
 
 
-def _all_names(code: CodeType) -> Iterator[str]:
-    yield from code.co_names
+def all_instructions(code: CodeType) -> Iterator[dis.Instruction]:
+    """Its instructions, and then those of the functions and classes in it."""
+    yield from dis.get_instructions(code)
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
-            yield from _all_names(constant)
-
-
-def _is_user_module(module: ModuleType) -> bool:
-    """Whether it is the user's, or a package without a file."""
-    file = getattr(module, "__file__", None)
-    return is_user_code(file) if file else hasattr(module, "__path__")
+            yield from all_instructions(constant)
 
 
 def frames_of(trace: TracebackType | None) -> Iterator[TracebackType]:
@@ -110,3 +105,10 @@ def user_frame(trace: TracebackType) -> TracebackType:
 def is_user_code(filename: str) -> bool:
     """Whether a file belongs neither to this project nor to a library."""
     return not filename.startswith((PACKAGE_DIR, *LIBRARY_DIRS)) and "site-packages" not in filename
+
+
+def is_user_module(module: ModuleType) -> bool:
+    """The same for a module. A package without a file is judged by its folders."""
+    file = getattr(module, "__file__", None)
+    places = [file] if file else getattr(module, "__path__", None)
+    return places is not None and all(map(is_user_code, places))

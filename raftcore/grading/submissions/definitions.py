@@ -23,6 +23,7 @@ from raftcore.grading.exercise import Exercise
 from raftcore.grading.submissions.source_text import Cell
 from raftcore.grading.submissions.submitted_modules import SubmittedModules
 from raftcore.vocabulary.keywords import shortened
+from raftcore.vocabulary.source_lines import all_instructions
 
 MODULE = "submission"
 
@@ -103,7 +104,8 @@ def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
                 continue
             is_empty = isinstance(node, ast.FunctionDef) and (ast.dump(node) in given or all(map(_does_nothing, node.body)))
             stored = {step.argval for step in dis.get_instructions(code) if step.opname in ("STORE_NAME", "STORE_GLOBAL")}
-            yield Statement(cell.file, node, code, frozenset(stored), frozenset(_read(code)), frozenset(_changed(node)), is_empty)
+            read = {step.argval for step in all_instructions(code) if step.opname in ("LOAD_NAME", "LOAD_GLOBAL")}
+            yield Statement(cell.file, node, code, frozenset(stored), frozenset(read), frozenset(_changed(node)), is_empty)
 
 
 def _changed(node: ast.stmt) -> Iterator[str]:
@@ -118,15 +120,6 @@ def _changed(node: ast.stmt) -> Iterator[str]:
                 part = part.value
             if isinstance(part, ast.Name):
                 yield part.id
-
-
-def _read(code: CodeType) -> Iterator[str]:
-    for step in dis.get_instructions(code):
-        if step.opname in ("LOAD_NAME", "LOAD_GLOBAL"):
-            yield step.argval
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from _read(constant)
 
 
 def _does_nothing(node: ast.stmt) -> bool:

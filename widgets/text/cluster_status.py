@@ -101,11 +101,16 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
 
 
 def _followers_text(leader: ServerView, followers: set[ServerId]) -> str:
-    """How many of the other voters follow the leader."""
+    """How many of the other voters follow the leader. The groups of a joint configuration include it, as in the ring."""
     others = [name for name in leader.configuration.all_voters if name != leader.id]
     if followers.issuperset(others):
         return FEW_FOLLOW.get(len(others), f"All {len(others)} other servers follow it")
+    if leader.configuration.is_joint:
+        old, new = quorums(leader.configuration, {leader.id, *followers})
+        return f"{tally([old])} old and {tally([new])} new voters support it"
     count = len(followers.intersection(others))
+    if not count:
+        return "No other server follows it"
     return f"{count} of the {len(others)} other servers follow{'s' * (count == 1)} it"
 
 

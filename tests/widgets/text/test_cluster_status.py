@@ -33,8 +33,14 @@ def without_links(view: ClusterView, *sides: str) -> ClusterView:
 
 
 FIVE = (leader(), *map(follower, ("S2", "S3", "S4", "S5")))
+JOINT = Configuration(("S1", "S2", "S3"), next_voters=("S2", "S4", "S5"))
 
 CASES = {
+    "S1 leads term 2. No other server follows it.": (cluster_view(leader(quorum_heard_ms=900.0), server("S2", 2)), "calm"),
+    "S1 leads term 2. 2 of 3 old and 3 of 3 new voters support it; S3 is crashed. Old and new voters each need a majority. §6": (
+        cluster_view(*(replace(it, configuration=JOINT, alive=it.id != "S3") for it in FIVE)),
+        "calm",
+    ),
     "S1 leads term 2. All 4 other servers follow it.": (cluster_view(*FIVE), "calm"),
     "S1 leads term 2. Both other servers follow it.": (cluster_view(*FIVE[:3]), "calm"),
     "S1 leads term 2. The other server follows it.": (cluster_view(*FIVE[:2]), "calm"),

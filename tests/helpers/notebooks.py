@@ -1,6 +1,7 @@
 """The labs' notebooks, as source code."""
 
 import json
+from pathlib import Path
 from typing import Any
 
 from helpers.paths import ROOT
@@ -40,3 +41,9 @@ def names_after(code: str) -> dict[str, Any]:
         names["lab"].close()
         dock_pane.close()
     return names
+
+
+def write_notebook(path: Path, *cells: str, kind: str = "code") -> Path:
+    made = [{"cell_type": kind, "source": cell.splitlines(keepends=True)} for cell in cells]
+    path.write_text(json.dumps({"cells": made}))
+    return path

@@ -2,18 +2,17 @@
 
 import json
 import re
-from collections.abc import Callable
 from io import BytesIO
 from math import inf, nan
 from pathlib import Path
 from random import Random
 
-import msgspec
 import numpy as np
 import pandas as pd
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
+from helpers.forged_files import forged, refused, with_column
 from helpers.recorded_runs import run_of
 
 from raftcore import Cluster, diff, recording
@@ -124,14 +123,6 @@ def good(tmp_path_factory) -> bytes:
 REFUSED = r"is damaged|is a damaged|is cut off|is not a recording|but not a recording"
 
 
-def refused(path, data: bytes) -> str:
-    path.write_bytes(data)
-    with pytest.raises(FileError) as caught:
-        Recording.load(path)
-    assert str(caught.value).startswith(str(path))
-    return str(caught.value)
-
-
 def test_a_truncated_file_is_refused(good, tmp_path):
     for length in (4, 5, 11, 12, 100, len(good) // 2, len(good) - 4, len(good) - 1):
         assert "is cut off: it ends after" in refused(tmp_path / "run.parquet", good[:length])
@@ -165,17 +156,6 @@ def test_other_parquet_files_are_refused(tmp_path):
     pd.DataFrame({"at_ms": [1.0]}).to_parquet(tmp_path / "other.parquet")
     error = refused(tmp_path / "run.parquet", (tmp_path / "other.parquet").read_bytes())
     assert "is a Parquet file, but not a recording of this lab" in error
-
-
-def forged(data: bytes, change: Callable[[pa.Table], pa.Table] = lambda table: table, group_rows: int | None = None, **changes) -> bytes:
-    """The same file with other columns and another header, sealed as if the lab had written it so."""
-    table, header = from_parquet(data, "good")
-    said = json.dumps(json.loads(msgspec.json.encode(header)) | changes).encode()
-    file = BytesIO()
-    with pq.ParquetWriter(file, table.schema, compression="zstd", write_statistics=False) as writer:
-        writer.write_table(change(table), group_rows)
-        writer.add_key_value_metadata({b"raftlab": said, b"raftlab_checksum": b"0" * 8})
-    return sealed(file)
 
 
 def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
@@ -226,17 +206,6 @@ def test_a_malformed_header_is_refused(said, good, tmp_path):
 # ---- what would take too much memory, and junk in columns
 
 
-def with_column(name: str, *values: object) -> Callable[[pa.Table], pa.Table]:
-    """Another value in the first rows of a column."""
-
-    def change(table: pa.Table) -> pa.Table:
-        field = table.schema.field(name)
-        column = pa.array([*values, *table.column(name).to_pylist()[len(values) :]][: len(table)], field.type)
-        return table.set_column(table.schema.get_field_index(name), field, column)
-
-    return change
-
-
 def test_a_small_file_with_millions_of_events_is_refused_before_it_is_unpacked(good, tmp_path):
     count = 3_000_000
     codes = pa.array(np.zeros(count, np.int32))
@@ -248,44 +217,6 @@ def test_a_small_file_with_millions_of_events_is_refused_before_it_is_unpacked(g
     before = pa.total_allocated_bytes()
     assert "3,000,000 events" in refused(tmp_path / "run.parquet", data)
     assert pa.total_allocated_bytes() - before < 10_000_000
-
-
-def test_a_small_file_with_very_long_texts_is_refused_before_it_is_unpacked(good, tmp_path):
-    table, _ = from_parquet(good, "good")
-    texts = pa.chunked_array([pa.array([b"x" * 10_000_000], pa.binary())] * 40)
-    many = pa.concat_tables([table.slice(0, 1)] * 40).set_column(len(SCHEMA) - 1, SCHEMA.field("rest"), texts)
-    data = forged(good, lambda _: many, events=40)
-    assert len(data) < 1_000_000
-    assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", data)
-
-
-def test_a_long_value_that_a_dictionary_repeats_is_refused_before_it_is_unpacked(good, tmp_path):
-    table, _ = from_parquet(good, "good")
-    texts = pa.chunked_array([pa.array([b"x" * 500_000], pa.binary())] * 600)
-    many = pa.concat_tables([table.slice(0, 1)] * 600).set_column(len(SCHEMA) - 1, SCHEMA.field("rest"), texts)
-    assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", forged(good, lambda _: many, events=600))
-
-
-def test_the_unpacked_size_is_not_taken_from_the_index(good, tmp_path, monkeypatch):
-    monkeypatch.setattr(parquet_file, "UNPACKED_ALWAYS", 0)
-    data = forged(good, lambda table: with_column("rest", b"x" * 1_500_000)(table.slice(0, 1)), events=1)
-    size = pq.ParquetFile(BytesIO(data)).metadata.row_group(0).column(len(SCHEMA) - 1).total_uncompressed_size
-    said = bytes((2 * size >> shift) & 127 | 128 * (shift < 21) for shift in (0, 7, 14, 21))  # as Thrift writes it
-    assert data.count(said) == 1
-    checksum = pq.ParquetFile(BytesIO(data)).metadata.metadata[b"raftlab_checksum"]
-    lying = sealed(BytesIO(data.replace(said, b"\x82\x80\x80\x00").replace(checksum, b"0" * 8)))
-    assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", lying)
-
-
-def test_a_damaged_index_entry_does_not_abort_the_process(good, tmp_path):
-    data = forged(good)
-    checksum = pq.ParquetFile(BytesIO(data)).metadata.metadata[b"raftlab_checksum"]
-    end_of_encodings = data.index(b"\x15\x02\x00\x00", data.index(b"\x19\x18\x05at_ms")) + 3
-    histogram = b"\x3c\x29\x46\x00\x00\x00\x00\x00"  # of four repetition levels, in a column that has one
-    changed = data[:end_of_encodings] + histogram + data[end_of_encodings:-8]
-    length = int.from_bytes(data[-8:-4], "little") + len(histogram)
-    damaged = changed.replace(checksum, b"0" * 8) + length.to_bytes(4, "little") + b"PAR1"
-    assert "histogram" in refused(tmp_path / "run.parquet", sealed(BytesIO(damaged)))
 
 
 def test_a_name_that_is_no_utf_8_is_refused(good, tmp_path):

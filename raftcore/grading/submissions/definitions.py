@@ -10,7 +10,7 @@ import ast
 import dis
 import linecache
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -79,8 +79,8 @@ def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
     name, file = found
     modules = SubmittedModules(cells, file, partial(_execute_module, exercise))
     sys.meta_path.insert(0, modules)
-    needed = _needed(_without_hidden(statements, file, modules), name, modules)
-    function: Callable[..., Any] = _execute(needed, exercise, file)[name]
+    needed = _needed(_seen_from(file, statements, modules), name, modules)
+    function: Callable[..., Any] = _execute(needed, exercise, file, modules.package_of(file))[name]
     if not callable(function):
         raise NotFound(f"{name} is not a function.")
     return function
@@ -126,15 +126,20 @@ def _does_nothing(node: ast.stmt) -> bool:
     return isinstance(node, ast.Pass | ast.Raise) or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))
 
 
-def _last(statements: list[Statement], name: str, *, written: bool = False) -> int | None:
+def _last(statements: list[Statement], name: str, modules: Container[str] = (), *, written: bool = False) -> int | None:
     """The position of the last statement that binds a name, or None.
 
-    A function that is written in the submission comes before an import, which may be from another submitted file, and before an empty one.
-    written: accept nothing else.
+    A function that is written in the submission comes before an empty one, and before an import, since that file may have been renamed.
+    written: accept nothing else. modules: the submitted ones, whose imports count as written.
     """
     found = [position for position, it in enumerate(statements) if name in it.binds]
-    best = [position for position in found if not statements[position].is_import and not statements[position].is_empty]
+    filled = [position for position in found if not statements[position].is_empty]
+    best = [position for position in filled if not _is_foreign_import(statements[position], modules)]
     return next(reversed(best if best or written else found), None)
+
+
+def _is_foreign_import(statement: Statement, modules: Container[str]) -> bool:
+    return statement.is_import and not any(it in modules for it in _imported(statement.node))
 
 
 def _imported(node: ast.stmt) -> Iterator[str]:
@@ -146,12 +151,16 @@ def _imported(node: ast.stmt) -> Iterator[str]:
             yield from (it.module, *(f"{it.module}.{alias.name}" for alias in it.names))
 
 
-def _without_hidden(statements: list[Statement], file: Path, modules: SubmittedModules) -> list[Statement]:
-    """Leave out what imported files do with names that the function's own file has too: each module has its own names."""
+def _seen_from(file: Path, statements: list[Statement], modules: SubmittedModules) -> list[Statement]:
+    """The statements, with those that count most at the end: of other files, of imported ones, and of the function's own file.
+
+    Leaves out what imported files do with names that the own file has too: each module has its own names.
+    """
     own = [it for it in statements if it.file == file and not it.is_empty]
     names = {name for it in own for name in it.binds}
     imported = {modules.file_of(module) for it in statements for module in _imported(it.node)} - {file}
-    return [it for it in statements if it.file not in imported or names.isdisjoint(it.binds | it.changes)]
+    seen = [it for it in statements if it.file not in imported or names.isdisjoint(it.binds | it.changes)]
+    return sorted(seen, key=lambda it: (it.file == file, it.file in imported))
 
 
 def _needed(statements: list[Statement], name: str, modules: SubmittedModules) -> Iterable[Statement]:
@@ -162,13 +171,12 @@ def _needed(statements: list[Statement], name: str, modules: SubmittedModules) -
     visited = {*needed}
 
     def visit(name: str, before: int, *, written: bool = False) -> None:
-        position = _last(statements[:before], name, written=written)
+        position = _last(statements[:before], name, () if written else modules, written=written)
         if position is None:
             return
         if position not in visited:
             add(position)
-        is_library = statements[position].is_import and not any(it in modules for it in _imported(statements[position].node))
-        if position in needed and not is_library:
+        if position in needed and not _is_foreign_import(statements[position], modules):
             for later in range(position + 1, before):
                 if name in statements[later].changes and later not in visited:
                     add(later)
@@ -206,9 +214,10 @@ def _execute_module(exercise: Exercise, cell: Cell, module: ModuleType) -> None:
             exec(statement.code, names)  # noqa: S102  this is what the process was made for
 
 
-def _execute(statements: Iterable[Statement], exercise: Exercise, file: Path) -> dict[str, Any]:
+def _execute(statements: Iterable[Statement], exercise: Exercise, file: Path, package: str) -> dict[str, Any]:
     """The names after these statements. Raises NotFound."""
     module = sys.modules[MODULE] = ModuleType(MODULE)  # where dataclasses look for the types of their fields
+    module.__package__ = package
     names = _give_names(module, exercise, file)
     for statement in statements:
         try:

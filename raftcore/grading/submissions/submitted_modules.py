@@ -32,13 +32,18 @@ class SubmittedModules(MetaPathFinder, Loader):
             self._files.setdefault(".".join(parts).removesuffix(".__init__"), cell)
             self._packages.update(".".join(parts[:length]) for length in range(1, len(parts)))
 
-    def __contains__(self, name: str) -> bool:
+    def __contains__(self, name: object) -> bool:
         """Whether a module or package of this name was submitted."""
         return name in self._files or name in self._packages
 
     def file_of(self, name: str) -> Path | None:
         """The submitted file of a module, if there is one."""
         return self._files[name].file if name in self._files else None
+
+    def package_of(self, file: Path) -> str:
+        """The package at which the relative imports of a file begin; "" if there is none."""
+        name = max((name for name, cell in self._files.items() if cell.file == file), key=len, default="")
+        return name if name in self._packages else name.rpartition(".")[0]
 
     def find_spec(self, name: str, _path: object = None, _target: object = None) -> ModuleSpec | None:
         """How to load a submitted module; None for all others."""

@@ -59,3 +59,29 @@ def test_a_syntax_error_in_an_imported_file_is_named(tmp_path: Path) -> None:
     (tmp_path / "tools.py").write_text("LIMIT = (")
     with pytest.raises(NotFound, match=r"Line 1 of tools\.py has a syntax error"):
         find_function(read_submission([notebook, tmp_path / "tools.py"]), EXERCISE)
+
+
+@pytest.mark.parametrize(
+    "cells",
+    [
+        ("LIMITS = [7]", "def limit(): return LIMITS[-1]"),
+        ("from tools import limit",),
+        ("from tools import *",),
+        ("def limit(): return 0", "from tools import limit"),
+    ],
+    ids=["written", "imported", "imported with all names", "moved to a file"],
+)
+def test_other_files_may_use_the_same_names(cells: tuple[str, ...], tmp_path: Path) -> None:
+    write_notebook(tmp_path / "01.ipynb", *cells, "def answer_request_vote(me, ask): return limit()")
+    write_notebook(tmp_path / "02.ipynb", "LIMITS = [1]", "LIMITS.append(2)", "def limit(): return 3")
+    (tmp_path / "tools.py").write_text("def limit(): return 7")
+    (tmp_path / "tools_old.py").write_text("def limit(): return 4")
+    assert find_function(read_submission(sorted(tmp_path.iterdir())), EXERCISE)(1, 2) == 7
+
+
+def test_a_function_in_a_package_may_import_relatively(tmp_path: Path) -> None:
+    write_notebook(tmp_path / "01.ipynb", "from lib.vote import answer_request_vote")
+    (tmp_path / "lib").mkdir()
+    (tmp_path / "lib" / "sums.py").write_text("LIMIT = 7")
+    (tmp_path / "lib" / "vote.py").write_text("from . import sums\ndef answer_request_vote(me, ask): return sums.LIMIT")
+    assert find_function(read_submission(sorted(tmp_path.rglob("*.*"))), EXERCISE)(1, 2) == 7

@@ -82,7 +82,7 @@ def _parts(value: object) -> Iterable[object] | None:
         case _ if _is_of_user(type(value)):
             return type(value), value.__getstate__()
     for convert in ("to_dict", "tolist"):  # of pandas and numpy, whose `repr` leaves out most of a long table
-        if callable(getattr(value, convert, None)) and not isinstance(value, type):
+        if callable(getattr(type(value), convert, None)):
             return [getattr(value, convert)()]
     return None
 

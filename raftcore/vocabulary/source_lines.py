@@ -11,6 +11,7 @@ from types import CodeType, FunctionType, ModuleType, TracebackType
 from typing import Any
 
 PACKAGE_DIR = str(sys.modules["raftcore"].__file__).removesuffix("__init__.py")
+WIDGETS_DIR = "widgets".join(PACKAGE_DIR.rsplit("raftcore", 1))
 LIBRARY_DIRS = (sysconfig.get_paths()["stdlib"], "<frozen ")
 
 PARENT_CELLS: dict[str, str] = {}
@@ -57,7 +58,7 @@ def global_names(function: Callable[..., Any]) -> Iterator[tuple[str, Any]]:
             if step.opname in ("LOAD_GLOBAL", "LOAD_NAME", "IMPORT_NAME"):
                 value = names.get(step.argval)
                 yield step.argval, value
-                if getattr(value, "__globals__", None) is names:
+                if callable(value) and getattr(value, "__globals__", None) is names:
                     waiting.append(code_of(value))
 
 
@@ -104,7 +105,7 @@ def user_frame(trace: TracebackType) -> TracebackType:
 
 def is_user_code(filename: str) -> bool:
     """Whether a file belongs neither to this project nor to a library."""
-    return not filename.startswith((PACKAGE_DIR, *LIBRARY_DIRS)) and "site-packages" not in filename
+    return not filename.startswith((PACKAGE_DIR, WIDGETS_DIR, *LIBRARY_DIRS)) and "site-packages" not in filename
 
 
 def is_user_module(module: ModuleType) -> bool:

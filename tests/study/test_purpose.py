@@ -30,6 +30,8 @@ SCRIPTS = {
     "a context manager": "from contextlib import contextmanager\n@contextmanager\ndef loss(): yield 0.1\ndef run(seed): return loss()",
     "a cached function": "from functools import cache\n@cache\ndef run(seed): return 0.1",
     "rules": "from raftcore import Rules\nRULES = Rules(has_lost_majority=lambda me: 0.1)\ndef run(seed): return RULES",
+    "a dictionary with attributes": "class D(dict):\n    __getattr__ = dict.__getitem__\nLINK = D(loss=0.1)\ndef run(seed): return LINK",
+    "a module with type hints": "from numpy.typing import NDArray\nLOSS = 0.1\ndef run(seed): return LOSS, NDArray",
     "a long array": "import numpy\nLOSS = numpy.full(5000, 0.5)\nLOSS[2500] = 0.1\ndef run(seed): return LOSS",
     "a long table": "import pandas\nLOSS = pandas.DataFrame({'loss': [0.5] * 500 + [0.1] + [0.5] * 500})\ndef run(seed): return LOSS",
 }
@@ -84,3 +86,8 @@ def test_equal_values_have_the_same_text():
     assert source_of(circle) == source_of(circle)
     assert source_of((str, int, str)) != source_of((str, int, int))
     assert " at 0x" not in source_of(np.random.default_rng(1))
+
+
+def test_the_code_of_this_lab_is_not_described(run_of: Callable[[str], Any]) -> None:
+    """Otherwise a new version of it would end a dataset."""
+    assert "def " not in source_of(run_of("from widgets.figures import sweep as run"))

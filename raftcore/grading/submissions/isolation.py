@@ -58,7 +58,8 @@ X32_CALLS = 0x40000000
 
 class Machine:
     """System calls of a processor. refused: socket, connect, execve, execveat, fork, vfork, kill, tkill, rt_sigqueueinfo,
-    rt_tgsigqueueinfo, ptrace, process_vm_readv, process_vm_writev, chmod, fchmod, fchmodat, pidfd_send_signal, io_uring_setup, fchmodat2.
+    rt_tgsigqueueinfo, ptrace, process_vm_readv, process_vm_writev, chmod, fchmod, fchmodat, pidfd_send_signal, io_uring_setup, fchmodat2,
+    and setxattr in its four forms, since an access control list changes the permissions of a file too.
     """
 
     def __init__(self, architecture: int, clone: int, tgkill: int, refused: tuple[int, ...]) -> None:
@@ -66,8 +67,10 @@ class Machine:
 
 
 MACHINES = {
-    "x86_64": Machine(0xC000003E, 56, 234, (41, 42, 59, 322, 57, 58, 62, 200, 129, 297, 101, 310, 311, 90, 91, 268, 424, 425, 452)),
-    "aarch64": Machine(0xC00000B7, 220, 131, (198, 203, 221, 281, 129, 130, 138, 240, 117, 270, 271, 52, 53, 424, 425, 452)),
+    "x86_64": Machine(
+        0xC000003E, 56, 234, (41, 42, 59, 322, 57, 58, 62, 200, 129, 297, 101, 310, 311, 90, 91, 268, 424, 425, 452, 188, 189, 190, 463)
+    ),
+    "aarch64": Machine(0xC00000B7, 220, 131, (198, 203, 221, 281, 129, 130, 138, 240, 117, 270, 271, 52, 53, 424, 425, 452, 5, 6, 7, 463)),
 }
 CLONE3 = 435
 

@@ -18,6 +18,7 @@ from io import BytesIO
 from itertools import chain, islice
 from multiprocessing import get_context, parent_process
 from multiprocessing.connection import Connection
+from pkgutil import resolve_name
 from threading import Event, Lock, Thread
 from types import CodeType, FrameType
 from typing import Any, ClassVar, Generic, TypeVar, cast
@@ -46,6 +47,9 @@ HEARTBEAT_S = 1
 
 SILENCE_LIMIT_S = 20
 """A worker without a heartbeat for so long is killed: code that does not return holds its interpreter lock."""
+
+GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}
+"""What `random.seed` and `numpy.random.seed` change. After `from random import gauss`, a copy of it would ignore the seed."""
 
 UNPACKING = Lock()
 """Protects the user's modules while they are imported again and get their values. A worker of Dask may unpack in several threads."""
@@ -124,7 +128,10 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
         self._needed = needed
 
     def reducer_override(self, value: object) -> object:
-        """Note the user's modules that are needed for what cloudpickle does not copy."""
+        """Note the user's modules that are needed for what cloudpickle does not copy. The generators of libraries are not copied."""
+        for module, name in GENERATORS.items():
+            if module in sys.modules and value is getattr(sys.modules[module], name, self):
+                return resolve_name, (f"{module}:{name}",)
         reduced = super().reducer_override(value)
         if reduced is NotImplemented:
             self._needed.update(modules_needed(value))

@@ -196,3 +196,25 @@ def test_threads_leave_the_modules_of_the_notebook_alone() -> None:
             names["settings"].LOSS = loss
             assert measured(names, threads) == loss
     assert import_module("mine.settings") is names["settings"]
+
+
+DRAWS = """
+import random, numpy
+from random import gauss, random as share
+from numpy.random import rand
+
+def work(seed):
+    random.seed(seed), numpy.random.seed(seed)
+    return gauss(0, 1), share(), rand()
+"""
+
+
+@pytest.mark.usefixtures("file")
+def test_imported_functions_of_a_generator_follow_its_seed() -> None:
+    work = notebook(DRAWS)["work"]
+    assert list(map_seeds(work, [7], cores=2)) == [(7, work(7))]
+
+
+def test_what_an_import_adds_to_another_module_is_there_once(file: Path) -> None:
+    file.with_name("model.py").write_text("from . import settings\nsettings.TABLE['loss'] += 2")
+    assert list(map_seeds(notebook("def work(seed): return model.settings.TABLE['loss']")["work"], [0], cores=2)) == [(0, 3)]

@@ -18,8 +18,8 @@ LONG_S = 60.0
 """A benchmark that has taken so long is not repeated."""
 
 NAMES = (
-    "messages", "commands", "live", "checks", "scaling", "time_travel", "live_lab", "failover", "memory", "recording", "linearizability",
-    "explore", "studies", "search",
+    "messages", "commands", "live", "checks", "growth", "scaling", "time_travel", "live_lab", "failover", "memory", "recording",
+    "linearizability", "explore", "studies", "search",
 )  # fmt: skip
 
 

@@ -145,8 +145,7 @@ def measurements() -> list[Measurement]:
         node.destroy()
     compared = f"PySyncObj {theirs:,.0f}"
     return [
-        Measurement("commands/s, 100 in flight", f"{own:,.0f}", compared, own / theirs, "≥ 4", own / theirs >= 4),
-        Measurement("  the same, as an absolute target", f"{own:,.0f}", "", None, "150,000", own >= 150_000),
+        Measurement("commands/s, 100 in flight", f"{own:,.0f}", compared, own / theirs, "≥ 8", own / theirs >= 8),
         Measurement("  with random delays", f"{with_jitter:,.0f}", compared, with_jitter / theirs, "", None),
-        Measurement("  through 100 clients", f"{clients:,.0f}", compared, clients / theirs, "", None),
+        Measurement("  through 100 clients", f"{clients:,.0f}", compared, clients / theirs, "≥ 3", clients / theirs >= 3),
     ]

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from bench.measurement import Measurement
+from bench.measurement import Measurement, at_most
 from raftcore.checks.linearizability import KEY_VALUE, REGISTER, check, read_jepsen, read_kv
 
 FOLDER = Path(os.environ.get("RAFT_LAB_DATA", Path(__file__).parents[1] / "../shared/data")) / "porcupine"
@@ -42,7 +42,8 @@ def measure(row: dict[str, str]) -> Timing:
 
 def measurements() -> list[Measurement]:
     if not FOLDER.is_dir():
-        return [Measurement("linearizability: histories", "data not found", "", None, "", None)]
+        print(f"linearizability is not measured: there is no folder {FOLDER}; RAFT_LAB_DATA names the one above it")
+        return []
     rows = csv.DictReader((FOLDER / "verdicts.csv").read_text(encoding="utf-8").splitlines())
     timings = sorted((measure(row) for row in rows), key=lambda it: it.theirs_s, reverse=True)
     total_s, theirs_s = sum(it.ours_s for it in timings), sum(it.theirs_s for it in timings)
@@ -63,5 +64,5 @@ def measurements() -> list[Measurement]:
             f"linearizability: all {len(timings)} histories", f"{total_s:.2f} s", f"porcupine {theirs_s:.2f} s", total_s / theirs_s,
             f"< {TOTAL_S:g} s", total_s < TOTAL_S,
         ),
-        Measurement("linearizability: memory", f"{peak_mb:.0f} MB", "", None, f"< {MEMORY_MB / 1_000:g} GB", peak_mb < MEMORY_MB),
+        at_most("linearizability: memory", peak_mb, MEMORY_MB, "{:,.0f} MB"),
     ]  # fmt: skip

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from bench.commands import LIMIT_S, Store, free_ports
 from bench.commands import THEIR_IN_FLIGHT as IN_FLIGHT
-from bench.measurement import Measurement, best_of
+from bench.measurement import Measurement, at_most, best_of
 from raftcore.live import Client, LiveCluster
 from raftcore.live.benchmark import syncs
 from raftcore.live.cluster_file import DEFAULTS, open_cluster
@@ -225,5 +225,5 @@ def measurements() -> list[Measurement]:
         Measurement("live commands/s, many in flight", f"{ours:,.0f}", many, ours / theirs, "≥ 1.5", is_fast),
         with_a_disk(),
         Measurement("  one at a time, median", f"{ours_ms:.2f} ms", single, ours_ms / theirs_ms, "≤ 1 ms", ours_ms <= 1),
-        Measurement("  longest wait in 5 failovers", f"{longest_ms:.0f} ms", "", None, "≤ 1 s", longest_ms <= 1_000),
+        at_most("  longest wait in 5 failovers", longest_ms, 1_000, "{:,.0f} ms"),
     ]

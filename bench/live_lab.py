@@ -15,7 +15,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from statistics import quantiles
 
-from bench.measurement import Measurement
+from bench.measurement import Measurement, at_most
 
 sys.path.append(str(Path(__file__).parents[1] / "tests"))
 
@@ -154,13 +154,14 @@ def reruns_growth(page: Page, cell: str) -> float:
     return heap_mb(page) / before - 1
 
 
-def figure(name: str, ours: str, target: str, met: bool, theirs: str = "") -> Measurement:
-    return Measurement(name, ours, theirs, None, target, met)
+def frame_rate(name: str, frames: float, empty: float, least: int) -> Measurement:
+    return Measurement(
+        name, f"{frames:.1f} frames/s", f"{empty:.1f} without a lab", frames / empty, f"{least} frames/s", frames > least - 1
+    )
 
 
-def quiet_measurements(page: Page) -> list[Measurement]:
-    """Five servers: from the first picture on."""
-    empty = page.evaluate(FRAMES, 3_000)
+def quiet_measurements(page: Page, empty: float) -> list[Measurement]:
+    """Five servers: from the first picture on. empty: frames a second without a lab."""
     page.evaluate("""(source) => window.jupyterapp.shell.currentWidget.content.model.sharedModel.cells[0].setSource(source)""", LAB)
     picture, leader = page.evaluate(FIRST_PICTURE)
     page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")
@@ -170,15 +171,15 @@ def quiet_measurements(page: Page) -> list[Measurement]:
     time.sleep(1)  # the last command ends, and the last picture is drawn
     paused = kernel_share(page)
     return [
-        figure("first picture of the lab", f"{picture / 1000:.2f} s", "< 1.5 s", picture < 1_500),
-        figure("first leader", f"{leader / 1000:.2f} s", "< 3 s", leader < 3_000),
-        figure("5 servers", f"{frames:.1f} frames/s", "60", frames > 59, f"{empty:.1f} without a lab"),
-        figure("kernel while playing", f"{playing:.1%} of a core", "< 8 %", playing < 0.08),
-        figure("kernel while paused", f"{paused:.1%} of a core", "< 0.5 %", paused < 0.005),
+        at_most("first picture of the lab", picture / 1000, 1.5, "{:.2f} s"),
+        at_most("first leader", leader / 1000, 3, "{:.2f} s"),
+        frame_rate("5 servers", frames, empty, 60),
+        at_most("kernel while playing", playing, 0.08, "{:.1%} of a core"),
+        at_most("kernel while paused", paused, 0.005, "{:.1%} of a core"),
     ]
 
 
-def chaos_measurements(page: Page) -> list[Measurement]:
+def chaos_measurements(page: Page, empty: float) -> list[Measurement]:
     """Nine servers over bad links."""
     put(page, CHAOS)
     time.sleep(SETTLE_S)
@@ -186,19 +187,18 @@ def chaos_measurements(page: Page) -> list[Measurement]:
     frames = page.evaluate(FRAMES, 5_000)
     slow = quantiles(clicks_ms(page), n=20)[-1]
     return [
-        figure(f"9 servers, {messages} messages", f"{frames:.0f} frames/s", "55", frames > 54),
-        figure("click to paint, 95 % within", f"{slow:.0f} ms", "< 100 ms", slow < 100),
+        frame_rate(f"9 servers, {messages} messages", frames, empty, 55),
+        at_most("click to paint, 95 % within", slow, 100, "{:.0f} ms"),
     ]
 
 
 def measurements() -> list[Measurement]:
     with notebook() as page:
-        figures = [*quiet_measurements(page), *chaos_measurements(page)]
+        empty = page.evaluate(FRAMES, 3_000)
+        figures = [*quiet_measurements(page, empty), *chaos_measurements(page, empty)]
         slider, growth = reruns_growth(page, SLIDER), reruns_growth(page, LAB)
-    return [
-        *figures,
-        figure(f"browser's heap, {RERUNS} re-runs", f"{growth:+.0%}", "< 10 %", growth < 0.1, f"{slider:+.0%} with one slider"),
-    ]
+    name, theirs = f"browser's heap, {RERUNS} re-runs", f"{slider:+.0%} with one slider"
+    return [*figures, Measurement(name, f"{growth:+.0%}", theirs, (1 + growth) / (1 + slider), "< 10 %", growth < 0.1)]
 
 
 def play(minutes: float) -> None:

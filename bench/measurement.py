@@ -2,19 +2,40 @@
 
 import importlib
 import time
+import timeit
 from collections.abc import Callable
 from typing import NamedTuple
 
 
+class Point(NamedTuple):
+    """A point of a growth curve: the cost at a size, and what its expected order predicts from the first point."""
+
+    size: int
+    cost: float
+    expected: float
+
+
 class Measurement(NamedTuple):
-    """One row of the table. `ratio` is None without a comparison, `met` without a target."""
+    """One row of the table. `met` is None without a target. Where the target is an upper limit, it begins with < or ≤."""
 
     name: str
     ours: str
     theirs: str
-    ratio: float | None
+    ratio: float
     target: str
     met: bool | None
+    curve: tuple[Point, ...] = ()
+
+
+def at_most(name: str, value: float, limit: float, form: str) -> Measurement:
+    """A figure that is compared with its limit. form: shows a value with its unit, such as "{:.0f} MB"."""
+    return Measurement(name, form.format(value), f"a limit of {form.format(limit)}", value / limit, "≤ 1", value <= limit)
+
+
+def timed(name: str, seconds: float, limit_s: float) -> Measurement:
+    """A processor time that has no counterpart in another program. It is compared with a fixed loop, which shows the machine's speed."""
+    loop_s = min(timeit.repeat("for number in range(1_000_000): table[number % 100] = str(number)", "table = {}", time.process_time, 3, 1))
+    return Measurement(name, f"{seconds:.2f} s", f"a fixed loop {loop_s:.3f} s", seconds / loop_s, f"≤ {limit_s:g} s", seconds <= limit_s)
 
 
 def measurements_of(name: str) -> list[Measurement]:
@@ -28,6 +49,13 @@ def rate(work: Callable[[], int]) -> float:
     start = time.process_time()
     done = work()
     return done / (time.process_time() - start)
+
+
+def processor_s(work: Callable[[], object]) -> float:
+    """The processor time of one call."""
+    start = time.process_time()
+    work()
+    return time.process_time() - start
 
 
 def best_of(rounds: int, *works: Callable[[], float]) -> list[float]:

@@ -1,10 +1,18 @@
-"""Memory of a long run: nine servers, a million committed entries, automatic snapshots, no trace."""
+"""Memory of a server, a log entry and an event, and the peaks of long runs."""
 
+import gc
 import resource
-import subprocess
 import sys
+import tracemalloc
+from collections.abc import Callable
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
+from multiprocessing import get_context
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
-from bench.measurement import Measurement
+from bench.growth import idle_servers, with_events
+from bench.measurement import Measurement, at_most
 from raftcore import Config, Scenario
 from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.basic_types import LEADER
@@ -13,12 +21,13 @@ from raftcore.vocabulary.messages import ClientReply, ClientRequest, Message
 
 ENTRIES = 1_000_000
 AT_ONCE = 5_000
-LIMIT_MB = 500
+EVENTS = 5_000_000
+SAMPLE = 50_000
 
 
-def commit(entries: int) -> None:
-    """Commit and apply this many entries on nine servers."""
-    world = SimWorld(Scenario(size=9, seed=3, config=Config(delay_ms=(10.0, 10.0))))
+def commit(entries: int, size: int = 9, snapshot_every: int = Config().snapshot_every) -> SimWorld:
+    """Commit and apply this many entries on all servers, without a trace."""
+    world = SimWorld(Scenario(size=size, seed=3, config=Config(delay_ms=(10.0, 10.0), snapshot_every=snapshot_every)))
     answered = 0
 
     def absorb(reply: Message) -> None:
@@ -38,21 +47,51 @@ def commit(entries: int) -> None:
         world.clock.run(world.clock.next_ms + 20, limit=1_000_000)
     world.clock.run(world.clock.next_ms + 1_000, limit=1_000_000)
     assert all(server.node.state.last_applied > entries for server in world.servers.values())
+    return world
 
 
-def measured_mb() -> float:
-    """Peak memory of a separate process that does this."""
-    program = "from bench.memory import commit, ENTRIES, peak_mb; commit(ENTRIES); print(peak_mb())"
-    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
-    return float(done.stdout)
+def save(path: Path) -> None:
+    from bench.recording import idle_and_busy  # noqa: PLC0415  # imports pandas, whose memory does not belong to the other figures
+
+    idle_and_busy(EVENTS).recording.save(path)
 
 
-def peak_mb() -> float:
-    """Peak memory of this process."""
-    kilobytes = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    return kilobytes / (1024 * 1024 if sys.platform == "darwin" else 1024)
+def load(path: Path) -> None:
+    from raftcore.recording import Recording  # noqa: PLC0415  # as above
+
+    assert len(Recording.load(path).elections)
+
+
+def peak_mb(work: Callable[[], object]) -> float:
+    """Peak memory of a new process that does this, in millions of bytes."""
+    with ProcessPoolExecutor(1, get_context("spawn")) as fresh:
+        return fresh.submit(own_peak_mb, work).result()
+
+
+def own_peak_mb(work: Callable[[], object]) -> float:
+    work()
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024) / 1e6
+
+
+def bytes_each(make: Callable[[int], object], count: int) -> float:
+    """The memory that Python keeps for the result of `make(count)`, divided by the count."""
+    tracemalloc.start()
+    kept = make(count)
+    gc.collect()
+    size, _ = tracemalloc.get_traced_memory()
+    tracemalloc.stop()
+    del kept
+    return size / count
 
 
 def measurements() -> list[Measurement]:
-    used = measured_mb()
-    return [Measurement("MB, 9 servers, 1,000,000 entries", f"{used:.0f}", f"limit {LIMIT_MB}", used / LIMIT_MB, "≤ 1", used <= LIMIT_MB)]
+    with TemporaryDirectory() as folder:
+        saved, loaded = (peak_mb(partial(work, Path(folder, "run.parquet"))) for work in (save, load))
+    return [
+        at_most("9 servers, 1,000,000 entries", peak_mb(partial(commit, ENTRIES)), 500, "{:,.0f} MB"),
+        at_most("5,000,000 events, run and saved", saved, 1_000, "{:,.0f} MB"),
+        at_most("5,000,000 events, loaded", loaded, 1_000, "{:,.0f} MB"),
+        at_most("an idle server, of 5", bytes_each(idle_servers, 5) / 1_000, 50, "{:.0f} kB"),
+        at_most("an entry on 3 servers and disks", bytes_each(partial(commit, size=3, snapshot_every=0), SAMPLE), 600, "{:.0f} bytes"),
+        at_most("an event of an idle run", bytes_each(with_events, SAMPLE), 200, "{:.0f} bytes"),
+    ]

@@ -61,6 +61,6 @@ def measurements() -> list[Measurement]:
     delivered = delivered_in_span()
     theirs, off, on = best_of(ROUNDS, ping_pong, lambda: heartbeats(False, delivered), lambda: heartbeats(True, delivered))
     return [
-        Measurement("messages/s, trace off", f"{off:,.0f}", f"simpy {theirs:,.0f}", off / theirs, "≥ 1.5", off / theirs >= 1.5),
-        Measurement("messages/s, trace on", f"{on:,.0f}", f"simpy {theirs:,.0f}", on / theirs, "≥ 0.75", on / theirs >= 0.75),
+        Measurement("messages/s, trace off", f"{off:,.0f}", f"simpy {theirs:,.0f}", off / theirs, "≥ 2.5", off / theirs >= 2.5),
+        Measurement("messages/s, trace on", f"{on:,.0f}", f"simpy {theirs:,.0f}", on / theirs, "≥ 1.5", on / theirs >= 1.5),
     ]

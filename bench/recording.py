@@ -1,13 +1,12 @@
-"""A recording of a million events: file size, loading time, and time to create its tables."""
+"""A recording of a million events: file size, and the time to save it, to load it, and to create its tables."""
 
-import time
 from collections.abc import Callable
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import pandas as pd
 
-from bench.measurement import Measurement
+from bench.measurement import Measurement, at_most, processor_s
 from raftcore import Cluster
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
@@ -37,18 +36,18 @@ def idle_and_busy(events: int = EVENTS) -> Cluster:
 
 def seconds(*works: Callable[[], object]) -> list[float]:
     """The lowest processor time of each function. They take turns."""
-    best = [float("inf")] * len(works)
-    for _ in range(ROUNDS):
-        for number, work in enumerate(works):
-            start = time.process_time()
-            work()
-            best[number] = min(best[number], time.process_time() - start)
-    return best
+    rounds = [[processor_s(work) for work in works] for _ in range(ROUNDS)]
+    return [min(times) for times in zip(*rounds, strict=True)]
 
 
 def tables(run: Recording) -> None:
     for name in TABLES:
         getattr(run, name)
+
+
+def unused_recording(cluster: Cluster) -> Recording:
+    """What `cluster.recording` is before it has been asked for anything."""
+    return Recording(cluster, find_violations=lambda: cluster.violations)
 
 
 def measurements() -> list[Measurement]:
@@ -58,20 +57,21 @@ def measurements() -> list[Measurement]:
         path = Path(folder, "run.parquet")
         cluster.recording.save(path)
         size = path.stat().st_size / count
-        load, pandas, converted, from_file, loop = seconds(
+        frame = pd.read_parquet(path)
+        save, written, load, pandas, converted, from_file, loop = seconds(
+            lambda: unused_recording(cluster).save(Path(folder, "again.parquet")),
+            lambda: frame.to_parquet(Path(folder, "pandas.parquet")),
             lambda: Recording.load(path),
             lambda: pd.read_parquet(path),
-            lambda: tables(
-                Recording(cluster, find_violations=lambda: cluster.violations)
-            ),  # as cluster.recording is, before it has been asked
+            lambda: tables(unused_recording(cluster)),
             lambda: tables(Recording.load(path)),
             lambda: sum(event.at_ms for event in cluster.trace),
         )
+    bare = f"bare loop {loop:.2f} s"
     return [
-        Measurement("bytes an event, idle and busy", f"{size:.1f}", f"limit {MOST_BYTES}", size / MOST_BYTES, "≤ 1", size <= MOST_BYTES),
+        at_most("bytes an event, idle and busy", size, MOST_BYTES, "{:.1f}"),
+        Measurement("1,000,000 events saved", f"{save:.2f} s", f"to_parquet {written:.2f} s", save / written, "< 3 s", save < 3),
         Measurement("1,000,000 events loaded", f"{load:.2f} s", f"read_parquet {pandas:.2f} s", load / pandas, "< 1 s", load < 1),
-        Measurement("to tables, from a file", f"{from_file:.2f} s", f"bare loop {loop:.2f} s", from_file / loop, "< 2 s", from_file < 2),
-        Measurement(
-            "to tables, from a live run", f"{converted:.2f} s", f"bare loop {loop:.2f} s", converted / loop, "< 2 s", converted < 2
-        ),
+        Measurement("to tables, from a file", f"{from_file:.2f} s", bare, from_file / loop, "< 1 s", from_file < 1),
+        Measurement("to tables, from a live run", f"{converted:.2f} s", bare, converted / loop, "< 1 s", converted < 1),
     ]

@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 from msgspec import Struct
 
-from bench.measurement import Measurement
+from bench.measurement import Measurement, Point
 
 LATEST = Path(__file__).parents[1] / "build" / "bench.json"
 BASELINE = Path(__file__).with_name("baseline.json")
@@ -18,7 +18,7 @@ TOLERANCE = 1.3
 """A ratio may be worse than the baseline by this factor, since it differs from run to run."""
 
 
-class Row(Struct, frozen=True):
+class Row(Struct, frozen=True, omit_defaults=True):
     """One figure, measured several times. All fields are those of the median ratio, except `lowest` and `highest`: the other ratios."""
 
     name: str
@@ -26,14 +26,15 @@ class Row(Struct, frozen=True):
     theirs: str
     target: str
     met: bool | None
-    ratio: float | None
-    lowest: float | None
-    highest: float | None
+    ratio: float
+    lowest: float
+    highest: float
+    curve: tuple[Point, ...] = ()
 
     @property
     def spread(self) -> str:
         """The median ratio, and in parentheses the lowest and the highest."""
-        return "" if self.ratio is None else f"{self.ratio:.2f} ({self.lowest:.2f}–{self.highest:.2f})"
+        return f"{self.ratio:.2f} ({self.lowest:.2f}–{self.highest:.2f})"
 
     def is_slower(self, before: "Row") -> bool:
         """Whether the ratio is clearly worse than before. Where the target is an upper limit, a lower ratio is better."""
@@ -60,7 +61,7 @@ def summarize(runs: Sequence[Sequence[Measurement]]) -> Result:
     """The result of a benchmark that ran several times."""
     rows = []
     for row in zip(*runs, strict=True):
-        ordered = sorted(row, key=lambda one: one.ratio or 0.0)
+        ordered = sorted(row, key=lambda one: one.ratio)
         middle = ordered[len(ordered) // 2]
         rows.append(Row(**middle._asdict(), lowest=ordered[0].ratio, highest=ordered[-1].ratio))
     versions = {"python": platform.python_version(), **{name: version(name) for name in ("msgspec", "pandas", "pyarrow")}}

@@ -1,48 +1,21 @@
-"""Costs that must not grow with a run: events, views, parts of a log, and the table of key-value stores."""
+"""Costs that must not grow with a run: views, parts of a log, and the table of key-value stores."""
 
-import time
 from collections.abc import Callable
 from itertools import count
 
 from immutables import Map
 from msgspec.structs import replace
 
+from bench.growth import cost_us, with_entries
 from bench.measurement import Measurement
-from raftcore import Cluster
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import Entry
 from widgets.play.frame import Frame
 from widgets.views.stores.kv_table import KvTable
 
 SHORT, LONG = 1_000, 100_000
-ROUNDS = 5
 NAMES = ("S1", "S2", "S3", "S4", "S5")
-
-
-def grown(entries: int) -> Cluster:
-    """A cluster whose logs have this many entries, all of which are in its trace."""
-    cluster = Cluster(size=3, seed=5)
-    cluster.run_until(lambda view: view.leader is not None)
-    clients = range(1, 101)
-    for client in clients:
-        for number in range(entries // len(clients)):
-            cluster.submit(f"C{client}", Set(f"k{number % 50}", "v"))
-    while cluster.view.pending:
-        cluster.run_for(1_000)
-    return cluster
-
-
-def cost_us(act: Callable[[], object], times: int) -> float:
-    """The lowest cost of one call, in microseconds."""
-    best = float("inf")
-    for _ in range(ROUNDS):
-        start = time.process_time()
-        for _ in range(times):
-            act()
-        best = min(best, (time.process_time() - start) / times)
-    return best * 1e6
 
 
 def compared(name: str, short: Callable[[], object], long: Callable[[], object], times: int) -> Measurement:
@@ -74,11 +47,9 @@ def changing_table(keys: int) -> Callable[[], object]:
 
 
 def measurements() -> list[Measurement]:
-    short, long = grown(SHORT), grown(LONG)
+    short, long = with_entries(SHORT), with_entries(LONG)
     few, many = log_of(SHORT), log_of(LONG)
     return [
-        compared("20 ms of a cluster", lambda: short.run_for(20), lambda: long.run_for(20), 50),
-        compared("a command with its answer", lambda: short.client("C1").set("k", "v"), lambda: long.client("C1").set("k", "v"), 10),
         compared("the latest view", lambda: short.view, lambda: long.view, 1_000),
         compared("60 entries of a log", lambda: few.window(SHORT - 59, SHORT), lambda: many.window(LONG - 59, LONG), 200),
         compared("a changed frame of the key-value table", changing_table(SHORT), changing_table(LONG), 20),

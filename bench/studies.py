@@ -1,18 +1,17 @@
-"""Elections per second as a campaign measures them, how well campaigns use all cores, and the cost of idle servers."""
+"""The time of elections as a campaign measures them, how well campaigns use all cores, and the time of their table."""
 
 import os
 import time
 from collections.abc import Callable
 
-from bench.measurement import Measurement
+from bench.measurement import Measurement, timed
 from raftcore import Cluster
 from raftcore.study import LocalProcesses, campaign
 from raftcore.study.failover import crash_leader, downtime
 
-ELECTIONS, ON_ALL_CORES = 500, 2_000
+ELECTIONS, ON_ALL_CORES = 1_000, 2_000
 ROUNDS = 2
-IDLE_MS, LONG_MS = 20_000, 500_000
-FEW, MANY = 3, 9
+LONG_MS = 500_000
 
 
 def shortest_s(work: Callable[[], object], clock: Callable[[], float] = time.process_time) -> float:
@@ -25,8 +24,13 @@ def shortest_s(work: Callable[[], object], clock: Callable[[], float] = time.pro
     return min(times)
 
 
-def elections(count: int) -> None:
-    for seed in range(count):
+def first_elections() -> None:
+    for seed in range(ELECTIONS):
+        Cluster(size=5, seed=seed, trace=False).run_until_elected()
+
+
+def failovers() -> None:
+    for seed in range(ELECTIONS):
         downtime(crash_leader(seed))
 
 
@@ -38,12 +42,6 @@ def efficiency(cores: int) -> float:
             return lambda: campaign(crash_leader, measure=downtime, seeds=ON_ALL_CORES, executor=workers, on_progress=str)
 
         return shortest_s(run_on(one), time.perf_counter) / shortest_s(run_on(many), time.perf_counter) / cores
-
-
-def idle_s(size: int) -> float:
-    cluster = Cluster(size, trace=False)
-    cluster.run_for(1_000)
-    return shortest_s(lambda: cluster.run_for(IDLE_MS))
 
 
 def elections_table() -> tuple[float, float]:
@@ -58,17 +56,13 @@ def elections_table() -> tuple[float, float]:
 
 
 def measurements() -> list[Measurement]:
-    per_s = ELECTIONS / shortest_s(lambda: elections(ELECTIONS))
+    first_s, failovers_s = shortest_s(first_elections), shortest_s(failovers)
     cores = os.cpu_count() or 1
     share = efficiency(cores)
-    few, many = idle_s(FEW), idle_s(MANY)
-    growth, messages = many / few, (MANY - 1) / (FEW - 1)
     run_s, table_s = elections_table()
     return [
-        Measurement("elections/s on one core", f"{per_s:,.0f}", "", None, "1,000", per_s >= 1_000),
+        timed(f"{ELECTIONS:,} elections on one core", first_s, 1),
+        timed("  with a crash, as in Figure 16", failovers_s, 1),
         Measurement(f"a campaign on {cores} cores", f"{share:.0%} of them used", "one core", share, "≥ 0.9", share >= 0.9),
-        Measurement(
-            f"{MANY} idle servers", f"{many:.2f} s", f"{FEW} servers {few:.2f} s", growth, f"≤ {1.2 * messages:g}", growth <= 1.2 * messages
-        ),
         Measurement("a table of elections", f"{table_s:.2f} s", f"the run {run_s:.2f} s", table_s / run_s, "≤ 1", table_s <= run_s),
     ]

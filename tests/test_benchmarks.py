@@ -3,7 +3,8 @@
 import pytest
 
 from bench.measurement import Measurement
-from bench.results import Results, slower_rows, summarize
+from bench.publish import PAGE, README, page, with_summary
+from bench.results import BASELINE, Results, read, slower_rows, summarize
 
 
 def results(target: str, *ratios: float) -> Results:
@@ -20,3 +21,10 @@ def test_a_ratio_that_is_clearly_worse_is_found(target: str, ratios: tuple[float
 def test_a_slower_figure_is_described() -> None:
     (sentence,) = slower_rows(results("≥ 2", 1, 1.2, 1.4), results("≥ 2", 2))
     assert sentence == "messages, messages/s: the ratio was 2.00 (2.00–2.00), and is 1.20 (1.00–1.40)"
+
+
+def test_the_documents_show_the_baseline() -> None:
+    baseline, readme = read(BASELINE), README.read_text(encoding="utf-8")
+    assert PAGE.read_text(encoding="utf-8") == page(baseline)
+    assert with_summary(readme.replace("| to tables, from a live run |", "| an old row |"), baseline) == readme
+    assert "| to tables, from a live run |" in readme

@@ -60,8 +60,7 @@ def test_a_stronger_one_causes_more_elections():
 
 def test_a_person_turns_it_on_and_off_and_takes_back_what_it_did():
     cluster = Cluster(5, seed=7)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         player = lab._player
         handle_command(player, {"type": "SetAutopilot", "strength": "wild"})
         assert player.lab_state(player.playhead.moments).autopilot == "wild"
@@ -79,8 +78,7 @@ def test_a_person_turns_it_on_and_off_and_takes_back_what_it_did():
 def test_it_leaves_the_past_as_it_is():
     cluster = Cluster(3, seed=7)
     cluster.run_for(2_000)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         head = lab._player.playhead
         head.set_autopilot("wild")
         head.go_to(500)

@@ -80,8 +80,7 @@ def test_an_error_while_a_fork_is_made_becomes_the_notice_and_ends_the_fork(clus
         raise ZeroDivisionError("once")
 
     monkeypatch.setattr(ForkBuilder, "advance", fails)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         player = Player.of(cluster)
         handle_command(player, {"type": "ForkRun"})
         wait_until(lambda: "ZeroDivisionError: once" in lab.notice)
@@ -91,8 +90,7 @@ def test_an_error_while_a_fork_is_made_becomes_the_notice_and_ends_the_fork(clus
 
 def test_a_pending_action_is_taken_in_the_fork(cluster: Cluster, monkeypatch):
     monkeypatch.setattr(schedule, "FRAME_INTERVAL_S", 0.001)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         player = Player.of(cluster)
         handle_command(player, {"type": "GoToTime", "at_ms": 500})
         handle_command(player, {"type": "Isolate", "server": "S2"})
@@ -114,8 +112,7 @@ def branches(lab: Lab) -> list[str]:
 
 
 def test_each_run_has_its_own_actions_of_the_instant_of_the_fork(cluster: Cluster):
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         fork = cluster.fork()
         handle_command(lab._player, {"type": "Isolate", "server": "S2"})
         fork.crash("S3")
@@ -124,8 +121,7 @@ def test_each_run_has_its_own_actions_of_the_instant_of_the_fork(cluster: Cluste
 
 
 def test_undo_takes_back_one_action_after_the_other(cluster: Cluster):
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         cluster.cut("S2", "S3")
         handle_command(
             lab._player,
@@ -156,8 +152,7 @@ def test_undo_takes_back_a_command_whose_actions_are_spread_over_time(cluster: C
     """But not what was scheduled before it."""
     cluster.act(Restart(2_400.0, "S1"))
     down = {"type": "SetLink", "source": "S2", "target": "S3", "up": False}
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         handle_command(
             lab._player,
             {"type": "TakeActions", "what": "flap", "actions": [down, {**down, "at_ms": 100, "up": True}, {**down, "at_ms": 200}]},
@@ -172,8 +167,7 @@ def test_undo_takes_back_a_command_whose_actions_are_spread_over_time(cluster: C
 
 def test_undo_takes_back_what_was_done_before_a_refusal(cluster: Cluster):
     cut = [{"type": "Isolate", "server": "S2"}, {"type": "Pause", "server": "S3"}]
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         handle_command(lab._player, {"type": "TakeActions", "what": "stop all", "actions": [*cut, {"type": "Crash", "server": "S1"}]})
         assert "S1" in lab.notice
         lab.undo()
@@ -181,8 +175,7 @@ def test_undo_takes_back_what_was_done_before_a_refusal(cluster: Cluster):
 
 
 def test_undo_from_the_browser_continues_the_run_without_the_action(cluster: Cluster):
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         player = Player.of(cluster)
         handle_command(player, {"type": "Undo"})
         wait_until(lambda: "Taken back: crash S1" in player.confirmation)
@@ -191,8 +184,7 @@ def test_undo_from_the_browser_continues_the_run_without_the_action(cluster: Clu
 
 
 def test_a_deleted_run_leaves_with_its_forks(cluster: Cluster):
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         head = lab._player.playhead
         for at_ms in (1_500, 1_200):
             head.go_to(at_ms)

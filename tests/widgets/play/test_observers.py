@@ -21,8 +21,7 @@ def cluster() -> Cluster:
 
 
 def test_a_view_that_is_reopened_shows_what_it_missed_although_the_run_is_paused(cluster: Cluster):
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         feed = EventFeed().follow(Player.of(cluster))
         for message in ("OpenView", "CloseView"):
             feed._handle_custom_msg({"type": message}, [])
@@ -37,8 +36,7 @@ def test_a_view_that_is_reopened_shows_what_it_missed_although_the_run_is_paused
 
 def test_after_a_lab_has_closed_no_frame_follows_although_a_fork_is_being_made(cluster: Cluster):
     cluster.run_for(1_000)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         player, observer = lab._player, FrameList()
         player.attach(observer)
         player._end_views("closed")

@@ -94,8 +94,7 @@ def test_a_run_with_a_violation_opens_paused_and_names_it():
 
 
 def test_the_actions_of_the_browser_reach_the_cluster(cluster: Cluster):
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         player = Player.of(cluster)
         for command in (
             {"type": "Crash", "server": "S1"},
@@ -304,8 +303,7 @@ def test_a_view_computes_its_state_again_only_when_its_inputs_change(cluster: Cl
 def test_moving_the_playhead_pauses_and_changes_no_run(cluster: Cluster):
     cluster.run_for(1_000)
     before = cluster.trace.to_bytes()
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         ring, player = Ring(cluster), Player.of(cluster)
         cluster.run_for(10)
         now_ms = cluster.now_ms
@@ -337,8 +335,7 @@ def test_an_invalid_moment_becomes_the_notice_and_the_moment_stays(cluster: Clus
 
 def test_playing_from_the_past_replays_the_run_and_then_continues_it(cluster: Cluster):
     cluster.run_for(1_000)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         player = Player.of(cluster)
         begin, before = cluster.now_ms, len(cluster.trace)
         handle_command(player, {"type": "GoToTime", "at_ms": 900})
@@ -352,8 +349,7 @@ def test_playing_from_the_past_replays_the_run_and_then_continues_it(cluster: Cl
 def test_an_action_in_the_past_is_taken_in_a_fork_after_a_question(cluster: Cluster):
     cluster.run_for(1_000)
     before = cluster.trace.to_bytes()
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         lab.speed = 1 / 1000
         now_ms = cluster.now_ms
         player = Player.of(cluster)
@@ -387,8 +383,7 @@ def test_without_consent_the_pending_action_is_dropped(cluster: Cluster, answer:
 
 def test_a_command_of_the_compared_view_acts_on_the_compared_run(cluster: Cluster):
     cluster.run_for(1_000)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False):
         player = Player.of(cluster)
         handle_command(player, {"type": "ForkRun"})
         wait_until(lambda: player.playhead.is_comparing)

@@ -28,8 +28,7 @@ def split() -> Cluster:
 def test_the_answer_about_an_entry_stays_until_it_is_closed(split: Cluster):
     leader = split.leader or split.view.leaders[0].id
     index = split.view.servers[leader].log.last_index
-    with Lab(split) as lab:
-        lab.pause()
+    with Lab(split, playing=False):
         player = Player.of(split)
         handle_command(player, {"type": "AskAboutEntry", "server": leader, "index": index})
         assert player.why.question == f"Why is entry {index} of {leader} not committed?"
@@ -43,8 +42,7 @@ def test_the_answer_about_an_entry_stays_until_it_is_closed(split: Cluster):
 
 def test_leaders_operations_and_refusals_are_explained(split: Cluster):
     denied = next((at for at, event in enumerate(split.trace) if type(event).__name__ == "MessageDropped"), None)
-    with Lab(split) as lab:
-        lab.pause()
+    with Lab(split, playing=False) as lab:
         player = Player.of(split)
         for command, words in (
             ({"type": "AskAboutLeader"}, "leader"),
@@ -67,16 +65,14 @@ def test_leaders_operations_and_refusals_are_explained(split: Cluster):
     ],
 )
 def test_a_question_about_something_that_has_gone_says_so(split: Cluster, command: dict, answer: str):
-    with Lab(split) as lab:
-        lab.pause()
+    with Lab(split, playing=False) as lab:
         handle_command(Player.of(split), command)
         assert answer in Player.of(split).why.answer
         assert lab.notice == ""
 
 
 def test_an_unknown_question_is_refused(split: Cluster):
-    with Lab(split) as lab:
-        lab.pause()
+    with Lab(split, playing=False) as lab:
         handle_command(Player.of(split), {"type": "AskAboutWeather"})
         assert "Invalid value 'AskAboutWeather'" in lab.notice
         assert Player.of(split).why is None
@@ -95,8 +91,7 @@ def test_states_mark_what_can_be_explained(split: Cluster):
 
 
 def test_a_question_that_no_longer_applies_says_so(split: Cluster):
-    with Lab(split) as lab:
-        lab.pause()
+    with Lab(split, playing=False):
         player = Player.of(split)
         handle_command(player, {"type": "AskAboutClient", "client": "C1"})
         split.heal()

@@ -41,8 +41,7 @@ def test_a_recipe_is_shown_paused_and_continues_by_hand(cluster: Cluster) -> Non
 
 
 def test_the_run_before_can_be_selected_again_and_is_shown_alone_at_its_end(cluster: Cluster) -> None:
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         ended_ms = cluster.now_ms
         player = Player.of(cluster)
         bar = TransportBar().follow(player)

@@ -75,8 +75,7 @@ def test_a_run_that_goes_on_is_saved_as_of_one_moment(cluster: Cluster, tmp_path
 
 def test_the_lab_shows_the_copied_text_and_where_it_saved_or_why_not(cluster: Cluster, tmp_path: Path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         player = Player.of(cluster)
         handle_command(player, {"type": "GoToTime", "at_ms": 1_500})
         handle_command(player, {"type": "CopyRun", "what": "code"})

@@ -100,8 +100,7 @@ def test_runs_of_different_seeds_are_compared_from_the_beginning(cluster: Cluste
 
 def test_a_fork_made_in_code_is_shown_beside_its_parent(cluster: Cluster):
     fork = cluster.fork(at_ms=800)
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         lab.compare(fork)
         head = lab._player.playhead
         assert (head.main.branch.run, head.compared.branch.run, head.is_comparing) == (cluster, fork, True)
@@ -118,8 +117,7 @@ def test_a_fork_made_in_code_is_shown_beside_its_parent(cluster: Cluster):
 
 
 def test_the_second_column_is_created_once_and_on_demand(cluster: Cluster):
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False) as lab:
         halves = next(box for box in lab.children if "rl-lab-runs" in box._dom_classes)
         assert len(halves.children) == 1
         handle_command(lab._player, {"type": "ForkRun"})

@@ -26,8 +26,7 @@ def line_of(cluster: Cluster) -> NarrationLine:
 
 
 def test_after_a_step_it_tells_the_latest_event(led: Cluster):
-    with Lab(led) as lab:
-        lab.pause()
+    with Lab(led, playing=False):
         line, player = line_of(led), Player.of(led)
         handle_command(player, {"type": "StepForward"})
         player.publish()
@@ -36,8 +35,7 @@ def test_after_a_step_it_tells_the_latest_event(led: Cluster):
 
 
 def test_while_time_passes_it_tells_the_latest_notable_event(led: Cluster):
-    with Lab(led) as lab:
-        lab.pause()
+    with Lab(led, playing=False):
         paused = line_of(led)._latest_frame
         assert paused
         playing = replace(paused, lab=replace(paused.lab, playing=True))
@@ -46,8 +44,7 @@ def test_while_time_passes_it_tells_the_latest_notable_event(led: Cluster):
 
 
 def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: Cluster):
-    with Lab(led) as lab:
-        lab.pause()
+    with Lab(led, playing=False):
         line, player = line_of(led), Player.of(led)
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()
@@ -62,8 +59,7 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
 
 def test_a_violation_is_told_at_its_moment():
     cluster = PLANTED_BUGS["9"].reproduce()
-    with Lab(cluster) as lab:
-        lab.pause()
+    with Lab(cluster, playing=False):
         line = line_of(cluster)
         first = cluster.violations[0]
         handle_command(Player.of(cluster), {"type": "GoToTime", "at_ms": first.at_ms})

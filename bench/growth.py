@@ -81,7 +81,9 @@ def curve(name: str, sizes: Sequence[int], prepare: Callable[[int], Callable[[],
 
 def measurements() -> list[Measurement]:
     return [
-        curve("an idle second by events, O(1)", EVENTS, lambda size: partial(with_events(size).run_for, 1_000), lambda _: 1),
-        curve("a command by entries, O(1)", ENTRIES, lambda size: partial(with_entries(size).client("C1").set, "k", "v"), lambda _: 1),
-        curve("an idle second by servers, O(n)", SERVERS, lambda size: partial(run_for, idle_servers(size), 1_000), lambda size: size - 1),
+        curve("1 s without commands, by events so far", EVENTS, lambda size: partial(with_events(size).run_for, 1_000), lambda _: 1),
+        curve(
+            "a command, by entries in the log", ENTRIES, lambda size: partial(with_entries(size).client("C1").set, "k", "v"), lambda _: 1
+        ),
+        curve("1 s without commands, by servers", SERVERS, lambda size: partial(run_for, idle_servers(size), 1_000), lambda size: size - 1),
     ]

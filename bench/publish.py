@@ -10,13 +10,17 @@ PAGE = Path(__file__).parents[1] / "docs" / "benchmarks.md"
 README = Path(__file__).parents[1] / "README.md"
 IN_README = (
     "messages/s, trace on", "commands/s, 100 in flight", "live commands/s, many in flight", "failover in ticks, median",
-    "1,000 elections on one core", "to tables, from a live run", "5,000,000 events, loaded",
+    "1,000 elections on one core", "1,000,000 events to tables", "5,000,000 events, loaded",
 )  # fmt: skip
 INTRODUCTION = """# Benchmarks
 
 Each ratio compares two measurements of the same run, so it depends little on the machine. It is the median of up to three runs, with the
 lowest and the highest. Other programs still slow some figures down: a load average far above 1 means that they were running.
-A time that has no counterpart in another program is compared with a fixed loop, and a size with its limit.
+A time that has no counterpart in another program is compared with a fixed loop, and a size with its limit. A target with a unit
+applies to the column *here*, and one without to the ratio.
+
+In the growth curves, the bars are measured. The line continues the first bar in the expected order: O(1) for the length of the run and of
+the log, and O(n) for the followers. The sizes below the bars about double or triple, so a cost of O(n) looks like a rising curve.
 
 `make bench` measures all of this, `make bench-publish` writes this page, and `make bench-check` fails where a ratio is 30 % worse.
 """
@@ -36,10 +40,10 @@ def chart(row: Row) -> str:
     sizes = ", ".join(f'"{point.size:,}"' for point in row.curve)
     costs, expected = [round(point.cost) for point in row.curve], [round(point.expected) for point in row.curve]
     return f"""```mermaid
-%%{{init: {{"xyChart": {{"height": 260}}, "themeVariables": {{"xyChart": {{"plotColorPalette": "#4c9be8, #e8710a"}}}}}}}}%%
+%%{{init: {{"xyChart": {{"height": 340}}, "themeVariables": {{"xyChart": {{"plotColorPalette": "#4c9be8, #e8710a"}}}}}}}}%%
 xychart-beta
-    title "{row.name}: measured (bars) and expected (line)"
-    x-axis [{sizes}]
+    title "{row.name}"
+    x-axis "{row.name.partition(", by ")[2]}" [{sizes}]
     y-axis "µs" 0 --> {round(1.1 * max(costs + expected))}
     bar {costs}
     line {expected}

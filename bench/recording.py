@@ -72,6 +72,6 @@ def measurements() -> list[Measurement]:
         at_most("bytes an event, idle and busy", size, MOST_BYTES, "{:.1f}"),
         Measurement("1,000,000 events saved", f"{save:.2f} s", f"to_parquet {written:.2f} s", save / written, "< 3 s", save < 3),
         Measurement("1,000,000 events loaded", f"{load:.2f} s", f"read_parquet {pandas:.2f} s", load / pandas, "< 1 s", load < 1),
-        Measurement("to tables, from a file", f"{from_file:.2f} s", bare, from_file / loop, "< 1 s", from_file < 1),
-        Measurement("to tables, from a live run", f"{converted:.2f} s", bare, converted / loop, "< 1 s", converted < 1),
+        Measurement("1,000,000 events to tables", f"{converted:.2f} s", bare, converted / loop, "< 1 s", converted < 1),
+        Measurement("the same, loaded from a file", f"{from_file:.2f} s", bare, from_file / loop, "< 1 s", from_file < 1),
     ]

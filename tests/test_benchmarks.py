@@ -26,5 +26,5 @@ def test_a_slower_figure_is_described() -> None:
 def test_the_documents_show_the_baseline() -> None:
     baseline, readme = read(BASELINE), README.read_text(encoding="utf-8")
     assert PAGE.read_text(encoding="utf-8") == page(baseline)
-    assert with_summary(readme.replace("| to tables, from a live run |", "| an old row |"), baseline) == readme
-    assert "| to tables, from a live run |" in readme
+    assert with_summary(readme.replace("| 1,000,000 events to tables |", "| an old row |"), baseline) == readme
+    assert "| 1,000,000 events to tables |" in readme

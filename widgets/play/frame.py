@@ -108,6 +108,11 @@ class Frame(Struct, frozen=True, kw_only=True):
     changed_keys: frozenset[str] | None = None
     syncing: tuple[ServerId, ...] = ()
 
+    @property
+    def run_name(self) -> str:
+        """What the lab calls this run."""
+        return next((one.name for one in self.lab.branches if one.number == self.run), "")
+
 
 def changed_keys(events: Iterable[Event]) -> frozenset[str] | None:
     """The keys whose values these events changed in any store; None if a server lost or replaced its store."""

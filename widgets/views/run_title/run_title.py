@@ -16,10 +16,9 @@ class RunTitle(View):
     def view_state(self, frame: Frame) -> RunTitleState:
         if frame.lab.compared_run is None:  # constant, so that nothing is sent
             return {"shown": False, "run": frame.run, "name": "", "at": "", "selected": False}
-        name = next((one.name for one in frame.lab.branches if one.number == frame.run), "")
         at = f"{frame.view.at_ms:,.0f} ms" + ("" if frame.past else ", its end so far" if frame.can_continue else ", the recording's end")
         chosen = frame.run == frame.lab.selected_run
-        return {"shown": True, "run": frame.run, "name": name, "at": at, "selected": chosen}
+        return {"shown": True, "run": frame.run, "name": frame.run_name, "at": at, "selected": chosen}
 
     def static_svg(self, view: ClusterView) -> str:
         return ""  # a ClusterView belongs to one run

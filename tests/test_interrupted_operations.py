@@ -10,8 +10,9 @@ from functools import partial
 from pathlib import Path
 from random import Random
 
+import pyarrow as pa
 import pytest
-from helpers.interrupt_at_line import at_line, fail, handler, interrupt, lines_of
+from helpers.interrupt_at_line import at_call, at_line, fail, functions_of, handler, interrupt, lines_of
 from helpers.replayed import is_repeatable
 from helpers.waiting import wait_until
 
@@ -21,6 +22,7 @@ from raftcore.checks.monitor import Monitor
 from raftcore.fuzz import hunt
 from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.recording import Recording
+from raftcore.study.run_tables import write_parquet
 from raftcore.vocabulary.actions import Crash
 from widgets import Lab, to_html
 from widgets.play.branch import Branch
@@ -291,7 +293,25 @@ def test_tables_whose_saving_was_interrupted_are_whole_or_absent(run: Cluster, t
         assert {file.name: file.read_bytes() for file in (tmp_path / folder).glob("*.parquet")} == whole
 
 
-@pytest.mark.filterwarnings("ignore:Exception ignored in.*ParquetWriter.__del__:pytest.PytestUnraisableExceptionWarning")
+PARQUET_WRITERS: dict[str, Callable[[Recording, Path], object]] = {
+    "recording": lambda data, folder: data.save(folder / "run.parquet"),
+    "stream": lambda data, _: data.chunk_since(0),
+    "tables": lambda data, folder: data.save_tables(folder),
+    "campaign": lambda _, folder: write_parquet(folder / "part.parquet", pa.table({"seed": [1]})),
+}
+
+
+@pytest.mark.parametrize("name", PARQUET_WRITERS)
+def test_an_interrupt_inside_the_parquet_writer_is_neither_lost_nor_another_error(run: Cluster, tmp_path: Path, name: str):
+    write = partial(PARQUET_WRITERS[name], run.recording, tmp_path)
+    write()
+    functions = [code for code in functions_of(write) if code.co_qualname.startswith(("ParquetWriter.", "SpooledTemporaryFile."))]
+    assert functions
+    for function in functions:
+        with pytest.raises(KeyboardInterrupt), at_call(function, interrupt):
+            write()
+
+
 def test_a_stream_that_was_interrupted_tells_each_event_once(run: Cluster, tmp_path: Path):
     path = tmp_path / "run.parquet"
     writing = run.recording.stream_to(path)

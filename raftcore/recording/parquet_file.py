@@ -19,6 +19,7 @@ import pyarrow.parquet as pq
 from msgspec import Struct
 
 from raftcore.checks.violation import Violation
+from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.parquet_pages import unpacked_bytes
 from raftcore.recording.validation import check_columns
@@ -91,11 +92,24 @@ def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header], is_
 
     The columns are not compressed if a reader would refuse them because of their unpacked size.
     """
-    data = _written(_row_groups(parts), lambda: msgspec.json.encode(make_header()), "zstd")
-    file = pq.ParquetFile(pa.BufferReader(data))
-    if _fits(file.metadata, data, is_part):
-        return data
-    return _written(map(file.read_row_group, range(file.num_row_groups)), lambda: file.metadata.metadata[_HEADER], "none")
+    with Uninterrupted() as block:  # pyarrow's writer loses an interrupt, or turns it into a ValueError
+        groups = _interruptible(block, _row_groups(parts))
+        data = _written(groups, lambda: block.run_interruptible(_encoded, make_header), "zstd")
+        file = pq.ParquetFile(pa.BufferReader(data))
+        if _fits(file.metadata, data, is_part):
+            return data
+        groups = _interruptible(block, map(file.read_row_group, range(file.num_row_groups)))
+        return _written(groups, lambda: file.metadata.metadata[_HEADER], "none")
+
+
+def _encoded(make_header: Callable[[], Header]) -> bytes:
+    return msgspec.json.encode(make_header())
+
+
+def _interruptible(block: Uninterrupted, tables: Iterator[pa.Table]) -> Iterator[pa.Table]:
+    """These tables. Interrupts take effect while one is made."""
+    while (table := block.run_interruptible(lambda left: next(left, None), tables)) is not None:
+        yield table
 
 
 def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:

@@ -309,7 +309,8 @@ class Recording:
         """
         check_path(folder).mkdir(parents=True, exist_ok=True)
         for name, table in self._tables().items():
-            data = table.to_parquet(index=False)
+            with Uninterrupted():  # pyarrow's writer loses interrupts
+                data = table.to_parquet(index=False)
             save_atomically(Path(folder, f"{name}.parquet"), partial(_write_bytes, data=data))
 
     def _tables(self) -> dict[str, pd.DataFrame]:

@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from functools import partial
 from pathlib import Path
 from secrets import token_hex
 from typing import Any, Self
@@ -12,10 +11,9 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
-from raftcore.atomic_files import save_atomically
 from raftcore.stopwatch import Stopwatch
 from raftcore.study.parameters import Value
-from raftcore.study.run_tables import FOLDER, read_parquet, save_tables
+from raftcore.study.run_tables import FOLDER, read_parquet, save_tables, write_parquet
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -128,7 +126,7 @@ class ResultTable:
         if self._path is not None and self._measures is not None:
             file = self._path / f"part-{len(self._parts):06}-{token_hex(4)}.parquet"  # another campaign may write there too
             save_tables(self._path, file.name, part.select([SEED, *self._parameters]), self._rows)
-            save_atomically(file, partial(pq.write_table, part.drop_columns(_POINT)))
+            write_parquet(file, part.drop_columns(_POINT))
         self._parts.append(part)
         self._rows, self._watch = [], Stopwatch()
 
@@ -163,7 +161,7 @@ def _unify_types(files: Sequence[Path]) -> None:
     for file, schema in zip(files, schemas, strict=True):
         if schema != common:
             rows = pq.read_table(file, partitioning=None).select(common.names).cast(common, safe=False)
-            save_atomically(file, partial(pq.write_table, rows))
+            write_parquet(file, rows)
 
 
 def _jobs_of(part: pa.Table) -> Iterator[tuple[int, int]]:

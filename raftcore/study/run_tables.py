@@ -9,6 +9,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from raftcore.atomic_files import save_atomically
+from raftcore.interrupts import Uninterrupted
 from raftcore.recording.table_schemas import TABLES
 from raftcore.study.trial import SEED, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
@@ -30,7 +31,13 @@ def save_tables(folder: Path, file: str, runs: pa.Table, rows: Sequence[Row]) ->
         columns = {column: part[column] for part in (runs.take(pa.array(run_of_row)), all_rows) for column in part.column_names}
         with_dtypes = pa.table(columns).replace_schema_metadata(all_rows.schema.metadata)
         (folder / FOLDER / name).mkdir(parents=True, exist_ok=True)
-        save_atomically(folder / FOLDER / name / file, partial(pq.write_table, with_dtypes))
+        write_parquet(folder / FOLDER / name / file, with_dtypes)
+
+
+def write_parquet(file: Path, rows: pa.Table) -> None:
+    """Replace one file atomically. Raises OSError."""
+    with Uninterrupted():  # pyarrow's writer loses interrupts
+        save_atomically(file, partial(pq.write_table, rows))
 
 
 def read_parquet(file: Path) -> pa.Table:

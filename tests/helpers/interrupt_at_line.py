@@ -7,7 +7,7 @@ import signal
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from types import FrameType
+from types import CodeType, FrameType
 from typing import Any
 
 from helpers.paths import ROOT
@@ -62,6 +62,40 @@ def lines_of(work: Callable[[], object]) -> int:
     finally:
         sys.settrace(before)
     return count
+
+
+def functions_of(work: Callable[[], object]) -> list[CodeType]:
+    """The functions that a function calls, directly or not, in this project and in libraries."""
+    found: dict[CodeType, None] = {}
+    before = sys.gettrace()
+    sys.settrace(lambda frame, *_: found.setdefault(frame.f_code))
+    try:
+        work()
+    finally:
+        sys.settrace(before)
+    return list(found)
+
+
+@contextmanager
+def at_call(function: CodeType, act: Callable[[], None]) -> Iterator[None]:
+    """Call `act` when the block first calls this function, or at its end if it does not."""
+    was_called = False
+
+    def look(frame: FrameType, *_: object) -> None:
+        nonlocal was_called
+        if frame.f_code is function:
+            was_called = True
+            sys.settrace(None)
+            act()
+
+    before = sys.gettrace()
+    sys.settrace(look)
+    try:
+        yield
+        if not was_called:
+            act()
+    finally:
+        sys.settrace(before)
 
 
 def interrupt() -> None:

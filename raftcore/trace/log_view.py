@@ -29,6 +29,20 @@ class LogView(Struct, frozen=True):
     base_index: Index = 0
     base_term: Term = 0
 
+    __hash__ = None  # type: ignore[assignment]  # as for a list
+
+    def __eq__(self, other: object) -> bool:
+        """Whether both hold the same entries. The chunks may differ beyond their ends."""
+        if not isinstance(other, LogView):
+            return NotImplemented
+        if (self.base_index, self.base_term, self.last_index) != (other.base_index, other.base_term, other.last_index):
+            return False
+        differing = (number * CHUNK for number, chunk in self.chunks.items() if chunk is not other.chunks.get(number))
+        return all(self.window(start + 1, start + CHUNK) == other.window(start + 1, start + CHUNK) for start in differing)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
     def __len__(self) -> int:
         return self.last_index - self.base_index
 

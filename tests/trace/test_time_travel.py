@@ -162,3 +162,15 @@ def test_longer_run_differs_at_the_end_of_the_shorter() -> None:
 def test_diff_refuses_what_is_not_a_run(other: object) -> None:
     with pytest.raises(ConfigError, match=r"is not a run; give a cluster or a recording"):
         diff(Cluster(), other)  # type: ignore[arg-type]  # that is the point
+
+
+def test_views_are_equal_whatever_follows_them() -> None:
+    cluster = Cluster(size=3, seed=3)
+    cluster.client("C1").set("x", "1")
+    cluster.run_for(100)
+    fork = cluster.fork()
+    ours, theirs = cluster.view, fork.view
+    cluster.client("C1").set("x", "2")
+    fork.client("C1").set("x", "3")
+    assert cluster.view.servers[cluster.leader].log != fork.view.servers[cluster.leader].log
+    assert ours == theirs

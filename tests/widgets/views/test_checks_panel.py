@@ -17,6 +17,7 @@ from widgets.play.player_commands import handle_command
 from widgets.play.run_checker import BUDGET, CheckReport, RunChecker
 from widgets.text.error_text import violation_text
 from widgets.views.checks.checks_panel import ChecksPanel, linearizability_name
+from widgets.views.drawer.drawer import checks_note
 from widgets.views.log.log_grid import LogGrid
 from widgets.views.ring.ring import Ring
 
@@ -99,6 +100,14 @@ def test_an_invariant_is_not_exercised_before_its_premise_occurs():
         "§6 Not exercised so far: this needs “joint decision”. A leader is elected or commits an entry "
         "with the two majorities of a joint configuration (§6)."
     )
+
+
+def test_the_tab_counts_the_invariants_that_hold_and_were_exercised():
+    cluster = Cluster(size=3, seed=3)
+    cluster.client("C1").set("x", "1")
+    states = [invariant["state"] for invariant in drawn(cluster)["invariants"]]
+    assert set(states) == {"holds", "idle"}
+    assert checks_note(rows_to_frame(cluster)) == (f"✓ {states.count('holds')}", False)
 
 
 def test_linearizability_is_not_exercised_without_reads():

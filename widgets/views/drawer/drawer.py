@@ -26,13 +26,13 @@ def events_note(frame: Frame) -> tuple[str, bool]:
 
 
 def checks_note(frame: Frame) -> tuple[str, bool]:
-    """How many properties are violated; if none is, how many the run could have violated, of those that are checked."""
+    """How many properties are violated; if none is, how many hold although the run could have violated them."""
     violated = len({it.violation.property for it in frame.check_report.visible_violations})
     if violated:
         return f"{violated} violated", True
     properties = checked_properties(frame.check_report)
     exercised = sum(it.premise.name in frame.check_report.situations for it in properties)
-    return f"✓ {exercised} of {len(properties)}" if properties else "", False
+    return f"✓ {exercised}" if properties else "", False
 
 
 def links_note(frame: Frame) -> tuple[str, bool]:

@@ -62,6 +62,13 @@ def load(path: Path) -> None:
     assert len(Recording.load(path).elections)
 
 
+def load_trace(path: Path) -> None:
+    from raftcore.recording import Recording  # noqa: PLC0415  # as above
+
+    run = Recording.load(path)
+    assert run.trace.view_at(run.now_ms / 2).leader
+
+
 def peak_mb(work: Callable[[], object]) -> float:
     """Peak memory of a new process that does this, in millions of bytes."""
     with ProcessPoolExecutor(1, get_context("spawn")) as fresh:
@@ -86,11 +93,12 @@ def bytes_each(make: Callable[[int], object], count: int) -> float:
 
 def measurements() -> list[Measurement]:
     with TemporaryDirectory() as folder:
-        saved, loaded = (peak_mb(partial(work, Path(folder, "run.parquet"))) for work in (save, load))
+        saved, loaded, with_trace = (peak_mb(partial(work, Path(folder, "run.parquet"))) for work in (save, load, load_trace))
     return [
         at_most("9 servers, 1,000,000 entries", peak_mb(partial(commit, ENTRIES)), 500, "{:,.0f} MB"),
         at_most("5,000,000 events, run and saved", saved, 1_000, "{:,.0f} MB"),
         at_most("5,000,000 events, loaded", loaded, 1_000, "{:,.0f} MB"),
+        at_most("5,000,000 events, loaded as a trace", with_trace, 1_000, "{:,.0f} MB"),
         at_most("an idle server, of 5", bytes_each(idle_servers, 5) / 1_000, 50, "{:.0f} kB"),
         at_most("an entry on 3 servers and disks", bytes_each(partial(commit, size=3, snapshot_every=0), SAMPLE), 600, "{:.0f} bytes"),
         at_most("an event of an idle run", bytes_each(with_events, SAMPLE), 200, "{:.0f} bytes"),

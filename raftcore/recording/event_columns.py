@@ -86,7 +86,7 @@ _TERM_AND_INDEX_OF: Mapping[type, tuple[str, str | None]] = {
 """The fields of a message that are in the columns `term` and `index` of its MessageSent. Clients' messages have neither."""
 
 _FLIGHTS_END = (ev.MessageDelivered, ev.MessageDropped)
-_OF_SENT_MESSAGES = (ev.MessageRescheduled, *_FLIGHTS_END)
+OF_SENT_MESSAGES = (ev.MessageRescheduled, *_FLIGHTS_END)
 _LOG_GROWS = (ev.Started, ev.EntriesAppended, ev.Restarted)
 _ENCODE = msgspec.msgpack.Encoder().encode
 _MESSAGES = msgspec.msgpack.Decoder(Message)
@@ -123,7 +123,7 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
 def _columns_of(kind: type[Event]) -> list[str]:
     """The columns from which `decode_events` makes events of this type."""
     layout = column_layout(kind)
-    has_message = kind is ev.MessageSent or kind in _OF_SENT_MESSAGES
+    has_message = kind is ev.MessageSent or kind in OF_SENT_MESSAGES
     return ["at_ms", *layout.columns.values(), *(["rest"] if layout.rest or has_message else [])]
 
 
@@ -211,7 +211,7 @@ class EventEncoder:
             left: Iterable[bytes | None] | None = _put_fields(column_layout(kind), ours, positions, columns)
             if kind is ev.MessageSent:
                 left = self._sent(ours, positions, columns)
-            elif kind in _OF_SENT_MESSAGES:
+            elif kind in OF_SENT_MESSAGES:
                 left = self._of_sent_messages(ours, self._in_flight.pop if kind in _FLIGHTS_END else self._in_flight.get)
             elif kind in _LOG_GROWS:
                 columns["entries"].put(positions, map(len, map(attrgetter("entries"), ours)))
@@ -258,7 +258,7 @@ def _by_kind(values: Sequence[Any]) -> Iterable[tuple[type, Positions, list[Any]
 
 def _order(kind: type) -> int:
     """The ends of flights come after all other events of sent messages, since they remove the message from those in flight."""
-    return (kind in _OF_SENT_MESSAGES) + (kind in _FLIGHTS_END)
+    return (kind in OF_SENT_MESSAGES) + (kind in _FLIGHTS_END)
 
 
 def _put_fields(layout: ColumnLayout, events: list[Any], positions: Positions, columns: dict[str, Any]) -> list[bytes] | None:
@@ -279,17 +279,13 @@ _VALUE = attrgetter("_value_")  # `value` is a property, and ten times as slow
 
 def to_events(table: pa.Table) -> list[Any]:
     """The events in these columns, in order. Raises KeyError, ValueError, TypeError or msgspec.DecodeError if the columns are invalid."""
-    found: list[Any] = []
     in_flight: dict[int, Message] = {}
-    for start in range(0, len(table), CHUNK_EVENTS):  # as Python values, all columns would take several times the memory of the events
-        chunk = table.slice(start, CHUNK_EVENTS)
-        codes, names = dictionary_codes(chunk.column("kind"))
-        events = np.empty(len(chunk), dtype=object)
-        for code in sorted(np.unique(codes), key=lambda code: _order(EVENT_TYPES[names[code]])):
-            positions = np.flatnonzero(codes == code)
-            events[positions] = np.fromiter(decode_events(EVENT_TYPES[names[code]], chunk, positions, in_flight), object, len(positions))
-        found += events.tolist()
-    return found
+    codes, names = dictionary_codes(table.column("kind"))
+    events = np.empty(len(table), dtype=object)
+    for code in sorted(np.unique(codes), key=lambda code: _order(EVENT_TYPES[names[code]])):
+        positions = np.flatnonzero(codes == code)
+        events[positions] = np.fromiter(decode_events(EVENT_TYPES[names[code]], table, positions, in_flight), object, len(positions))
+    return list(events)
 
 
 def decode_events(kind: type[Event], table: pa.Table, positions: Positions, in_flight: dict[int, Message]) -> Iterable[Any]:
@@ -308,7 +304,7 @@ def decode_events(kind: type[Event], table: pa.Table, positions: Positions, in_f
     if kind is ev.MessageSent:
         fields["message"] = list(map(_MESSAGES.decode, columns["rest"]))
         in_flight.update(zip(columns["id"], fields["message"], strict=True))
-    elif kind in _OF_SENT_MESSAGES:
+    elif kind in OF_SENT_MESSAGES:
         stored = zip(columns["id"], columns["rest"], strict=True)
         find = in_flight.pop if kind in _FLIGHTS_END else in_flight.__getitem__
         fields["message"] = [_MESSAGES.decode(rest) if rest is not None else find(number) for number, rest in stored]

@@ -6,8 +6,9 @@ from typing import Protocol
 
 import pyarrow as pa
 
-from raftcore.recording.event_columns import to_events
+from raftcore.recording.event_columns import CHUNK_EVENTS
 from raftcore.recording.event_rows import EventRows
+from raftcore.recording.file_trace import FileTrace
 from raftcore.recording.parquet_file import Header
 from raftcore.recording.validation import damage_as_file_error
 from raftcore.trace.trace import Trace
@@ -61,10 +62,9 @@ class FileSource:
     def trace(self) -> Trace:
         """All events."""
         with self.reading():
-            trace = Trace(self._initial_ids, to_events(self._table), self.scenario.config)
-            trace.view()  # find inconsistent events now, not in a caller
+            trace = FileTrace(self._initial_ids, self._table, self.scenario.config)
             if not self.scenario.live:  # a client whose disk is full may lose its events
-                _check_answers(EventRows(self._table))
+                _check_answers(self._table)
         return trace
 
     @cached_property
@@ -78,9 +78,10 @@ class FileSource:
         return damage_as_file_error(self._name)
 
 
-def _check_answers(rows: EventRows) -> None:
+def _check_answers(table: pa.Table) -> None:
     """Raise KeyError if an answer belongs to no command that waits for one."""
     waiting = set[tuple[ClientId, int]]()
-    for _, event in rows.events(Invoked, Completed):
-        change = waiting.add if type(event) is Invoked else waiting.remove
-        change((event.client, event.sequence_num))
+    for start in range(0, len(table), CHUNK_EVENTS):
+        for _, event in EventRows(table.slice(start, CHUNK_EVENTS)).events(Invoked, Completed):
+            change = waiting.add if type(event) is Invoked else waiting.remove
+            change((event.client, event.sequence_num))

@@ -1,7 +1,8 @@
 """The trace: all events of a run, in order. Views, tables and checks are computed from it alone."""
 
-from bisect import bisect_left, bisect_right
+from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
+from math import inf, nextafter
 from threading import RLock
 from typing import overload
 
@@ -33,14 +34,16 @@ class Trace:
     def __init__(self, server_ids: Iterable[ServerId], events: Iterable[Event] = (), config: Config = DEFAULTS) -> None:
         self.server_ids = tuple(server_ids)
         self._config = config
-        self._events: list[Event] = list(events)
-        self._keyframes = [empty_view(self.server_ids, config)]  # after 0, 1, 2 … times KEYFRAME_EVERY events
+        own = list(events)
+        self._events: Sequence[Event] = own
+        self._keyframe_every = KEYFRAME_EVERY
+        self._keyframes = [empty_view(self.server_ids, config)]  # after 0, 1, 2 … times that many events
         self._latest = 0, self._keyframes[0]  # number of events, and the view after them; always assigned together
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
-        self.emit = self._events.append
+        self.emit = own.append
         """Append an event, in order of time."""
 
-    def __reduce__(self) -> tuple[type["Trace"], tuple[tuple[ServerId, ...], list[Event], Config]]:
+    def __reduce__(self) -> tuple[type["Trace"], tuple[tuple[ServerId, ...], Sequence[Event], Config]]:
         """Pickle the events only; views are computed again."""
         return Trace, (self.server_ids, self._events[:], self._config)
 
@@ -85,27 +88,27 @@ class Trace:
             folded, latest = self._latest
             if position == folded:
                 return latest
-            kept = position // KEYFRAME_EVERY
+            kept = position // self._keyframe_every
             view = self._keyframes[kept]
-            for event in self._events[kept * KEYFRAME_EVERY : position]:
+            for event in self._events[kept * self._keyframe_every : position]:
                 view = apply_event(view, event)
             return view
 
     def position_at(self, at_ms: float) -> int:
         """The number of events up to and including this time. ConfigError for an invalid time."""
-        return bisect_right(self._events, _check_time(at_ms), key=_time)
+        return self.position_before(nextafter(_check_time(at_ms), inf))
 
     def position_before(self, at_ms: float) -> int:
         """The number of events before this time."""
         return bisect_left(self._events, at_ms, key=_time)
 
     def _fold_up_to(self, position: int) -> None:
-        folded, view = self._latest
+        (folded, view), every = self._latest, self._keyframe_every
         for event in self._events[folded:position]:
             view = FOLDS[type(event)](view, event)  # apply_event, without a call for each event
             folded += 1
-            if folded % KEYFRAME_EVERY == 0:
-                self._keyframes[folded // KEYFRAME_EVERY :] = [view]
+            if folded % every == 0:
+                self._keyframes[folded // every :] = [view]
                 self._latest = folded, view
         self._latest = folded, view
 

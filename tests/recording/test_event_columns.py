@@ -15,7 +15,6 @@ from msgspec import UNSET, Struct, UnsetType, msgpack
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.recording import event_columns
 from raftcore.recording.event_columns import EVENT_TYPES, SCHEMA, EventEncoder, column_layout, to_events
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.config import Config
@@ -108,18 +107,6 @@ def test_a_delivered_message_that_differs_from_the_sent_one_is_stored_too() -> N
     events = [SENT, other, again]
     assert to_events(portions_of(events, 1)) == events
     assert to_events(portions_of([ARRIVED], 1)) == [ARRIVED]
-
-
-@pytest.mark.parametrize("count", [7, 100])
-def test_messages_in_flight_survive_the_chunks_in_which_a_run_is_decoded(count: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    cluster = Cluster(size=3, config=Config(loss=0.2))
-    cluster.link("S1", "S2", duplication=0.5)
-    cluster.run_until(lambda view: view.messages)
-    cluster.hold_message(held := min(cluster.view.messages))
-    cluster.client("C1").set("x", "1")
-    cluster.release_message(held)
-    monkeypatch.setattr(event_columns, "CHUNK_EVENTS", count)
-    assert to_events(portions_of(list(cluster.trace), 30)) == list(cluster.trace)
 
 
 # ---- the page

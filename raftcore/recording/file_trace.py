@@ -1,0 +1,82 @@
+"""The trace of a loaded recording. The events of a long one stay in the columns, since as objects they take twice as much memory."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache, partial
+from itertools import chain
+from typing import overload
+
+import numpy as np
+import pyarrow as pa
+
+from raftcore.recording.event_columns import CHUNK_EVENTS, OF_SENT_MESSAGES, to_events
+from raftcore.recording.event_rows import Array, EventRows
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.events import Event, MessageSent
+
+LONG_EVENTS = 1_500_000
+"""Up to this length all events are kept as objects, which is several times faster to read, and takes less than 1 GB."""
+
+KEPT_CHUNKS = 8
+"""The decoded chunks of a longer recording that stay in memory."""
+
+
+class DecodedEvents(Sequence[Event]):
+    """The events in these columns, decoded a chunk at a time. Reading them raises what `to_events` raises."""
+
+    def __init__(self, table: pa.Table, chunk_events: int = CHUNK_EVENTS) -> None:
+        self._positions = range(len(table))
+        self._chunk_events = chunk_events
+        sent = EventRows(table).where(MessageSent)
+        ids = table.column("id").take(sent).to_numpy()
+        order = np.argsort(ids, kind="stable")
+        self._chunk = lru_cache(KEPT_CHUNKS)(partial(_decode, table, ids[order], sent[order], chunk_events))
+
+    def __len__(self) -> int:
+        return len(self._positions)
+
+    def __iter__(self) -> Iterator[Event]:
+        return chain.from_iterable(map(self._chunk, self._positions[:: self._chunk_events]))
+
+    @overload
+    def __getitem__(self, position: int) -> Event: ...
+    @overload
+    def __getitem__(self, position: slice) -> Sequence[Event]: ...
+    def __getitem__(self, position: int | slice) -> Event | Sequence[Event]:
+        if isinstance(position, slice):
+            return list(map(self._event, self._positions[position]))
+        return self._event(self._positions[position])
+
+    def _event(self, position: int) -> Event:
+        offset = position % self._chunk_events
+        return self._chunk(position - offset)[offset]
+
+
+def _decode(table: pa.Table, ids: Array, sent: Array, count: int, start: int) -> list[Event]:
+    """So many events from this position on. ids: of all messages, sorted. sent: the position of the MessageSent of each."""
+    chunk = EventRows(table.slice(start, count))
+    places = np.searchsorted(ids, chunk.numbers("id")[chunk.where(*OF_SENT_MESSAGES)])
+    needed = np.unique(sent[places[places < len(ids)]])
+    earlier = needed[needed < start]  # only these have the messages that were in flight at the start
+    return to_events(table.take(np.concatenate([earlier, np.arange(start, start + len(chunk))])))[len(earlier) :]
+
+
+class FileTrace(Trace):
+    """The trace in these columns, to which nothing can be added. Raises what `to_events` raises, or the views of inconsistent events."""
+
+    def __init__(self, server_ids: Iterable[ServerId], table: pa.Table, config: Config) -> None:
+        super().__init__(server_ids, (), config)
+        del self.emit
+        self._events = DecodedEvents(table)
+        self._times_ms = table.column("at_ms").to_numpy()
+        if len(table) <= LONG_EVENTS:
+            self._events = list(self._events)
+        else:  # views take most of the memory then, and decoding a chunk takes most of the time
+            self._keyframe_every = CHUNK_EVENTS // 2
+        for position in range(0, len(table), CHUNK_EVENTS):  # find inconsistent events now, not in a caller
+            self.view_after(position + CHUNK_EVENTS)
+
+    def position_before(self, at_ms: float) -> int:
+        """The number of events before this time. No chunk is decoded to find it."""
+        return int(self._times_ms.searchsorted(at_ms))

@@ -12,7 +12,7 @@ distributed = pytest.importorskip("distributed", reason="needs the extra scale")
 
 def test_campaign_on_dask_gives_the_same_rows():
     elections = partial(campaign, crash_leader, measure=downtime, seeds=20, on_progress=str)
-    processes = distributed.LocalCluster(n_workers=2, threads_per_worker=1, processes=True, dashboard_address=None)
+    processes = distributed.LocalCluster(n_workers=2, threads_per_worker=1, processes=True, dashboard_address="127.0.0.1:0")
     with processes, distributed.Client(processes) as client:
         there = elections(executor=client.get_executor())
     assert there["failure"].isna().all()

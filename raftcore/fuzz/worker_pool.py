@@ -98,10 +98,11 @@ def pack(work: object) -> bytes | None:
     while missing := needed - states.keys():
         name = min(missing)
         states[name] = state_of(sys.modules[name], partial(_dump, needed=needed), needed)
-    return pickle.dumps((_this_process(), states, pickled))
+    return pickle.dumps((this_process(), states, pickled))
 
 
-def _this_process() -> tuple[str, int]:
+def this_process() -> tuple[str, int]:
+    """What tells this process from all others, also on other machines."""
     return platform.node(), os.getpid()
 
 
@@ -319,7 +320,7 @@ def unpack(packed: bytes) -> Callable[[int], Result]:
 @lru_cache(maxsize=1)  # the user's modules have the state of the latest work only
 def _load(packed: bytes) -> object:
     process, states, pickled = pickle.loads(packed)  # noqa: S301  our own parent packed it
-    if process != _this_process():
+    if process != this_process():
         restore(states)
     return pickle.loads(pickled)  # noqa: S301  the same
 

@@ -2,11 +2,15 @@
 
 from collections.abc import Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
+from functools import cache, partial
 from itertools import islice
+from multiprocessing import current_process
 from secrets import token_hex
 
 from msgspec import Struct
 
+from raftcore.fuzz.worker_executor import LocalProcesses
+from raftcore.fuzz.worker_pool import this_process
 from raftcore.study.trial import BatchResult, Job, Row, run_batch
 from raftcore.vocabulary.errors import ConfigError
 
@@ -30,6 +34,7 @@ class JobQueue:
     def __init__(self, executor: Executor, packed: bytes) -> None:
         self._executor = executor
         self._packed = packed
+        self._work = run_batch if isinstance(executor, LocalProcesses) else partial(_run_in_child, this_process())
         self._running: dict[Future[BatchResult], _Batch] = {}
         self._size = 1
 
@@ -49,7 +54,7 @@ class JobQueue:
                 future.cancel()
 
     def _submit(self, batch: _Batch) -> None:
-        self._running[self._executor.submit(run_batch, self._packed, batch.jobs, token_hex(8))] = batch
+        self._running[self._executor.submit(self._work, self._packed, batch.jobs, token_hex(8))] = batch
 
     def _finish(self, future: Future[BatchResult]) -> Iterable[Row]:
         batch = self._running.pop(future)
@@ -69,3 +74,21 @@ class JobQueue:
         for job in batch.jobs:
             self._submit(_Batch((job,), batch.attempt + 1 if len(batch.jobs) == 1 else 1))
         return []
+
+
+def _run_in_child(campaign_process: tuple[str, int], packed: bytes, jobs: tuple[Job, ...], unique: str) -> BatchResult:
+    """Run a batch in a child of the executor's worker process, so that a run can't kill that worker.
+
+    A ProcessPoolExecutor does not survive a dead worker. Dask tries the batch on three more workers, blames the batches that wait there
+    too, and in the end gives up its workers. An executor of threads has no worker process to protect.
+    """
+    if this_process() == campaign_process:
+        return run_batch(packed, jobs, unique)
+    return _children().submit(run_batch, packed, jobs, unique).result()
+
+
+@cache
+def _children() -> LocalProcesses:
+    """The child processes of this worker. They end with it."""
+    current_process().daemon = False  # Dask's workers are daemons, for which multiprocessing refuses to start children
+    return LocalProcesses()

@@ -5,9 +5,9 @@ import os
 import random
 import threading
 from collections.abc import Iterator
-from concurrent.futures import Executor, ThreadPoolExecutor
+from concurrent.futures import Executor, ProcessPoolExecutor, ThreadPoolExecutor
 from functools import partial
-from multiprocessing import active_children
+from multiprocessing import active_children, get_context
 from pathlib import Path
 from shutil import copyfile
 
@@ -165,6 +165,11 @@ def test_run_that_ends_its_worker_is_named_and_the_others_are_there(workers):
     rows = measured(end_the_process, seeds=8, executor=workers)
     assert rows["won_ms"].notna().tolist() == [seed != 3 for seed in range(8)]
     assert "ended with exit code 5" in rows["failure"][3]
+
+
+def test_run_that_ends_its_process_does_not_break_a_process_pool(workers):
+    with ProcessPoolExecutor(1, get_context("spawn")) as pool:
+        assert measured(end_the_process, seeds=5, executor=pool).equals(measured(end_the_process, seeds=5, executor=workers))
 
 
 def test_run_that_was_lost_with_its_worker_is_repeated_later(workers, tmp_path: Path):

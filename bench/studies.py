@@ -1,27 +1,16 @@
 """The time of elections as a campaign measures them, how well campaigns use all cores, and the time of their table."""
 
 import os
-import time
-from collections.abc import Callable
 
-from bench.measurement import Measurement, timed
+from bench.measurement import Measurement, best_of, processor_s, timed
 from raftcore import Cluster
+from raftcore.stopwatch import Stopwatch
 from raftcore.study import LocalProcesses, campaign
 from raftcore.study.failover import crash_leader, downtime
 
 ELECTIONS, ON_ALL_CORES = 1_000, 2_000
 ROUNDS = 2
 LONG_MS = 500_000
-
-
-def shortest_s(work: Callable[[], object], clock: Callable[[], float] = time.process_time) -> float:
-    """The shortest time of several calls."""
-    times = []
-    for _ in range(ROUNDS):
-        start = clock()
-        work()
-        times.append(clock() - start)
-    return min(times)
 
 
 def first_elections() -> None:
@@ -34,29 +23,29 @@ def failovers() -> None:
         downtime(crash_leader(seed))
 
 
+def runs_per_s(workers: LocalProcesses) -> float:
+    """The speed of a campaign, in wall-clock time."""
+    watch = Stopwatch()
+    campaign(crash_leader, measure=downtime, seeds=ON_ALL_CORES, executor=workers, on_progress=str)
+    return ON_ALL_CORES / watch.seconds
+
+
 def efficiency(cores: int) -> float:
     """How much faster all cores are than one, divided by their number."""
     with LocalProcesses(cores) as many, LocalProcesses(1) as one:
-
-        def run_on(workers: LocalProcesses) -> Callable[[], object]:
-            return lambda: campaign(crash_leader, measure=downtime, seeds=ON_ALL_CORES, executor=workers, on_progress=str)
-
-        return shortest_s(run_on(one), time.perf_counter) / shortest_s(run_on(many), time.perf_counter) / cores
+        on_one, on_all = best_of(ROUNDS, lambda: runs_per_s(one), lambda: runs_per_s(many))
+    return on_all / on_one / cores
 
 
 def elections_table() -> tuple[float, float]:
     """The time of a run, and that of its table of elections."""
     len(Cluster(1).recording.elections)  # imports pandas
     run = Cluster(5)
-    start = time.process_time()
-    run.run_for(LONG_MS)
-    ran = time.process_time()
-    len(run.recording.elections)
-    return ran - start, time.process_time() - ran
+    return processor_s(lambda: run.run_for(LONG_MS)), processor_s(lambda: run.recording.elections)
 
 
 def measurements() -> list[Measurement]:
-    first_s, failovers_s = shortest_s(first_elections), shortest_s(failovers)
+    first_s, failovers_s = (min(processor_s(work) for _ in range(ROUNDS)) for work in (first_elections, failovers))
     cores = os.cpu_count() or 1
     share = efficiency(cores)
     run_s, table_s = elections_table()

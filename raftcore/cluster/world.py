@@ -53,7 +53,7 @@ INSTANT = DiskState(sync_ms=0.0)
 
 
 class Totals(Struct, frozen=True):
-    """The latest term, the highest commit index that a server knows, and the messages that servers sent to each other."""
+    """The latest term, the highest commit index that a server has known, and the messages that servers sent to each other."""
 
     term: Term
     commit_index: Index
@@ -91,6 +91,7 @@ class SimWorld:
         self.disks: dict[ServerId, SimDisk] = {}
         self.clients: dict[ClientId, SimClient] = {}
         self.servers: dict[ServerId, Server] = {}
+        self._commit_index_before_restarts = 0
         for name in self.server_ids:
             self.add_server(name, scenario.logs.get(name, ""), scenario.term)
         for name in rules.by_server:
@@ -167,6 +168,8 @@ class SimWorld:
             return None
 
     def _start(self, server: Server) -> None:
+        if crashed := self.servers.get(server.id):
+            self._commit_index_before_restarts = max(self._commit_index_before_restarts, crashed.node.state.commit_index)
         self.servers[server.id] = server
         self.network.join(server.id, server.receive, server.is_full)
         server.start()
@@ -296,7 +299,7 @@ class SimWorld:
         """What the servers have reached so far."""
         states = [server.node.state for server in self.servers.values()]
         term, commit_index = max(state.current_term for state in states), max(state.commit_index for state in states)
-        return Totals(term, commit_index, self.network.sent_between(self.server_ids))
+        return Totals(term, max(commit_index, self._commit_index_before_restarts), self.network.sent_between(self.server_ids))
 
     @property
     def configuration(self) -> Configuration:

@@ -116,7 +116,7 @@ def throughput(cluster: Cluster) -> Measures:
 
 
 def traffic(run: Run) -> Measures:
-    """Messages between servers, also lost ones (run.messages).
+    """Messages between servers, also lost ones and the copies that the network made (run.messages).
 
     messages, bytes: their number and size, as MessagePack. messages_per_commit: for each log index that was committed.
     """

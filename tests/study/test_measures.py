@@ -56,6 +56,15 @@ def test_throughput_is_the_same_without_a_trace():
     assert run.totals.term == run.recording.servers["term"].max()
 
 
+def test_throughput_counts_what_was_committed_before_all_servers_restarted():
+    run = constant(3, trace=False)
+    before = measures.throughput(run)
+    for server in run.server_ids * 2:
+        run.crash(server)
+        run.restart(server)
+    assert measures.throughput(run)["committed_per_s"] == before["committed_per_s"] > 0
+
+
 def test_measures_of_a_run_without_anything_to_measure():
     run = Cluster(3)
     assert measures.availability(run)["availability"] == 0

@@ -101,8 +101,10 @@ def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
         return {"delay_ms": (shortest, longest), "delay_quantiles": ()}
     shares = ((delay - shortest) / (longest - shortest) for delay in delays)
     digits = max(1, 2 - floor(log10(longest)))
+    rounded = round(shortest, digits)
+    is_close = abs(rounded - shortest) <= delays[STEPS // 2] / 100  # all short delays move with the shortest
     return {
-        "delay_ms": (round(shortest, digits), round(longest, digits)),
+        "delay_ms": (rounded if is_close else shortest, round(longest, digits)),
         "delay_quantiles": tuple(float(f"{share:.5g}") for share in shares),
     }
 

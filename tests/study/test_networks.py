@@ -43,6 +43,11 @@ def test_short_delays_of_a_heavy_tail_are_exact():
     assert shortest + heavy["delay_quantiles"][50] * (longest - shortest) == pytest.approx(5 / (1 - 50.5 / 200) ** 2, rel=0.01)
 
 
+@pytest.mark.parametrize("usual_ms", [0.0, 0.04, 0.14, 1.04])
+def test_an_outlier_does_not_change_the_usual_delay(usual_ms):
+    assert empirical([usual_ms] * 99 + [150])["delay_ms"] == (usual_ms, 150)
+
+
 def test_two_thirds_of_the_replies_are_late_in_mits_network():
     scenario = Scenario(size=5, seed=1, config=Config(**MIT_NETWORK))
     cluster = Cluster.from_scenario(Scenario.from_json(scenario.to_json()))

@@ -1,5 +1,6 @@
 """Questions about all runs of a campaign: which situations come before which, and which failures are the same."""
 
+import re
 from typing import TYPE_CHECKING
 
 from raftcore.checks.coverage import SITUATIONS
@@ -11,15 +12,15 @@ from raftcore.study.measures import require_cluster
 from raftcore.study.parameters import Value
 from raftcore.study.published import check_columns
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import check_count, check_positive
+from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.scenario import Scenario
 
 if TYPE_CHECKING:
     import pandas as pd
 
 
-VIOLATION = r", at [\d,]+\.\d ms(?:: |$)"
-"""What the text of a Violation has, and that of an exception has not."""
+VIOLATION = re.compile(r", at ([\d,]+\.\d) ms(?:: |$)")
+"""What the text of a Violation has, and that of an exception has not: its time."""
 
 
 def situation_order(cluster: Cluster) -> dict[str, Value]:
@@ -50,24 +51,23 @@ def precedence(table: "pd.DataFrame") -> "pd.DataFrame":
     return pd.DataFrame(rows).T
 
 
-def group_failures(table: "pd.DataFrame", rules: AnyRules = None, most: int = 20, within_ms: float = 10_000.0) -> "pd.DataFrame":
+def group_failures(table: "pd.DataFrame", rules: AnyRules = None, most: int = 20) -> "pd.DataFrame":
     """Shrink the failed runs of a campaign, and group those that come down to the same actions.
 
     rules: the custom rules of the runs. most: how many failures are shrunk, which takes seconds for each.
-    within_ms: how long after its last action a run is repeated until it fails.
 
     One row for each group, the largest first. property: what is violated. actions: the kinds of the actions that are left, in order.
-    runs: the number of failures. seeds: theirs. code: Python code that shows the shortest one. Exceptions are not shrunk, and left out.
-    Raises ConfigError.
+    runs: the number of failures. seeds: theirs. code: Python code that shows the shortest one. Exceptions are not shrunk, and left out,
+    as are runs that do not fail again with these rules. Raises ConfigError.
     """
     import pandas as pd  # noqa: PLC0415  # as above
 
     check_columns(table, "failure", "scenario")
-    check_positive(within_ms=within_ms)
     groups: dict[tuple[str, str], list[Counterexample]] = {}
-    violated = table["failure"].str.contains(VIOLATION, na=False)
-    for row in table[violated].head(check_count("most", most)).itertuples():
-        found = _shrunk(Scenario.from_json(str(row.scenario)), rules, within_ms)
+    texts = zip(map(str, table["failure"]), map(str, table["scenario"]), strict=True)
+    violated = [(scenario, float(at[1].replace(",", ""))) for failure, scenario in texts if (at := VIOLATION.search(failure))]
+    for scenario, at_ms in violated[: check_count("most", most)]:
+        found = _shrunk(Scenario.from_json(scenario), rules, at_ms)
         if found:
             kinds = ", ".join(type(action).__name__ for action in found.scenario.actions)
             groups.setdefault((found.violation.property, kinds), []).append(found)
@@ -78,12 +78,11 @@ def group_failures(table: "pd.DataFrame", rules: AnyRules = None, most: int = 20
     return pd.DataFrame(rows, columns=["property", "actions", "runs", "seeds", "code"])
 
 
-def _shrunk(scenario: Scenario, rules: AnyRules, within_ms: float) -> Counterexample | None:
-    """The shortest form of the first violation of a run; None if there is none."""
+def _shrunk(scenario: Scenario, rules: AnyRules, at_ms: float) -> Counterexample | None:
+    """The shortest form of the first violation of a run, which was at about this time; None if there is none."""
     cluster = Cluster.from_scenario(scenario, rules)
-    end_ms = max((action.at_ms for action in scenario.actions), default=0.0) + within_ms
     while not cluster.violations:
-        if cluster.now_ms >= end_ms:
+        if cluster.now_ms > at_ms + REPLAY_SLICE_MS:
             return None
         cluster.run_for(REPLAY_SLICE_MS)
     violation = cluster.violations[0]

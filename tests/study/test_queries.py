@@ -1,7 +1,10 @@
 """Queries across runs: the order of situations, and failures with the same shortest form."""
 
+from io import StringIO
+
 import pandas as pd
 import pytest
+from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.consensus import election
@@ -46,3 +49,15 @@ def test_failures_with_the_same_shortest_form_are_one_group():
     assert groups["property"].tolist() == ["Vote Once"] * 2
     assert dict(zip(groups["actions"], groups["runs"], strict=True)) == {"TimeOut, TimeOut": 2, "TimeOut": 1}
     assert "time_out" in groups["code"][0]
+
+
+def test_failure_long_after_the_last_action_is_in_a_group():
+    rules = Rules(answer_request_vote=vote_for_anybody)
+    run = Cluster(3, 0, replace(FIGURE_2, election_timeout_ms=(15_000, 15_001)), rules)
+    run.run_for(15_100)
+    table = pd.DataFrame([{"failure": str(run.violations[0]), "scenario": run.scenario.to_json()}])
+    assert group_failures(table, rules)["seeds"].tolist() == [[0]]
+
+
+def test_table_without_failures_has_no_groups_after_it_was_a_csv_file():
+    assert group_failures(pd.read_csv(StringIO("seed,failure,scenario\n0,,\n"))).empty

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from itertools import product
+from math import isnan
 from random import Random
 from typing import Any, TypeAlias
 
@@ -83,7 +84,9 @@ def _label(name: str, value: object) -> Value:
     if isinstance(value, Named):
         return value.name
     if isinstance(value, tuple) and all(as_float(one) is not None for one in value):
-        return "–".join(f"{as_float(one):g}" for one in value)
+        return "–".join(f"{as_float(one):.15g}" for one in value)
+    if isinstance(value, float) and isnan(value):  # it equals nothing, so no row would be found again
+        return None
     return check_value(f"the parameter {name}", value, f"give such values names: grid({name}={{'mine': …}})")
 
 

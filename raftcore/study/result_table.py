@@ -6,6 +6,7 @@ from pathlib import Path
 from secrets import token_hex
 from typing import Any, Self
 
+import msgspec
 import pandas as pd
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -13,7 +14,7 @@ import pyarrow.parquet as pq
 
 from raftcore.stopwatch import Stopwatch
 from raftcore.study.parameters import Value
-from raftcore.study.run_tables import FOLDER, read_parquet, save_tables, write_parquet
+from raftcore.study.run_tables import FOLDER, concatenated, read_parquet, save_tables, write_parquet
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -56,14 +57,17 @@ class ResultTable:
 
     def _read(self, file: Path) -> pa.Table:
         part = read_parquet(file)
-        purpose = json.loads((part.schema.metadata or {}).get(PURPOSE, b"{}"))
+        purpose = _purpose_in(part)
         if not purpose or any(text != self._purpose.get(name, text) for name, text in purpose.items()):
             raise FileError(
                 f"{file} has runs of other functions, parameters or tables; give this campaign a new path, or delete the folder"
             )
         others = {*OWN_COLUMNS, *self._parameters}
-        self._measures = self._measures or [name for name in part.column_names if name not in others] or None
-        for name in self._measures or ():
+        if self._measures is None:
+            self._measures = [name for name in part.column_names if name not in others]
+        if missing := {*others, *self._measures} - {*part.column_names}:
+            raise FileError(f"{file} is damaged: it has no column {min(missing)}; delete it, and its runs are repeated")
+        for name in self._measures:
             for value in part.column(name).drop_null()[:1].to_pylist():
                 self._check_kinds("measure", {name: value})
         return part.append_column(_POINT, pa.array(self._points_of(part), pa.int64()))
@@ -108,9 +112,9 @@ class ResultTable:
     def add(self, row: Row) -> None:
         """Add a row. Raises ConfigError if it has other measures than the rows before, or other kinds of values."""
         if row.measures is not None:
-            self._measures = self._measures or list(row.measures)
+            self._measures = list(row.measures) if self._measures is None else self._measures
             if row.measures.keys() != set(self._measures):
-                theirs, others = ", ".join(row.measures), ", ".join(self._measures)
+                theirs, others = ", ".join(row.measures) or "none", ", ".join(self._measures) or "none"
                 raise ConfigError(f"measure must return the same names for each run; seed {row.job.seed} has {theirs}, and others {others}")
             self._check_kinds("measure", row.measures)
         self._rows.append(row)
@@ -144,11 +148,19 @@ class ResultTable:
     def frame(self, seeds: Collection[int]) -> pd.DataFrame:
         """The rows of these seeds, ordered by parameters, then by seed."""
         self.flush()
-        table = pa.concat_tables(self._parts, promote_options="permissive").replace_schema_metadata()
+        table = concatenated(self._parts).replace_schema_metadata()
         rows: pd.DataFrame = table.to_pandas(types_mapper=DTYPES.get)
         if self._was_resumed:
             rows = rows[rows[SEED].isin(seeds) & (rows[_POINT] >= 0)].drop_duplicates([_POINT, SEED], keep="last")
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
+
+
+def _purpose_in(part: pa.Table) -> dict[str, str]:
+    """What the rows of a file were made with; empty if its metadata does not say that."""
+    try:
+        return msgspec.json.decode((part.schema.metadata or {}).get(PURPOSE, b"{}"), type=dict[str, str])
+    except ValueError:
+        return {}
 
 
 def _unify_types(files: Sequence[Path]) -> None:

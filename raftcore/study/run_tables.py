@@ -10,7 +10,7 @@ import pyarrow.parquet as pq
 
 from raftcore.atomic_files import save_atomically
 from raftcore.interrupts import Uninterrupted
-from raftcore.recording.table_schemas import TABLES
+from raftcore.recording.table_schemas import TABLES, rows_to_frame
 from raftcore.study.trial import SEED, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
@@ -48,6 +48,13 @@ def read_parquet(file: Path) -> pa.Table:
         raise FileError(f"{file} is no Parquet file, or it is damaged: {shortened(error)}") from None
 
 
+def concatenated(parts: Sequence[pa.Table]) -> pa.Table:
+    """The rows of all parts. Whole numbers beside fractions become fractions, also those that are too large to stay exact."""
+    common = pa.unify_schemas([part.schema for part in parts], promote_options="permissive")
+    typed = (part.cast(pa.schema(map(common.field, part.column_names)), safe=False) for part in parts)
+    return pa.concat_tables(typed, promote_options="default").replace_schema_metadata(common.metadata)
+
+
 def read_table(path: str | Path, name: str) -> pd.DataFrame:
     """One table of all runs that `campaign(…, tables=[name], path=path)` has written, such as "elections".
 
@@ -61,7 +68,9 @@ def read_table(path: str | Path, name: str) -> pd.DataFrame:
         raise FileError(f"{path} has no table {name}; campaign(…, tables=[{name!r}], path=…) writes it")
     parts = [read_parquet(file) for file in files]
     parts = [part.append_column(_FILE, pa.repeat(number, len(part))) for number, part in enumerate(parts)]
-    rows: pd.DataFrame = pa.concat_tables(parts, promote_options="permissive").to_pandas()
+    rows: pd.DataFrame = concatenated(parts).to_pandas()
+    if rows.empty:  # Parquet keeps no categories without rows
+        rows = rows.astype(rows_to_frame(TABLES[name], []).dtypes.to_dict())
     keys = [column for column in rows.columns.astype(str) if column not in TABLES[name] and column != _FILE]
     is_first = rows[_FILE] == rows.groupby(keys, dropna=False)[_FILE].transform("first")  # a run may have been repeated after a crash
     return rows[is_first].drop(columns=_FILE).sort_values([*keys[1:], SEED], ignore_index=True)

@@ -1,0 +1,74 @@
+"""The table of a campaign does not depend on the order of its rows, on the files that they are in, or on whether it was continued."""
+
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from math import nan
+from pathlib import Path
+
+import pandas as pd
+import pyarrow.parquet as pq
+import pytest
+
+from raftcore import Cluster
+from raftcore.study import batches, campaign, grid, result_table
+from raftcore.study.run_tables import read_table
+from raftcore.vocabulary.errors import ConfigError, FileError
+
+
+def start(seed: int, **_point: object) -> Cluster:
+    return Cluster(size=1, seed=seed)
+
+
+@pytest.fixture
+def in_order(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[partial[pd.DataFrame]]:
+    """A campaign whose rows arrive in order, and are written one to a file."""
+    monkeypatch.setattr(batches, "BATCHES_AHEAD", 1)
+    monkeypatch.setattr(result_table, "PART_S", 0)
+    with ThreadPoolExecutor(1) as thread:
+        yield partial(campaign, start, measure=lambda _run: {"a": 1}, seeds=2, executor=thread, path=tmp_path, on_progress=str)
+
+
+@pytest.mark.parametrize("seeds", [[0, 1], [1, 0]])
+def test_a_run_without_measures_is_refused_also_if_it_is_the_first(in_order, seeds):
+    with pytest.raises(ConfigError, match="the same names for each run"):
+        in_order(measure=lambda run: {"a": 1} if run.scenario.seed else {}, seeds=seeds)
+
+
+def test_large_whole_numbers_and_fractions_in_different_files_are_one_column(in_order):
+    assert in_order(measure=lambda run: {"a": 0.5 if run.scenario.seed else 2**60 + 1})["a"].tolist() == [2.0**60, 0.5]
+
+
+def test_runs_with_nan_as_a_parameter_are_not_repeated(in_order, tmp_path: Path):
+    for _ in range(2):
+        in_order(parameters=grid(x=[nan, 1.0]))
+    assert len(pd.read_parquet(tmp_path)) == 4
+
+
+def test_ranges_that_differ_in_a_late_digit_are_different_points(in_order, tmp_path: Path):
+    for longest in (150.0001, 150.0002):
+        assert in_order(parameters=grid(x=[(150, longest)]))["x"][0] == f"150–{longest}"
+    assert len(pd.read_parquet(tmp_path)) == 4
+
+
+def test_a_table_without_rows_has_its_categories(in_order, tmp_path: Path):
+    in_order(tables=["removals"])
+    assert read_table(tmp_path, "removals")["removed_by"].dtype == start(0).recording.removals["removed_by"].dtype
+
+
+@pytest.mark.parametrize("purpose", [b"{", b"[1]", b"\xff", pytest.param(b"[" * 100_000, id="deep")])
+def test_a_file_with_damaged_metadata_is_refused(in_order, tmp_path: Path, purpose):
+    in_order()
+    file = max(tmp_path.iterdir())
+    pq.write_table(pq.read_table(file).replace_schema_metadata({result_table.PURPOSE: purpose}), file)
+    with pytest.raises(FileError, match=file.name):
+        in_order()
+
+
+@pytest.mark.parametrize("column", ["seed", "x", "a", "failure"])
+def test_a_file_without_a_column_is_refused(in_order, tmp_path: Path, column):
+    in_order(parameters=grid(x=[1]))
+    file = max(tmp_path.iterdir())
+    pq.write_table(pq.read_table(file).drop_columns(column), file)
+    with pytest.raises(FileError, match=f"{file.name} is damaged: it has no column {column}"):
+        in_order(parameters=grid(x=[1]))

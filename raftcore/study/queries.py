@@ -7,7 +7,7 @@ from raftcore.checks.coverage import SITUATIONS
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.fuzz.hunt import Counterexample, minimize
-from raftcore.fuzz.runner import REPLAY_SLICE_MS, replay
+from raftcore.fuzz.runner import REPLAY_SLICE_MS, checks_needed_for, replay
 from raftcore.study.measures import require_cluster
 from raftcore.study.parameters import Value
 from raftcore.study.published import check_columns
@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     import pandas as pd
 
 
-VIOLATION = re.compile(r", at ([\d,]+\.\d) ms(?:: |$)")
-"""What the text of a Violation has, and that of an exception has not: its time."""
+VIOLATION = re.compile(r"(?P<property>.*?)(?: \(.*?\))?, at (?P<at_ms>[\d,]+\.\d) ms(?:: |$)")
+"""How the text of a Violation begins, and that of an exception does not."""
 
 
 def situation_order(cluster: Cluster) -> dict[str, Value]:
@@ -65,9 +65,9 @@ def group_failures(table: "pd.DataFrame", rules: AnyRules = None, most: int = 20
     check_columns(table, "failure", "scenario")
     groups: dict[tuple[str, str], list[Counterexample]] = {}
     texts = zip(map(str, table["failure"]), map(str, table["scenario"]), strict=True)
-    violated = [(scenario, float(at[1].replace(",", ""))) for failure, scenario in texts if (at := VIOLATION.search(failure))]
-    for scenario, at_ms in violated[: check_count("most", most)]:
-        found = _shrunk(Scenario.from_json(scenario), rules, at_ms)
+    violated = [(scenario, parts) for failure, scenario in texts if (parts := VIOLATION.match(failure))]
+    for scenario, parts in violated[: check_count("most", most)]:
+        found = _shrunk(Scenario.from_json(scenario), rules, parts["property"], float(parts["at_ms"].replace(",", "")))
         if found:
             kinds = ", ".join(type(action).__name__ for action in found.scenario.actions)
             groups.setdefault((found.violation.property, kinds), []).append(found)
@@ -78,9 +78,9 @@ def group_failures(table: "pd.DataFrame", rules: AnyRules = None, most: int = 20
     return pd.DataFrame(rows, columns=["property", "actions", "runs", "seeds", "code"])
 
 
-def _shrunk(scenario: Scenario, rules: AnyRules, at_ms: float) -> Counterexample | None:
-    """The shortest form of the first violation of a run, which was at about this time; None if there is none."""
-    cluster = Cluster.from_scenario(scenario, rules)
+def _shrunk(scenario: Scenario, rules: AnyRules, violated: str, at_ms: float) -> Counterexample | None:
+    """The shortest form of the first violation of a run, which was of this property at about this time; None if there is none."""
+    cluster = Cluster.from_scenario(scenario, rules, checks=checks_needed_for(violated))
     while not cluster.violations:
         if cluster.now_ms > at_ms + REPLAY_SLICE_MS:
             return None

@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Cluster, Rules
+from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import election
 from raftcore.study.queries import group_failures, precedence, situation_order
 from raftcore.vocabulary.errors import ConfigError
@@ -61,3 +62,11 @@ def test_failure_long_after_the_last_action_is_in_a_group():
 
 def test_table_without_failures_has_no_groups_after_it_was_a_csv_file():
     assert group_failures(pd.read_csv(StringIO("seed,failure,scenario\n0,,\n"))).empty
+
+
+def test_violation_of_a_state_invariant_is_in_a_group_of_that_name():
+    bug = PLANTED_BUGS["4"]
+    run = Cluster(bug.size, bug.seed, bug.config, bug.rules, checks="full")
+    bug.trigger(run)
+    table = pd.DataFrame([{"failure": str(run.violations[0]), "scenario": run.scenario.to_json()}])
+    assert group_failures(table, bug.rules)["property"].tolist() == ["Term And Vote Are Durable"]

@@ -151,7 +151,8 @@ class SimNetwork:
     """Carries messages between the addresses that have joined. `emit` receives events, or is None.
 
     has_ids: whether actions can name messages. Without a trace, a run is faster without ids; set this before the first message.
-    held: the messages that wait until they are released, by id. quantiles, late_replies_ms: see Config.delay_quantiles and late_replies_ms.
+    held: the messages that wait until they are released, by id.
+    quantiles, late_replies_ms, reply_delays_ms: see Config, where the first is delay_quantiles.
     """
 
     def __init__(
@@ -162,10 +163,12 @@ class SimNetwork:
         emit: Callable[[Event], None] | None,
         quantiles: Sequence[float] = (),
         late_replies_ms: Sequence[float] = (),
+        reply_delays_ms: Sequence[float] = (),
     ) -> None:
         self.healthy = healthy
         self._quantiles = quantiles
         self.late_replies_ms = late_replies_ms
+        self._reply_delays_ms = reply_delays_ms
         self.clock = clock
         self.emit = emit
         self.has_ids = emit is not None
@@ -242,8 +245,11 @@ class SimNetwork:
             except KeyError:
                 direction = self._direction(source, target)
             direction.sent += 1
-            draw_delay = direction.draw_delay
-            arrival_ms = clock.now_ms + direction.shortest_ms + direction.spread_ms * draw_delay()
+            if self._reply_delays_ms and isinstance(message, REPLIES) and direction.link.delay_ms == self.healthy.delay_ms:
+                arrival_ms = clock.now_ms + quantile_at(self._reply_delays_ms, direction.stream("reply delays").random())
+            else:
+                draw_delay = direction.draw_delay
+                arrival_ms = clock.now_ms + direction.shortest_ms + direction.spread_ms * draw_delay()
             if arrival_ms > direction.last_arrival_ms:
                 direction.last_arrival_ms = arrival_ms
             else:  # a link delivers in order

@@ -78,7 +78,9 @@ class SimWorld:
         self.trace = trace
         self._comparison = comparison
         self.clock = VirtualClock()
-        self.network = SimNetwork(self.clock, scenario.seed, config.healthy_link, emit, config.delay_quantiles, config.late_replies_ms)
+        self.network = SimNetwork(
+            self.clock, scenario.seed, config.healthy_link, emit, config.delay_quantiles, config.late_replies_ms, config.reply_delays_ms
+        )
         self.rules = rules
         """The current rules."""
         self.custom_rules = rules.custom_titles()

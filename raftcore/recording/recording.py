@@ -109,7 +109,7 @@ class Recording:
         """
         parameters: dict[str, int | float | str] = {"size": self.scenario.size, "seed": self.scenario.seed}
         for name, value in asdict(self.scenario.config).items():
-            if name in ("delay_quantiles", "late_replies_ms"):
+            if name in ("delay_quantiles", "reply_delays_ms", "late_replies_ms"):
                 parameters[name] = " ".join(map(str, value))
             elif isinstance(value, tuple):
                 parameters[f"{name}_min"], parameters[f"{name}_max"] = value

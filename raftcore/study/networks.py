@@ -72,6 +72,14 @@ def empirical(delays_ms: Iterable[float]) -> Delays:
     return _from_quantiles(lambda share: measured[int(share * len(measured))])
 
 
+def replies(delays: Delays) -> Delays:
+    """These delays for replies, instead of those of requests: `Config(**normal(20, 5), **replies(lognormal(2, 0.5)))`.
+
+    They hold on all links whose own delay was not changed. Raises ConfigError.
+    """
+    return {"reply_delays_ms": _quantiles_ms(delays)}
+
+
 def late_replies(delays: Delays) -> Delays:
     """These delays for replies alone, beyond those of requests: `Config(**normal(20, 5), **late_replies(lognormal(50, 0.5)))`.
 
@@ -80,12 +88,17 @@ def late_replies(delays: Delays) -> Delays:
     >>> late_replies(empirical([5, 5, 30]))["late_replies_ms"][::50]
     (5.0, 5.0, 5.0, 30.0)
     """
+    return {"late_replies_ms": _quantiles_ms(delays)}
+
+
+def _quantiles_ms(delays: Delays) -> tuple[float, ...]:
+    """Raises ConfigError if this is no distribution."""
     given: object = delays
     if not isinstance(given, Mapping) or given.keys() != {"delay_ms", "delay_quantiles"}:
         raise ConfigError(f"delays={short_repr(delays)} must be a distribution, such as normal(20, 5)")
     config = Config(**delays)
     shortest, longest = config.delay_ms
-    return {"late_replies_ms": tuple(shortest + (longest - shortest) * share for share in config.delay_quantiles or (0.0, 1.0))}
+    return tuple(shortest + (longest - shortest) * share for share in config.delay_quantiles or (0.0, 1.0))
 
 
 def _from_quantiles(quantile: Callable[[float], float]) -> Delays:

@@ -31,6 +31,8 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     delay_ms: shortest and longest transmission time of a message on a healthy link.
     delay_quantiles: how the delays of every link are distributed between its shortest (0) and its longest (1), as quantiles at equal
         distances; () is uniform. raftcore.study.networks computes them: Config(**normal(5, 3)).
+    reply_delays_ms: the transmission time of a reply on a link that has `delay_ms`, as quantiles at equal distances; (1, 3) is uniform
+        from 1 to 3 ms, and () as for a request.
     late_replies_ms: how much longer a reply takes than a request, as quantiles at equal distances; (0, 50) is uniform up to 50 ms, and ()
         no longer. Later messages overtake a late reply.
     loss: the probability that a healthy link loses a message.
@@ -63,6 +65,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     heartbeat_ms: float = 50.0
     delay_ms: tuple[float, float] = (10.0, 20.0)
     delay_quantiles: tuple[float, ...] = ()
+    reply_delays_ms: tuple[float, ...] = ()
     late_replies_ms: tuple[float, ...] = ()
     loss: float = 0.0
     sync_ms: float = 1.0
@@ -86,7 +89,8 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
         for name, least in (("election_timeout_ms", 1.0), ("delay_ms", 0.0)):
             force_setattr(self, name, check_range(name, getattr(self, name), minimum=least))
         force_setattr(self, "delay_quantiles", _check_quantiles(self.delay_quantiles))
-        force_setattr(self, "late_replies_ms", _check_late_replies(self.late_replies_ms))
+        for name in ("reply_delays_ms", "late_replies_ms"):
+            force_setattr(self, name, _check_delays(name, getattr(self, name)))
         force_setattr(self, "loss", check_probability("loss", self.loss))
         for name, least in _TIMES.items():
             value = as_float(getattr(self, name))
@@ -135,11 +139,11 @@ def _check_quantiles(values: object) -> tuple[float, ...]:
     return shares
 
 
-def _check_late_replies(values: object) -> tuple[float, ...]:
+def _check_delays(name: str, values: object) -> tuple[float, ...]:
     delays = _as_quantiles(values)
     if delays is None or (delays and not 0.0 <= delays[0] <= delays[-1] <= LONGEST_MS):
         right = f"two or more rising numbers of milliseconds, from 0 to {LONGEST_MS:g}, such as (0, 50), or ()"
-        raise ConfigError(f"late_replies_ms={short_repr(values)} must be {right}")
+        raise ConfigError(f"{name}={short_repr(values)} must be {right}")
     return delays
 
 

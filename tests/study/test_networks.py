@@ -7,7 +7,17 @@ from statistics import fmean, quantiles, stdev
 import pytest
 
 from raftcore import Cluster, Config, Scenario
-from raftcore.study.networks import FIVE_REGIONS, MIT_NETWORK, empirical, late_replies, lognormal, normal, pareto, spread_over_regions
+from raftcore.study.networks import (
+    FIVE_REGIONS,
+    MIT_NETWORK,
+    empirical,
+    late_replies,
+    lognormal,
+    normal,
+    pareto,
+    replies,
+    spread_over_regions,
+)
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
@@ -53,13 +63,28 @@ def test_two_thirds_of_the_replies_are_late_in_mits_network():
     cluster = Cluster.from_scenario(Scenario.from_json(scenario.to_json()))
     cluster.run_for(10_000)
     sent = [event for event in cluster.trace if isinstance(event, MessageSent)]
-    requests, replies = (
+    requests, answers = (
         [event.deliver_at_ms - event.at_ms for event in sent if isinstance(event.message, kind)]
         for kind in (AppendEntries, AppendEntriesReply)
     )
     assert max(requests) <= 26
-    assert sum(delay > 199 for delay in replies) / len(replies) == pytest.approx(2 / 3, abs=0.05)
-    assert 1_000 < max(replies) < 2_226
+    assert sum(delay > 199 for delay in answers) / len(answers) == pytest.approx(2 / 3, abs=0.05)
+    assert 1_000 < max(answers) < 2_226
+
+
+def test_replies_have_a_distribution_of_their_own():
+    config = Config(**normal(20, 3), **replies(normal(4, 1)))
+    cluster, untraced = (Cluster(size=5, seed=1, config=config, trace=trace) for trace in (True, False))
+    for run in (cluster, untraced):
+        run.run_for(10_000)
+    assert cluster.totals == untraced.totals
+    flights = cluster.recording.messages.groupby("kind")["flight_ms"].agg(["mean", "std"])
+    assert [*flights.loc["AppendEntries"], *flights.loc["AppendEntriesReply"]] == pytest.approx([20, 3, 4, 1], rel=0.1)
+    assert cluster.recording.parameters["reply_delays_ms"].count(" ") == 199
+    follower = min(set(cluster.server_ids) - {cluster.leader})
+    cluster.link(follower, cluster.leader, delay_ms=(30, 30))
+    cluster.run_for(500)
+    assert cluster.recording.messages.query(f"source == '{follower}'")["flight_ms"].max() == pytest.approx(30)
 
 
 def test_regions_are_as_far_apart_as_measured():

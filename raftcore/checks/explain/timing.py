@@ -7,7 +7,8 @@ from raftcore.vocabulary.config import Config
 
 def broadcast_ms(config: Config) -> float:
     """The longest time that a server needs to save and send a request to all others and to receive their replies, without loss."""
-    return 2 * (config.delay_ms[1] + config.sync_ms) + max(config.late_replies_ms, default=0.0)
+    reply_ms = max(config.reply_delays_ms, default=config.delay_ms[1]) + max(config.late_replies_ms, default=0.0)
+    return config.delay_ms[1] + reply_ms + 2 * config.sync_ms
 
 
 def timeouts_differ(config: Config) -> bool:

@@ -23,6 +23,7 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
+from raftcore.vocabulary.events import Completed
 
 PROBE_KEY = "answered"
 """A key that no other client uses, so that the probes do not change what other clients see."""
@@ -76,7 +77,7 @@ def check_clients_answered(cluster: Cluster, reason_to_answer: Callable[[Cluster
     """
     bound_ms, began_ms = answer_limit_ms(cluster.config, len(cluster.server_ids)), cluster.now_ms
     bound_ms += snapshot_ms(cluster.view, cluster.config)
-    if not can_answer_in_time(cluster.config) or not reason_to_answer(cluster.view):
+    if not can_answer_in_time(cluster.config, len(cluster.server_ids)) or not reason_to_answer(cluster.view):
         return NOT_APPLICABLE
     probes, since_ms = ProbeClients(cluster), began_ms
     while cluster.now_ms < began_ms + 2 * bound_ms:
@@ -110,9 +111,14 @@ class ProbeClients:
         for client, command, operation in waiting:
             if operation.answer is None:
                 self._waiting.append((client, command, operation))
-            elif operation.answer.ok is None:
+            elif operation.answer.ok is None and not self._failed_after_retry(operation.answer):
                 self._submit(client, command)
         return not self._waiting
+
+    def _failed_after_retry(self, outcome: Completed) -> bool:
+        """Whether a server has answered that a compare-and-set failed. Without sessions, the outcome is unknown after a retry."""
+        config = self._cluster.config
+        return isinstance(outcome.command, Cas) and not config.client_sessions and outcome.latency_ms < config.client_limit_ms
 
     def first_unanswered(self, since_ms: float, reason: str) -> NotConverged:
         """The first command without an answer, and the state of the cluster."""

@@ -13,7 +13,7 @@ from raftcore.fuzz.availability import NOT_APPLICABLE, LivenessResult, check_whi
 from raftcore.fuzz.liveness_after_heal import check_after_heal, heal_all, why_not_live, why_not_live_after_heal
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.actions import Submit
-from raftcore.vocabulary.commands import Append
+from raftcore.vocabulary.commands import Append, Cas
 from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest
 
 REFUSING = Rules(answer_client_request=refuse_everything, answer_read=refuse_everything)
@@ -286,3 +286,24 @@ def test_progress_right_after_a_heal_is_no_excuse_for_a_later_standstill() -> No
     config = Config(max_entries_per_message=1, max_messages_in_flight=1)
     rules = Rules(advance_commit_index=stop_at_five_waiting)
     assert run_seed(8, rules, wanted=CONVERGENCE, config=config, size=3).verdict == CONVERGENCE
+
+
+@pytest.mark.parametrize(
+    "size, config",
+    [
+        (1, Config(client_sessions=False, client_retry_ms=10)),
+        (3, Config(delay_ms=(1, 2), late_replies_ms=(100, 100), session_timeout_ms=90)),
+    ],
+    ids=["a compare-and-set fails after a retry", "a session expires before a late reply"],
+)
+def test_unknown_outcomes_that_the_configuration_causes_are_no_violation(size: int, config: Config) -> None:
+    assert why_not_live(Cluster(size, 4, config)) is None
+
+
+def test_refused_compare_and_set_is_found_without_sessions() -> None:
+    def refuse_cas(me: NodeState, request: ClientRequest) -> ClientReply | None:
+        return refuse_everything(me, request) if isinstance(request.command, Cas) else answer_client_request(me, request)
+
+    not_live = why_not_live_after_heal(led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=refuse_cas)))
+    assert not_live is not None
+    assert "no answer to CAS" in not_live.sentence

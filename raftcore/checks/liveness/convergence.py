@@ -34,9 +34,14 @@ def answer_limit_ms(config: Config, servers: int) -> float:
     return convergence_limit_ms(config) + 2 * servers * config.client_retry_ms
 
 
-def can_answer_in_time(config: Config) -> bool:
-    """Whether client timeouts and session timeouts are long enough for two attempts."""
-    twice_ms = 12 * config.delay_ms[1] + 8 * config.sync_ms
+def can_answer_in_time(config: Config, servers: int) -> bool:
+    """Whether client timeouts and session timeouts are long enough for two attempts.
+
+    A client that asks the next server before a reply can arrive follows no redirect, so each attempt may go to all servers in turn.
+    """
+    twice_ms = 12 * config.delay_ms[1] + 8 * config.sync_ms + 6 * max(config.late_replies_ms, default=0.0)
+    if config.client_retry_ms <= broadcast_ms(config):
+        twice_ms += 2 * (servers - 1) * config.client_retry_ms
     return config.client_limit_ms > twice_ms and (not config.client_sessions or config.session_timeout_ms > 2 * twice_ms)
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterator
 from itertools import chain
 
+from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     NotConverged,
@@ -104,7 +105,7 @@ def _past_views(now: ClusterView, wait_ms: float, view_at: ViewAt) -> Iterator[C
 
 def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt) -> NotConverged | None:
     """A client whose answer is overdue, or the latest client that has given up."""
-    if not can_answer_in_time(config):
+    if not can_answer_in_time(config, len(now.servers)):
         return None
     due_ms = since_ms + convergence_limit_ms(config)  # from then on there is a leader
     limit_ms = answer_limit_ms(config, len(now.servers))
@@ -130,6 +131,10 @@ def _reaches_all_servers(now: ClusterView, config: Config, client: ClientId) -> 
 
 
 def _has_time_to_find_leader(now: ClusterView, config: Config) -> bool:
-    """Whether every server answers a client in time, or the client tries every server twice before it gives up."""
-    tries_all = config.client_limit_ms >= 2 * len(now.servers) * config.client_retry_ms
-    return tries_all or all(is_healthy(server, config) for server in now.servers.values())
+    """Whether every server names the leader in time, or the client tries every server twice before it gives up.
+
+    After a reply that names no leader, a client waits for a heartbeat interval.
+    """
+    each_ms = max(config.client_retry_ms, broadcast_ms(config) + config.heartbeat_ms)
+    tries_all = config.client_limit_ms >= 2 * len(now.servers) * each_ms
+    return tries_all or all(is_healthy(server, config) and server.leader == now.leader for server in now.servers.values())

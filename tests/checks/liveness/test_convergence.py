@@ -41,7 +41,7 @@ TWICE_MS = 12 * 20 + 8 * 2  # twelve messages and eight syncs
 )
 def test_clients_and_sessions_must_wait_for_two_attempts(client_ms: int, session_ms: int, sessions: bool, in_time: bool) -> None:
     config = Config(sync_ms=2, client_limit_ms=client_ms, session_timeout_ms=session_ms, client_sessions=sessions)
-    assert can_answer_in_time(config) is in_time
+    assert can_answer_in_time(config, 3) is in_time
 
 
 def test_no_other_event_changes_whether_a_cluster_has_converged() -> None:

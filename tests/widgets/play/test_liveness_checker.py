@@ -165,3 +165,28 @@ def test_the_memory_for_a_long_run_is_bounded() -> None:
         sign(cluster, checking=checking)
     assert len(checking._liveness._views) <= 32
     assert checking._liveness._done_ms == []
+
+
+def sign_after_giving_up(cluster: Cluster) -> str:
+    """What the lab shows when a new client has given up, long after the last fault."""
+    cluster.run_for(WAIT_MS)
+    assert cluster.client("C1").set("x", "1").ok is None
+    return sign(cluster)
+
+
+def test_a_client_that_gives_up_before_a_late_reply_is_not_overdue() -> None:
+    config = Config(delay_ms=(1, 2), late_replies_ms=(100, 100), client_retry_ms=110, client_limit_ms=80)
+    assert sign_after_giving_up(Cluster(3, config=config)) == ""
+
+
+def test_a_client_that_waits_for_no_redirect_is_not_overdue() -> None:
+    config = Config(delay_ms=(20, 20), client_retry_ms=35, client_limit_ms=260)
+    assert sign_after_giving_up(Cluster(9, config=config)) == ""
+
+
+@pytest.mark.parametrize("retry_ms", [5, 300])
+def test_a_client_may_give_up_at_servers_that_know_no_leader(retry_ms: float) -> None:
+    cluster = Cluster(5, config=Config(delay_ms=(1, 1), client_retry_ms=retry_ms, client_limit_ms=80))
+    cluster.isolate("S1")
+    cluster.isolate("S2")
+    assert sign_after_giving_up(cluster) == ""

@@ -37,11 +37,13 @@ class LivenessChecker:
         before = bisect_right(self._done_ms, view.at_ms)
         since_ms = self._done_ms[before - 1] if before else 0.0
         step_ms = convergence_limit_ms(view.config) / PAST_SAMPLES
-        return overdue(view, since_ms, view.config, partial(self._past, step_ms))
+        return overdue(view, since_ms, view.config, partial(self._past, step_ms), self._view_at)
 
     def _past(self, step_ms: float, at_ms: float) -> ClusterView:
         """The view at `at_ms`, rounded down to a multiple of `step_ms`."""
-        moment_ms = max(at_ms, 0.0) // step_ms * step_ms
+        return self._view_at(max(at_ms, 0.0) // step_ms * step_ms)
+
+    def _view_at(self, moment_ms: float) -> ClusterView:
         if moment_ms not in self._views:
             while len(self._views) >= MAX_VIEWS:
                 del self._views[next(iter(self._views))]

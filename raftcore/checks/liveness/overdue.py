@@ -35,13 +35,14 @@ ViewAt = Callable[[float], ClusterView]
 """Returns the view at a time in simulated milliseconds, or shortly before it."""
 
 
-def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt) -> NotConverged | None:
+def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, exactly_at: ViewAt | None = None) -> NotConverged | None:
     """The liveness property that is overdue; None if none is, or if Raft guarantees nothing in this situation.
 
     since_ms: the last change to the run other than client commands, or the last time that a server halted. Without faults since then, the
     cluster must have converged; with faults, there must be a leader if one is eligible. In both cases clients must have answers. The time
     limits are those of fuzzing. Raft guarantees nothing while the network loses messages, or is too slow for the timeouts (§5.6), and no
-    time for a backlog that is being worked off.
+    time for a backlog that is being worked off. exactly_at: needed if `view_at` rounds times, since a command may begin and end within
+    one of its steps.
     """
     if not has_reliable_network(config):
         return None
@@ -57,7 +58,7 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt) 
         if not eligible:
             return None
         missing, why = _no_leader(now, wait_ms, view_at), f"{eligible[0]} could have led a connected quorum"
-    missing = missing or _not_answered(now, since_ms, config, view_at)
+    missing = missing or _not_answered(now, since_ms, config, view_at, exactly_at or view_at)
     return NotConverged(missing.kind, f"for {wait_ms:,.0f} ms {why}, but {missing.sentence}", missing.property) if missing else None
 
 
@@ -103,7 +104,7 @@ def _past_views(now: ClusterView, wait_ms: float, view_at: ViewAt) -> Iterator[C
     return (view_at(now.at_ms - wait_ms * number / PAST_SAMPLES) for number in range(1, PAST_SAMPLES + 1))
 
 
-def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt) -> NotConverged | None:
+def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, exactly_at: ViewAt) -> NotConverged | None:
     """A client whose answer is overdue, or the latest client that has given up."""
     if not can_answer_in_time(config, len(now.servers)):
         return None
@@ -120,7 +121,7 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
         return None
     if not _reaches_all_servers(now, config, last.client) or not _has_time_to_find_leader(now, config):
         return None
-    if works_off_backlog(view_at(last.at_ms - last.latency_ms), view_at(last.at_ms), config):
+    if works_off_backlog(exactly_at(last.at_ms - last.latency_ms), exactly_at(last.at_ms), config):
         return None
     return NotConverged("unanswered", f"{last.client} gave up on its command {last.sequence_num} after {last.latency_ms:,.0f} ms", ANSWERED)
 

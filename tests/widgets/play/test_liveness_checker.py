@@ -190,3 +190,14 @@ def test_a_client_may_give_up_at_servers_that_know_no_leader(retry_ms: float) ->
     cluster.isolate("S1")
     cluster.isolate("S2")
     assert sign_after_giving_up(cluster) == ""
+
+
+def test_a_client_may_give_up_during_a_short_backlog() -> None:
+    """The backlog begins after the latest of the earlier moments that the check samples."""
+    cluster = Cluster(3, config=Config(max_entries_per_message=1, max_messages_in_flight=1, client_limit_ms=300))
+    cluster.run_for(WAIT_MS + 1_300)
+    for number in range(1, 31):
+        cluster.submit(f"C{number}", "SET x 1", cluster.leader)
+    cluster.run_for(700)
+    assert cluster.view.completed[-1].ok is None
+    assert sign(cluster) == ""

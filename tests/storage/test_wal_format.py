@@ -7,6 +7,7 @@ from helpers.wal_records import CHUNKS, COMPACTED, FIRST, RECORDS, SECOND, big, 
 from hypothesis import given
 from hypothesis import strategies as st
 
+from raftcore.storage import wal_format
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import Recovered, encode_record, file_name, newest_complete_file, read_records
@@ -199,3 +200,16 @@ def test_every_sector_starts_with_a_header_that_no_client_can_forge() -> None:
     lost = split(data)
     lost[0] = bytes(512)
     assert WriteAheadLog(disk_with(b"".join(lost))).recover() == model([])
+
+
+def test_compaction_starts_a_new_file_whatever_the_checksums_are(monkeypatch: pytest.MonkeyPatch) -> None:
+    """CRC-32 is linear, so a client can give a record any checksum, also the initial value of a new file."""
+    monkeypatch.setattr(wal_format, "crc32", lambda *_: 0)
+    monkeypatch.setattr(wal_format, "_seed", lambda _: 0)
+    disk, checkpoint = disk_at_once(), Checkpoint(HardState(2), None, (Entry(1),))
+    wal = WriteAheadLog(disk)
+    wal.append(HardState(1, "S1"))
+    wal.compact(checkpoint)
+
+    assert disk.names() == [FIRST, SECOND]
+    assert WriteAheadLog(disk).recover() == model([checkpoint])

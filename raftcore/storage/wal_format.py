@@ -24,7 +24,8 @@ other.
 A power failure may leave any subset of the sectors that were not synced. A fragment that can't be read is *torn* if both conditions hold;
 otherwise the file is *damaged*:
 
-1. It was not written: the file ends within it, or the bytes at its place are not the tag, give or take MOST_FLIPPED_BITS bits.
+1. It was not written: the file ends within it, or the bytes at its place are not the tag, give or take MOST_FLIPPED_BITS bits. If only
+   its payload is wrong, it is enough that a later fragment of its record was not written: the record would be torn with any payload.
 2. No later fragment proves, by its third field, that a sync had covered it.
 
 No acknowledged record is dropped as torn: a record is acknowledged after a sync that covers it and everything before it, and that sync
@@ -72,6 +73,7 @@ _FRAGMENT = struct.Struct("<IIQHHI")
 _FRAGMENT_BYTES = _FRAGMENT.size
 _PLACE = struct.Struct("<QQHH")
 _NAME = b"raft-wal"
+_TAG_BYTES = TAG.to_bytes(4, "little")
 _FIRST, _LAST = 1, 2
 
 _ENCODER = msgspec.msgpack.Encoder()
@@ -108,11 +110,15 @@ class FileContents(Struct):
 
 
 class _Flaw(Struct):
-    """Why the bytes at `offset` can't be read. was_written: whether they were written by this log and have changed since."""
+    """Why the bytes at `offset` can't be read. was_written: whether they were written by this log and have changed since.
+
+    continues_at: where the next fragment of the record is, if there is one and only the payload is wrong.
+    """
 
     offset: int
     was_written: bool
     reason: str
+    continues_at: int | None = None
 
 
 class _Fragment(Struct):
@@ -242,13 +248,26 @@ def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int] | _Flaw:
     while True:
         fragment = _fragment(data, offset, seed)
         if isinstance(fragment, _Flaw):
-            return fragment
+            return _Flaw(offset, fragment.was_written and _is_rest_written(data, fragment.continues_at, seed), fragment.reason)
         if bool(fragment.kind & _FIRST) is bool(parts):
             return _Flaw(offset, True, "a part of another record is where this one should continue")
         parts.append(fragment.payload)
         offset = fragment.end
         if fragment.kind & _LAST:
             return b"".join(parts), offset
+
+
+def _is_rest_written(data: bytes, offset: int | None, seed: int) -> bool:
+    """Whether the fragments of a record were written from `offset` on, as far as they can be followed. None: there are no more."""
+    while offset is not None:
+        fragment = _fragment(data, offset, seed)
+        if isinstance(fragment, _Fragment):
+            offset = None if fragment.kind & _LAST else fragment.end
+        elif fragment.was_written:
+            offset = fragment.continues_at
+        else:
+            return False
+    return True
 
 
 def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
@@ -268,7 +287,8 @@ def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
         return _Flaw(offset, False, f"the payload takes {end - begin} bytes, and {len(data) - begin} are left")
     found_crc = crc32(memoryview(data)[begin:end], place_crc)
     if found_crc != payload_crc:
-        return _Flaw(offset, True, f"the payload should have the checksum {payload_crc:#010x}, and has {found_crc:#010x}")
+        flaw = f"the payload should have the checksum {payload_crc:#010x}, and has {found_crc:#010x}"
+        return _Flaw(offset, True, flaw, None if kind & _LAST else end)
     return _Fragment(data[begin : begin + length], end, synced_bytes, kind)
 
 
@@ -282,18 +302,14 @@ def _is_proven(data: bytes, offset: int, seed: int) -> bool:
 
 
 def _fragments_behind(data: bytes, offset: int, seed: int) -> Iterator[_Fragment]:
-    """The fragments after `offset` that can be read without those before: in the rest of its sector, then from the start of later ones."""
-    next_sector = (offset // SECTOR_BYTES + 1) * SECTOR_BYTES
-    for start in [*range(offset, min(next_sector, len(data))), *range(next_sector, len(data), SECTOR_BYTES)]:
-        begin = start
-        while begin < len(data):
-            fragment = _fragment(data, begin, seed)
-            if isinstance(fragment, _Flaw):
-                break
+    """All intact fragments from `offset` on. Their payloads are skipped, since a client may have put a fragment into a value."""
+    while (offset := data.find(_TAG_BYTES, offset)) >= 0:
+        fragment = _fragment(data, offset, seed)
+        if isinstance(fragment, _Fragment):
             yield fragment
-            begin = fragment.end
-            if begin % SECTOR_BYTES == 0:
-                break
+            offset = fragment.end
+        else:
+            offset += 1
 
 
 def _apply_record(recovered: Recovered, payload: bytes, number: int, generation: int) -> str:

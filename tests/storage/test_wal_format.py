@@ -1,6 +1,6 @@
 """The write-ahead log returns what was written, drops an interrupted write, and refuses any other damage."""
 
-from itertools import product
+from itertools import combinations, product
 
 import pytest
 from helpers.wal_records import CHUNKS, COMPACTED, FIRST, RECORDS, SECOND, big, disk_at_once, disk_with, model, split, written
@@ -12,6 +12,7 @@ from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import Recovered, encode_record, file_name, newest_complete_file, read_records
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
+from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix, Record, Snapshot
@@ -158,6 +159,37 @@ def test_any_unsynced_sectors_may_be_missing(unwritten: bytes) -> None:
 
         assert recovered in [model(records[:count]) for count in range(1, 5)]
         assert (recovered == model(records)) == all(is_written)
+
+
+@pytest.mark.parametrize("stale_from", [100, 600, 1_100])
+def test_a_record_with_stale_bytes_from_the_middle_of_a_sector_on_is_torn(stale_from: int) -> None:
+    """As ext4 with data=writeback can leave it. The last of its four sectors was not written, so it was never acknowledged."""
+    data = b"".join(written([HardState(3, "S1"), big(1_600)]))
+    stale = data[:stale_from].ljust(len(data), b"\xa5")
+    assert WriteAheadLog(disk_with(stale)).recover() == model([HardState(3, "S1")])
+    proof = encode_record(HardState(4, "S2"), 1, len(data), synced_bytes=len(data))
+    with pytest.raises(CorruptLogError, match="the payload should have the checksum"):
+        WriteAheadLog(disk_with(stale + proof)).recover()
+
+
+@pytest.mark.parametrize("filler", [b"\0", b"\xa5"])
+def test_no_burst_of_damage_hides_a_later_proof_of_a_sync(filler: bytes) -> None:
+    data = b"".join(written([HardState(3, "S1"), big(1_600)]))
+    proof = encode_record(HardState(4, "S2"), 1, len(data), synced_bytes=len(data))
+    for begin, end in combinations(sorted({*range(0, len(data), 61), 512, 1_024, 1_536, len(data)}), 2):
+        damaged = data[:begin] + filler * (end - begin) + data[end:]
+        if damaged != data:
+            with pytest.raises(CorruptLogError):
+                WriteAheadLog(disk_with(damaged + proof)).recover()
+
+
+@pytest.mark.parametrize("places", [(100,), (100, 600), (100, 600, 1_100, 1_600), (100, 520), (1_600,)])
+def test_a_last_record_that_was_written_completely_is_refused_whatever_payloads_are_wrong(places: tuple[int, ...]) -> None:
+    data = bytearray(b"".join(written([HardState(3, "S1"), big(1_600)])))
+    for place in places:
+        data[place] ^= 0xFF
+    with pytest.raises(CorruptLogError):
+        WriteAheadLog(disk_with(bytes(data))).recover()
 
 
 @pytest.mark.parametrize("unwritten", UNWRITTEN, ids=["zeros", "a5", "ff", "counting"])

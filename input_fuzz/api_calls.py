@@ -54,7 +54,7 @@ METHODS: dict[str, int] = {
     "drop_message": 1, "duplicate_message": 1, "hold_message": 1, "release_message": 1, "delay_message": 2, "set_timers": 1, "reseed": 1,
     "act": 1,
 }  # fmt: skip
-CONFIG = ("election_timeout_ms", "heartbeat_ms", "delay_ms", "late_replies_ms", "loss", "los")
+CONFIG = ("election_timeout_ms", "heartbeat_ms", "delay_ms", "reply_delays_ms", "late_replies_ms", "loss", "los")
 LINK = ("up", "delay_ms", "loss", "duplication", "reordering", "los")
 DISK = ("sync_ms", "sync_fails", "capacity_bytes", "loses_writes", "sync")
 CLIENT = {"run": 1, "set": 2, "get": 2, "delete": 1, "append": 2, "cas": 3}

@@ -293,8 +293,9 @@ def test_progress_right_after_a_heal_is_no_excuse_for_a_later_standstill() -> No
     [
         (1, Config(client_sessions=False, client_retry_ms=10)),
         (3, Config(delay_ms=(1, 2), late_replies_ms=(100, 100), session_timeout_ms=90)),
+        (3, Config(delay_ms=(1, 2), reply_delays_ms=(100, 100), session_timeout_ms=90)),
     ],
-    ids=["a compare-and-set fails after a retry", "a session expires before a late reply"],
+    ids=["a compare-and-set fails after a retry", "a session expires before a late reply", "or before a slow one"],
 )
 def test_unknown_outcomes_that_the_configuration_causes_are_no_violation(size: int, config: Config) -> None:
     assert why_not_live(Cluster(size, 4, config)) is None

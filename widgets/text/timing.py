@@ -1,5 +1,6 @@
 """The timing requirement of §5.6 in words."""
 
+from raftcore.checks.explain.timing import round_trip_ms
 from raftcore.vocabulary.config import Config
 
 LEAST_RATIO = 3.0
@@ -13,14 +14,16 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
 
     >>> timing_requirement_text(Config())
     ('Round trip: up to 41 ms, much less than the shortest election timeout, 150 ms, as §5.6 requires.', False)
+    >>> timing_requirement_text(Config(reply_delays_ms=(5, 50), late_replies_ms=(0, 100)))[0].partition(",")[0]
+    'Elections may fail again and again: a round trip takes up to 171 ms'
     """
-    round_trip_ms, timeout_ms = 2 * config.delay_ms[1] + config.sync_ms, config.election_timeout_ms[0]
-    compared = f"a round trip takes up to {round_trip_ms:,.0f} ms, and the shortest election timeout is {timeout_ms:,.0f} ms"
-    if round_trip_ms >= timeout_ms:
+    answered_ms, timeout_ms = round_trip_ms(config) + config.sync_ms, config.election_timeout_ms[0]
+    compared = f"a round trip takes up to {answered_ms:,.0f} ms, and the shortest election timeout is {timeout_ms:,.0f} ms"
+    if answered_ms >= timeout_ms:
         return f"Elections may fail again and again: {compared}, so votes can arrive too late (§5.6).", True
-    if round_trip_ms * LEAST_RATIO > timeout_ms:
+    if answered_ms * LEAST_RATIO > timeout_ms:
         return f"Expect unnecessary elections: {compared}, which should be much longer (§5.6).", True
     return (
-        f"Round trip: up to {round_trip_ms:,.0f} ms, much less than the shortest election timeout, {timeout_ms:,.0f} ms, as §5.6 requires.",
+        f"Round trip: up to {answered_ms:,.0f} ms, much less than the shortest election timeout, {timeout_ms:,.0f} ms, as §5.6 requires.",
         False,
     )

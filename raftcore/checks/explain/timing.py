@@ -5,10 +5,14 @@ from math import ceil
 from raftcore.vocabulary.config import Config
 
 
+def round_trip_ms(config: Config) -> float:
+    """The longest time that a request and its reply spend on healthy links."""
+    return config.delay_ms[1] + max(config.reply_delays_ms, default=config.delay_ms[1]) + max(config.late_replies_ms, default=0.0)
+
+
 def broadcast_ms(config: Config) -> float:
     """The longest time that a server needs to save and send a request to all others and to receive their replies, without loss."""
-    reply_ms = max(config.reply_delays_ms, default=config.delay_ms[1]) + max(config.late_replies_ms, default=0.0)
-    return config.delay_ms[1] + reply_ms + 2 * config.sync_ms
+    return round_trip_ms(config) + 2 * config.sync_ms
 
 
 def timeouts_differ(config: Config) -> bool:

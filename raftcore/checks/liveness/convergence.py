@@ -7,7 +7,7 @@ Both are checked in a single view; the caller decides when the time limit has pa
 
 from msgspec import Struct
 
-from raftcore.checks.explain.timing import broadcast_ms
+from raftcore.checks.explain.timing import broadcast_ms, round_trip_ms
 from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.config import Config
@@ -39,7 +39,7 @@ def can_answer_in_time(config: Config, servers: int) -> bool:
 
     A client that asks the next server before a reply can arrive follows no redirect, so each attempt may go to all servers in turn.
     """
-    twice_ms = 12 * config.delay_ms[1] + 8 * config.sync_ms + 6 * max(config.late_replies_ms, default=0.0)
+    twice_ms = 6 * round_trip_ms(config) + 8 * config.sync_ms
     if config.client_retry_ms <= broadcast_ms(config):
         twice_ms += 2 * (servers - 1) * config.client_retry_ms
     return config.client_limit_ms > twice_ms and (not config.client_sessions or config.session_timeout_ms > 2 * twice_ms)

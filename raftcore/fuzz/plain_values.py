@@ -2,12 +2,14 @@
 
 import sys
 from collections.abc import Iterable
+from datetime import date, timedelta
 from enum import Enum
 from functools import partial, reduce
 from itertools import chain, islice, repeat
 from numbers import Number
 from pathlib import PurePath
 from typing import Any, cast
+from uuid import UUID
 
 from msgspec import Struct, structs
 
@@ -38,10 +40,10 @@ def _parts(value: Any) -> Iterable[object] | None:
     if value is None or _is_code_of_notebook(value):
         return ()
     if callable(value):
-        return () if _has_name(value) else None
-    if not (_has_name(kind) or _is_code_of_notebook(kind)):
+        return () if has_name(value) else None
+    if not (has_name(kind) or _is_code_of_notebook(kind)):
         return None
-    if isinstance(value, Number | str | bytes | range | PurePath | Enum):
+    if isinstance(value, Number | str | bytes | range | PurePath | Enum | date | timedelta | UUID):
         return ()
     if kind is dict:
         return chain(value, value.values())
@@ -62,7 +64,7 @@ def _is_code_of_notebook(value: object) -> bool:
     return callable(function) and getattr(function, "__module__", None) == "__main__"
 
 
-def _has_name(code: Any) -> bool:
+def has_name(code: Any) -> bool:
     """Whether another process finds this function or class by its name, and needs no copy."""
     try:
         return reduce(getattr, code.__qualname__.split("."), sys.modules[code.__module__]) is code

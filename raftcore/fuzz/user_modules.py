@@ -1,8 +1,8 @@
 """Gives the user's modules in a worker process the values that they have in the notebook.
 
 A worker imports a module from its file. The notebook may have changed a value since its own import, so the worker sets each value that
-differs. The file may have been edited too, so the worker refuses functions that differ. docs/decisions/0013-user-modules.md says why all
-other objects stay as the import makes them.
+differs. Other objects can't be copied safely, so the worker refuses to work if their fingerprints differ; also those of functions, since
+the file may have been edited. docs/decisions/0013-user-modules.md has the reasons.
 """
 
 import pickle
@@ -16,6 +16,7 @@ from typing import Any, TypeAlias
 
 import cloudpickle
 
+from raftcore.fuzz.fingerprint import fingerprint, is_cache
 from raftcore.fuzz.plain_values import MUTABLE, contents, is_equal, is_value, updated
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.source_lines import all_instructions, is_user_code, is_user_module
@@ -23,11 +24,11 @@ from raftcore.vocabulary.source_lines import all_instructions, is_user_code, is_
 Dump: TypeAlias = Callable[[object], bytes | None]
 """Pickles a value; None where that is impossible."""
 
-ModuleState: TypeAlias = dict[str, dict[str, bytes | None]]
-"""The pickled attributes of a module and of its classes and functions, by their full names."""
+ModuleState: TypeAlias = dict[str, dict[str, bytes | str]]
+"""The attributes of a module and of its classes and functions, by their full names: a pickled value, or else a fingerprint."""
 
-NO_VALUE = b""
-"""Stands for an attribute that is not sent."""
+DEFAULTS = "__defaults__", "__kwdefaults__"
+"""The default arguments of a function. One that changes is a cache."""
 
 RESTORED: set[str] = set()
 """In a worker process, the modules that earlier work has used."""
@@ -64,7 +65,12 @@ def state_of(module: ModuleType, dump: Dump, needed: set[str]) -> ModuleState:
     state: ModuleState = {}
     for name, _, values in _namespaces(module.__name__, module):
         needed.update(other for value in values.values() for it in contents(value) for other in modules_needed(it))
-        state[name] = {key: dump(value) if key == "__code__" or is_value(value) else NO_VALUE for key, value in values.items()}
+        state[name] = {}
+        for key, value in values.items():
+            if pickled := is_value(value) and dump(value):
+                state[name][key] = pickled
+            elif not is_cache(key) and key not in DEFAULTS and f"{name}.{key}" not in sys.modules:  # a worker may not need a submodule
+                state[name][key] = fingerprint(value)
     return state
 
 
@@ -72,7 +78,7 @@ def _namespaces(name: str, owner: Any) -> Iterator[tuple[str, object, dict[str, 
     """A module, and each class and function that it defines: the full name, the object, and its other attributes."""
     values: dict[str, object] = {}
     if isinstance(owner, FunctionType):
-        values = {"__code__": _without_lines(owner.__code__), "__defaults__": owner.__defaults__, "__kwdefaults__": owner.__kwdefaults__}
+        values = {"__code__": owner.__code__, "__defaults__": owner.__defaults__, "__kwdefaults__": owner.__kwdefaults__}
     for key, value in list(vars(owner).items()):
         inner = _undecorated(value)
         if isinstance(inner, FunctionType | type) and f"{inner.__module__}.{inner.__qualname__}" == f"{name}.{key}":
@@ -80,12 +86,6 @@ def _namespaces(name: str, owner: Any) -> Iterator[tuple[str, object, dict[str, 
         elif not key.startswith("__"):
             values[key] = value
     yield name, owner, values
-
-
-def _without_lines(code: CodeType) -> CodeType:
-    """Code that stays equal if a comment moves it."""
-    constants = tuple(_without_lines(it) if isinstance(it, CodeType) else it for it in code.co_consts)
-    return code.replace(co_firstlineno=1, co_linetable=b"", co_consts=constants)
 
 
 def _undecorated(value: Any) -> object:
@@ -111,6 +111,8 @@ def restore(states: dict[str, ModuleState]) -> None:
     for owner, key, own, value in sorted(wanted, key=lambda it: (not is_equal(it[2], it[3]), type(it[2]) not in MUTABLE)):
         if (new := updated(own, value, settled)) is not own:
             setattr(owner, key, new)
+    for module, state in states.items():  # last, since an object may hold one of the values
+        _check(module, state)
 
 
 def _forget(modules: Iterable[str]) -> None:
@@ -123,12 +125,21 @@ def _load(module: str, state: ModuleState) -> Iterator[tuple[object, str, object
     """Import a module. For each value of the notebook: its owner, its name, what the import made, and the value. Raises ConfigError."""
     for name, owner, values in list(_namespaces(module, import_module(module))):
         for key, pickled in state.get(name, {}).items():
-            is_definition = key in vars(owner) and key not in values
-            if pickled:
-                value = pickle.loads(pickled)  # noqa: S301  our own parent packed it
-                if key != "__code__":
-                    yield owner, key, values.get(key, object()), value
-                elif value != values.get(key):
-                    raise ConfigError(f"{name} was edited after its import; call importlib.reload({module}), or restart the kernel")
-            elif pickled is None or is_definition:
-                raise ConfigError(f"{name}.{key} was set to an object that can't be sent to another process; set it in its module's file")
+            if isinstance(pickled, bytes):
+                yield owner, key, values.get(key, object()), pickle.loads(pickled)  # noqa: S301  our own parent packed it
+
+
+def _check(module: str, state: ModuleState) -> None:
+    """Raise ConfigError if an object that was not sent differs from the notebook's."""
+    reload = f"call importlib.reload({module}), or restart the kernel"
+    for name, owner, values in _namespaces(module, sys.modules[module]):
+        for key, wanted in state.get(name, {}).items():
+            if isinstance(wanted, bytes) or wanted == fingerprint(values.get(key, vars(owner).get(key))):
+                continue
+            if key == "__code__":
+                raise ConfigError(f"{name} was edited after its import; {reload}")
+            raise ConfigError(
+                f"{name}.{key} was set to an object that can't be sent to another process, or changed, so it differs from what a worker "
+                f"imports. Pass it as an argument, or set it in its module's file, the same at each import, and {reload}. "
+                f"If it is only a cache, name it {key}_cache"
+            )

@@ -198,6 +198,69 @@ def test_threads_leave_the_modules_of_the_notebook_alone() -> None:
     assert import_module("mine.settings") is names["settings"]
 
 
+OBJECTS = """
+import collections, datetime, functools, itertools, logging, queue, re, uuid, numpy, pandas
+from raftcore import Cluster
+
+ARRAY, LARGE, LATER = numpy.zeros(50_000), list(range(50_000)), None
+FRAME = pandas.DataFrame({"name": ["a", "b"], "loss": [0.1, 0.2]})
+COUNTS, PATTERN, BASE = collections.defaultdict(list), re.compile("a"), Cluster(size=1)
+LOGGER, IDS, JOBS, BEGAN = logging.getLogger("mine"), itertools.count(), queue.Queue(), datetime.datetime.now()
+GENERATOR, _cache = numpy.random.default_rng(), {}
+
+def times(factor): return lambda given: factor * given
+double = times(2)
+
+def memoize(function):
+    known = {}
+    return lambda given: known.setdefault(given, function(given))
+triple, ID = memoize(times(3)), uuid.uuid4()
+
+class Model:
+    def __init__(self): self.itself, self.lock, self.rng, self.memo = self, threading.Lock(), random.Random(), {}
+    @functools.cached_property
+    def table(self): return numpy.ones(3)
+MODEL = Model()
+
+def use(seen={}):
+    global LOG
+    LOG = logging.getLogger("later")
+    LOGGER.setLevel(5), LOGGER.info("used"), JOBS.put(next(IDS)), RNG.random(), GENERATOR.random(), MODEL.rng.random(), cached()
+    _cache[1] = MODEL.memo[1] = seen[1] = MODEL.table
+    FRAME.describe(), FRAME.to_numpy(), FRAME.loc[0], repr(FRAME), ARRAY.sum(), triple(1)
+"""
+CHANGES = {
+    "ARRAY": "settings.ARRAY[25_000] = 1",
+    "LARGE": "settings.LARGE[-1] = 0",
+    "LATER": "settings.LATER = settings.ARRAY",
+    "NEW": "settings.NEW = settings.ARRAY",
+    "FRAME": "settings.FRAME.loc[1, 'name'] = 'c'",
+    "COUNTS": "settings.COUNTS['a'].append(1)",
+    "PATTERN": "settings.PATTERN = settings.re.compile('b')",
+    "BASE": "settings.BASE.run_for(500)",
+    "MODEL": "settings.MODEL.loss = 3",
+    "Limits.most": "settings.Limits.most = settings.Point(2)",
+    "triple": "settings.triple = settings.memoize(settings.double)",
+    "double": "settings.double = settings.times(3)",
+}
+
+
+def test_an_object_that_was_changed_and_is_not_sent_is_named(file: Path) -> None:
+    file.write_text(SETTINGS + OBJECTS)
+    with LocalProcesses(1) as workers:
+        for name, change in CHANGES.items():
+            names = notebook(f"{change}\n{STUDY}")
+            with pytest.raises(ConfigError, match=rf"^mine\.settings\.{name} .* differs from what a worker imports\. Pass it"):
+                measured(names, workers)
+            vars(names["settings"]).pop("NEW", None)
+            reload(names["settings"])
+
+
+def test_objects_that_were_only_used_are_no_change(file: Path) -> None:
+    file.write_text(SETTINGS + OBJECTS)
+    assert list(map_seeds(notebook("settings.use()\ndef work(seed): return settings.LOSS")["work"], [0], cores=2)) == [(0, 1)]
+
+
 DRAWS = """
 import random, numpy
 from random import gauss, random as share

@@ -75,13 +75,19 @@ USED_NAMES = {
 """Names that generated code uses itself, so no rule gets one of them."""
 
 
-def is_defined_in_package(rule: CustomRule) -> bool:
-    """Whether this package defines the function. A name such as raftcore.atomic_files:os.system leads out of it."""
-    if not rule.is_builtin:
-        return False
+def resolve_rule(rule: CustomRule) -> Any:
+    """Import what has this name. Raises ImportError, AttributeError and ValueError."""
+    return attrgetter(rule.name)(import_module(rule.module))
+
+
+def is_definition_of(rule: CustomRule, found: object) -> bool:
+    """Whether this was defined under the rule's name. A name such as raftcore.atomic_files:os.system leads out of its module."""
+    return callable(found) and (getattr(found, "__module__", None), getattr(found, "__qualname__", None)) == (rule.module, rule.name)
+
+
+def _is_defined_in_package(rule: CustomRule) -> bool:
     try:
-        found = attrgetter(rule.name)(import_module(rule.module))
-        return callable(found) and (found.__module__, found.__qualname__) == (rule.module, rule.name)
+        return rule.is_builtin and is_definition_of(rule, resolve_rule(rule))
     except (ImportError, AttributeError, ValueError):
         return False
 
@@ -99,7 +105,7 @@ class RuleNames:
 
     def is_imported(self, rule: CustomRule) -> bool:
         """Whether the code imports this rule."""
-        return rule.has_valid_name if self._trusted else is_defined_in_package(rule)
+        return rule.has_valid_name if self._trusted else _is_defined_in_package(rule)
 
     def of(self, rule: CustomRule) -> str:
         """The rule's name, such as "mine" or "my_answer_request_vote"."""

@@ -5,11 +5,9 @@ A scenario file may come from anybody, so only functions of this package are imp
 
 from collections.abc import Callable, Collection
 from contextlib import suppress
-from importlib import import_module
-from operator import attrgetter
 from typing import Any
 
-from raftcore.cluster.codegen import RuleNames, is_defined_in_package, rules_code
+from raftcore.cluster.codegen import RuleNames, is_definition_of, resolve_rule, rules_code
 from raftcore.consensus.rule_table import Rules
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
@@ -24,7 +22,7 @@ def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) 
     if is_dotted_name(module) and is_dotted_name(called) and module != "__main__":
         name = CustomRule(server, rule, f"{module}{COLON}{called}", importable=True)
         with suppress(ImportError, AttributeError, ValueError):
-            if _found(name) is function:
+            if resolve_rule(name) is function:
                 return name
     return CustomRule(server, rule, f"{module or '?'}{COLON}{called or short_repr(function)}", importable=False)
 
@@ -32,13 +30,14 @@ def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) 
 def import_rule(name: CustomRule) -> Any:
     """The function or server class of this package with this name. Raises UnknownRulesError."""
     check_place(name)
+    refuse_foreign([name])
     try:
-        found = _found(name)
+        found = resolve_rule(name)
     except (ImportError, AttributeError, ValueError) as error:
         raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which can't be imported here ({error}); {_ADVICE}") from None
     if name.rule == SERVER_CLASS and not (isinstance(found, type) and issubclass(found, Server)):
         raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not a subclass of Server; {_ADVICE}")
-    if not is_defined_in_package(name) or (name.rule != SERVER_CLASS and isinstance(found, type)):
+    if not is_definition_of(name, found) or (name.rule != SERVER_CLASS and isinstance(found, type)):
         raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not a function defined there; {_ADVICE}")
     return found
 
@@ -47,10 +46,6 @@ def check_place(name: CustomRule) -> None:
     """Raise UnknownRulesError unless Raft has a rule of this name."""
     if name.rule not in (SERVER_CLASS, *Rules.__struct_fields__):
         raise UnknownRulesError(f"this Raft has no rule {short_repr(name.rule)}; its rules are {', '.join(Rules.__struct_fields__)}")
-
-
-def _found(name: CustomRule) -> Any:
-    return attrgetter(name.name)(import_module(name.module))
 
 
 def _whose(name: CustomRule) -> str:

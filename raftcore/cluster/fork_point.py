@@ -1,6 +1,6 @@
 """Where a run was forked from another one, and the check that both have the same past."""
 
-from collections.abc import Sequence
+from collections.abc import Collection
 from typing import NamedTuple
 
 from raftcore.cluster.rule_determinism import nondeterminism_message
@@ -16,7 +16,7 @@ class ForkPoint(NamedTuple):
     at_ms: float
     given: int
 
-    def check_past(self, fork: Trace, custom_rules: Sequence[str]) -> None:
+    def check_past(self, fork: Trace, custom_rules: Collection[str]) -> None:
         """Raise RuleError if a fork differs from its origin before `at_ms`. Only custom rules can cause that."""
         origin = self.cluster.trace
         past = origin[: origin.position_before(self.at_ms)] if custom_rules else ()

@@ -38,7 +38,7 @@ def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object])
 
 def custom_rules_in(rules: Rulebook) -> str:
     """All custom rules, for errors that can't name a single one."""
-    return " or ".join(rules.custom_titles())
+    return " or ".join(rules.custom_code())
 
 
 def nondeterminism_message(rule: str) -> str:

@@ -1,12 +1,13 @@
 """Reports custom rules that leave an invalid state behind, or that never let simulated time pass."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping
 from types import TracebackType
+from typing import Any
 
 from raftcore.cluster.clock import VirtualClock
 from raftcore.consensus.custom_rules.errors import hide_wrapper_frames, safe_repr, shortened_traceback
 from raftcore.vocabulary.errors import RaftLabError, RuleError
-from raftcore.vocabulary.source_lines import frames_of, line_of
+from raftcore.vocabulary.source_lines import definition_place, is_user_code, line_of, user_frame
 
 MAX_PER_INSTANT = 100_000
 """Calls of the clock at one simulated time, in a run with custom rules."""
@@ -15,42 +16,44 @@ MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
 
 
-def invalid_state_error(rule_titles: Sequence[str], error: Exception) -> RuleError:
-    """The error for an exception in this project's own code, which an invalid state must have caused."""
-    *_, last = frames_of(error.__traceback__)
-    code = last.tb_frame.f_code
-    kind, where = type(error).__name__, line_of(code.co_filename, last.tb_lineno)
-    failure = RuleError(f"{' and '.join(rule_titles)} left an invalid state behind: {kind}: {safe_repr(error, show=str)} ({where})")
+def invalid_state_error(rules: Mapping[str, Callable[..., Any]], error: Exception) -> RuleError:
+    """The error for an exception outside all rules, which an invalid state must have caused. rules: the custom ones, by title.
+
+    It names the line of a custom server class if the exception came through one, and otherwise where the rules are defined.
+    """
+    assert error.__traceback__
+    frame = user_frame(error.__traceback__)
+    code, kind = frame.tb_frame.f_code, type(error).__name__
+    where = line_of(code.co_filename, frame.tb_lineno)
+    if not is_user_code(code.co_filename) and (places := " and ".join(filter(None, map(definition_place, rules.values())))):
+        where = f"defined in {places}"
+    failure = RuleError(f"{' and '.join(rules)} left an invalid state behind: {kind}: {safe_repr(error, show=str)} ({where})")
     failure.finding = f"{kind} in {code.co_name}"
-    return failure.with_traceback(shortened_traceback(last))
+    return failure.with_traceback(shortened_traceback(frame))
 
 
 class RuleSupervisor:
     """`with supervisor:` encloses calls of rules, within a step (step_guard.py). Raises RuleError for what custom rules do wrong.
 
-    rule_titles: all custom rules of the run; the list may grow.
+    rules: all custom rules of the run, by title; more may be added.
     """
 
-    def __init__(self, rule_titles: Sequence[str], clock: VirtualClock) -> None:
-        self._titles = rule_titles
+    def __init__(self, rules: Mapping[str, Callable[..., Any]], clock: VirtualClock) -> None:
+        self._rules = rules
         self._clock = clock
         self._instant_ms, self._happened = -1.0, 0
-
-    @property
-    def _rules(self) -> str:
-        return " and ".join(self._titles)
 
     def __enter__(self) -> None: ...
 
     def __exit__(self, _kind: type[BaseException] | None, error: BaseException | None, _trace: TracebackType | None) -> None:
         if isinstance(error, RuleError):
             hide_wrapper_frames(error)
-        elif self._titles and isinstance(error, Exception) and not isinstance(error, RaftLabError):
-            raise invalid_state_error(self._titles, error) from None
+        elif self._rules and isinstance(error, Exception) and not isinstance(error, RaftLabError):
+            raise invalid_state_error(self._rules, error) from None
 
     def check_runaway(self, limit: int) -> None:
         """Check after up to `limit` calls of the clock that time still passes. Raises RuleError."""
-        if not self._titles:
+        if not self._rules:
             return
         if self._clock.now_ms != self._instant_ms:
             self._instant_ms, self._happened = self._clock.now_ms, 0
@@ -61,7 +64,8 @@ class RuleSupervisor:
             raise self._runaway_error(f"{MAX_SCHEDULED:,} messages and timers are pending")
 
     def _runaway_error(self, fact: str) -> RuleError:
-        cause = "cause" if len(self._titles) > 1 else "causes"
-        failure = RuleError(f"{self._rules} {cause} an endless run: {fact}; send each message once, and set deadlines in the future")
+        cause = "cause" if len(self._rules) > 1 else "causes"
+        rules = " and ".join(self._rules)
+        failure = RuleError(f"{rules} {cause} an endless run: {fact}; send each message once, and set deadlines in the future")
         failure.finding = "Endless messages"
         return failure

@@ -122,11 +122,11 @@ class Rulebook(Struct, frozen=True):
         alone = server is not None and self.everywhere != RAFT
         return table.custom or list(Rules.__struct_fields__[:1]) * alone
 
-    def custom_titles(self) -> list[str]:
-        """All custom rules, and the server class if it is custom, as errors call them."""
+    def custom_code(self) -> dict[str, Callable[..., Any]]:
+        """All custom rules, and the server class if it is custom, by what errors call them."""
         tables = (self.everywhere, *self.by_server.values())
-        titles = [rule_title(name, getattr(table, name)) for table in tables for name in table.custom]
-        return list(dict.fromkeys(titles)) + ([] if self.server is Server else [self.server_title])
+        rules = {rule_title(name, getattr(table, name)): getattr(table, name) for table in tables for name in table.custom}
+        return rules if self.server is Server else rules | {self.server_title: self.server}
 
     @property
     def server_title(self) -> str:

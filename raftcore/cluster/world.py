@@ -83,8 +83,8 @@ class SimWorld:
         )
         self.rules = rules
         """The current rules."""
-        self.custom_rules = rules.custom_titles()
-        """All custom rules since the start, as errors call them."""
+        self.custom_rules = rules.custom_code()
+        """All custom rules since the start, by what errors call them."""
         self._initial_configuration = Configuration(voters=tuple(self.server_ids))
         self._healthy_disk = DiskState(config.sync_ms)
         self._seed = scenario.seed
@@ -253,7 +253,7 @@ class SimWorld:
     def swap_rules(self, rules: Rules, server: ServerId | None) -> None:
         """Replace the rules of a server, or with None of every server, from the next message on, also after restarts."""
         self.rules = self.rules.swapped(rules, server)
-        self.custom_rules += [title for title in self.rules.custom_titles() if title not in self.custom_rules]
+        self.custom_rules |= self.rules.custom_code()
         for name in [server] if server else self.server_ids:
             self.servers[name].use_rules(self._rules_of(name))
 

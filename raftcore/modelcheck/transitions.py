@@ -97,7 +97,7 @@ class TransitionTable:
     def __init__(self, bounds: Bounds, interner: Interner) -> None:
         self.called_rules: set[str] = set()
         book = bounds.rulebook
-        self._custom, self._titles = book.everywhere.custom, book.custom_titles()
+        self._custom, self._custom_code = book.everywhere.custom, book.custom_code()
         self._bounds = replace(bounds, rules=replace(book, everywhere=_tracking_rules(book.everywhere, self.called_rules)))
         self._interner = interner
         self._transitions: dict[tuple[int, int | str | Stimulus], Transition] = {}
@@ -123,9 +123,9 @@ class TransitionTable:
                 else self._compute_event(server_state, stimulus)
             )
         except Exception as error:
-            if not self._titles or isinstance(error, RaftLabError | NondeterministicRule):
+            if not self._custom_code or isinstance(error, RaftLabError | NondeterministicRule):
                 raise
-            raise invalid_state_error(self._titles, error) from None
+            raise invalid_state_error(self._custom_code, error) from None
         self._transitions[server_state, stimulus] = found
         return found
 

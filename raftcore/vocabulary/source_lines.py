@@ -31,8 +31,9 @@ def notebook_cells() -> dict[str, str]:
 
 
 def definition_place(function: Callable[..., Any]) -> str:
-    """Where a function is defined; "" if it is not written in Python."""
-    code = code_of(function)
+    """Where a function is defined, or the first method of a class; "" if it is not written in Python."""
+    methods = vars(function).values() if isinstance(function, type) else ()
+    code = code_of(next((it for it in methods if isinstance(it, FunctionType)), function))
     return line_of(code.co_filename, code.co_firstlineno) if code else ""
 
 

@@ -9,6 +9,7 @@ import _signal  # type: ignore[import-not-found]  # signal.signal makes an enum 
 import sys
 from collections.abc import Callable
 from math import inf
+from opcode import opmap
 from threading import current_thread, main_thread
 from time import monotonic
 from types import FrameType
@@ -29,6 +30,16 @@ IMPORTS_S = inf
 """The patience for imports. They always end, and Python can't import a C extension again after an interrupted import."""
 
 _holding: "Uninterrupted | None" = None
+
+
+def is_interrupt(error: KeyboardInterrupt) -> bool:
+    """Whether a signal caused this, and no `raise` in the code."""
+    trace = error.__traceback__
+    if trace is None or current_thread() is not main_thread():
+        return False
+    while trace.tb_next:
+        trace = trace.tb_next
+    return trace.tb_frame.f_code.co_code[trace.tb_lasti] != opmap["RAISE_VARARGS"]
 
 
 class Uninterrupted:

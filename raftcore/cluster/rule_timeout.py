@@ -22,9 +22,8 @@ from functools import wraps
 from itertools import takewhile
 from math import inf
 from mmap import PAGESIZE
-from opcode import opmap
 from pathlib import Path
-from threading import Lock, Thread, current_thread, get_ident, main_thread
+from threading import Lock, Thread, get_ident, main_thread
 from types import CodeType, FrameType
 from typing import Any, NoReturn
 
@@ -32,8 +31,9 @@ from msgspec.structs import replace
 
 from raftcore.consensus.custom_rules.errors import RULE_WRAPPERS, raised_error, rule_title, rule_wrapper
 from raftcore.consensus.rule_table import Rules
+from raftcore.interrupts import Uninterrupted, is_interrupt
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.source_lines import code_of, frames_of, is_user_code, line_of
+from raftcore.vocabulary.source_lines import code_of, is_user_code, line_of
 
 RULE_TIMEOUT_S = 2.0
 """Processor time for one call of a custom rule."""
@@ -166,17 +166,19 @@ class Watchdog:
         self._main = main_thread().ident
         self._awake = self._has_timer = False
 
-    def begin(self, name: str, code: CodeType | None, timeout_s: float, most_bytes: float) -> Call:
-        """Register a call in this thread."""
-        thread = get_ident()
-        call = self._calls[thread] = Call(name, code, timeout_s, most_bytes, self._calls.get(thread))
+    def new_call(self, name: str, code: CodeType | None, timeout_s: float, most_bytes: float) -> Call:
+        """A call in this thread. It can be ended even if `begin` was interrupted."""
+        return Call(name, code, timeout_s, most_bytes, self._calls.get(get_ident()))
+
+    def begin(self, call: Call) -> None:
+        """Register a call."""
+        self._calls[get_ident()] = call
         if not self._awake:
             self._wake()
         call.has_timer = self.start_timer()
-        return call
 
     def end(self, call: Call) -> None:
-        """Unregister a call that has returned or raised. After this, no RuleTimeout is pending in this thread."""
+        """Unregister a call that has returned or raised. After this, no RuleTimeout is pending in this thread. May be repeated."""
         while True:
             try:
                 with self._lock:
@@ -206,7 +208,7 @@ class Watchdog:
     # ---- the thread
 
     def _wake(self) -> None:
-        with self._lock:
+        with Uninterrupted(), self._lock:
             if not self._awake and sys.platform != "emscripten":  # Python has no threads there, so nothing ends a rule
                 self._awake = True
                 Thread(target=self._watch, name="raft-rule-watchdog", daemon=True).start()
@@ -333,9 +335,10 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str, most_bytes: 
     def call_rule(*arguments: Any) -> Any:
         failure: RuleError | None = None
         answer = None
-        call = WATCHDOG.begin(title, code, timeout_s, most_bytes)
+        call = WATCHDOG.new_call(title, code, timeout_s, most_bytes)
         try:
             try:
+                WATCHDOG.begin(call)
                 answer = rule(*arguments)
             except RuleError as error:
                 failure = error
@@ -347,6 +350,9 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str, most_bytes: 
                 WATCHDOG.end(call)
         except RuleTimeout:  # raised between the rule and this line
             pass
+        except BaseException:  # `end` may have been interrupted, and the watchdog would later stop whatever this thread does
+            WATCHDOG.end(call)
+            raise
         if call.sentence:
             failure = call.error()
         if failure:
@@ -354,14 +360,6 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str, most_bytes: 
         return answer
 
     return call_rule
-
-
-def is_interrupt(error: KeyboardInterrupt) -> bool:
-    """Whether a signal caused this, and no `raise` in the code."""
-    if current_thread() is not main_thread():
-        return False
-    *_, innermost = frames_of(error.__traceback__)
-    return innermost.tb_frame.f_code.co_code[innermost.tb_lasti] != opmap["RAISE_VARARGS"]
 
 
 def _raise_in(thread: int, kind: type[BaseException]) -> None:

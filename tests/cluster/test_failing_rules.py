@@ -364,4 +364,6 @@ def test_rules_also_run_where_python_has_no_threads(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr("sys.platform", "emscripten")
     monkeypatch.setattr(rule_timeout, "Thread", None)
     watchdog = rule_timeout.Watchdog()
-    watchdog.end(watchdog.begin("a rule", None, 1.0, 1.0))
+    call = watchdog.new_call("a rule", None, 1.0, 1.0)
+    watchdog.begin(call)
+    watchdog.end(call)

@@ -6,9 +6,11 @@ import subprocess
 import sys
 import time
 import warnings
+from contextlib import nullcontext
 from multiprocessing import get_context
 
 import pytest
+from helpers.interrupt_at_line import at_line, interrupt, lines_of
 
 from raftcore import Cluster, Rules
 from raftcore.cluster import rule_timeout
@@ -107,3 +109,17 @@ def test_a_rule_that_takes_all_memory_is_stopped_and_frees_it() -> None:
     """In a process of its own, since some tests interrupt Python where it then keeps an exception and its frames for ever."""
     done = subprocess.run([sys.executable, "-c", HOARD], capture_output=True, text=True, check=True)
     assert re.match(r"the rule answer_request_vote \(hoard\) has taken 0\.1 GB of memory .*\n0 blocks are left$", done.stdout)
+
+
+def test_an_interrupted_call_is_not_watched_any_longer(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Otherwise the watchdog would end whatever runs when the timeout is over, such as the notebook's kernel."""
+    watchdog = rule_timeout.Watchdog()
+    monkeypatch.setattr(rule_timeout, "WATCHDOG", watchdog)
+    monkeypatch.setattr(watchdog, "_awake", True)  # so no thread starts, and each call has the same lines
+    monkeypatch.setattr(watchdog, "_lock", nullcontext())  # a tracer can interrupt between a lock's last line and its release
+    monkeypatch.setattr(watchdog, "start_timer", lambda: False)
+    rule = rule_timeout.limited(lambda: None, 1.0, "a rule")
+    for line in range(1, lines_of(rule) + 1):
+        with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
+            rule()
+        assert watchdog._calls == {}, line

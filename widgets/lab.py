@@ -167,7 +167,10 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         return any(branch.run is run for branch in self._player.playhead.branches)
 
     def undo(self) -> None:
-        """Take back the latest action, and continue just before it, in a fork. ControlError if nothing has been done."""
+        """Take back the latest action, and continue just before it, in a fork.
+
+        Raises ControlError if nothing has been done, and while another fork is being made.
+        """
         self._player.undo_now()
 
     def snapshot(self) -> StaticPicture:

@@ -103,6 +103,12 @@ class Forks:
         self.require_none()
         self.builder, self.pending = take_back(shown), None
 
+    def forget_deleted(self, branches: list[Branch]) -> None:
+        """Forget the pending action unless its run is one of these."""
+        pending = self.pending
+        if pending and pending.moment.branch not in branches:
+            self.pending = None
+
     def require_none(self) -> None:
         """Raise ControlError while a fork is being made."""
         if self.builder is not None:

@@ -158,6 +158,7 @@ class Player:
 
     def undo_now(self) -> None:
         """The same, and return when it is done."""
+        self._forks.require_none()
         builder = take_back(self.playhead.moments[0])
         builder.advance()
         self._add_fork(builder)
@@ -168,6 +169,7 @@ class Player:
         with self._lock:
             self._forks.require_none()
             self.playhead.delete(number)
+            self._forks.forget_deleted(self.playhead.branches)
 
     def cancel_fork(self) -> None:
         """Stop making the fork."""
@@ -323,6 +325,7 @@ class Player:
 
     def _add_fork(self, builder: ForkBuilder) -> None:
         branch = self.playhead.add_fork(builder)
+        self._forks.forget_deleted(self.playhead.branches)  # one that takes something back may replace its origin
         if builder.pending_action is not None:
             branch.execute(builder.pending_action)
         if builder.undone and branch.parent:

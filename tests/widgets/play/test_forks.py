@@ -199,3 +199,29 @@ def test_a_deleted_run_leaves_with_its_forks(cluster: Cluster):
         assert lab.notice == "run 1 is what this lab was opened with, and stays"
         handle_command(lab._player, {"type": "DeleteRun", "run": 9})
         assert "choose from 1, 4" in lab.notice
+
+
+@pytest.mark.parametrize("is_undone", [False, True])
+def test_an_action_that_waits_for_a_fork_leaves_with_its_run(cluster: Cluster, is_undone: bool):
+    cluster.crash("S2")
+    with Lab(cluster, playing=False) as lab:
+        player = lab._player
+        lab.undo()
+        handle_command(player, {"type": "GoToTime", "at_ms": 1_000})
+        handle_command(player, {"type": "Crash", "server": "S3"})
+        assert player.question
+        if is_undone:  # the run without both crashes replaces the run without the second
+            lab.undo()
+        else:
+            handle_command(player, {"type": "DeleteRun", "run": 2})
+        assert 2 not in [branch.number for branch in player.playhead.branches]
+        assert player.question == ""
+
+
+def test_undo_in_a_cell_is_refused_while_a_fork_is_made(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+    """It could remove the run that is being forked."""
+    monkeypatch.setattr(Player, "_advance_fork", lambda _: None)
+    with Lab(cluster, playing=False) as lab:
+        lab._player.fork()
+        with pytest.raises(ControlError, match="a fork is being made"):
+            lab.undo()

@@ -342,6 +342,8 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str, most_bytes: 
                 answer = rule(*arguments)
             except RuleError as error:
                 failure = error
+            except SystemExit as error:
+                failure = raised_error(title, error)
             except KeyboardInterrupt as error:
                 if not call.sentence and is_interrupt(error):
                     raise

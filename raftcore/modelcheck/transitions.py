@@ -15,6 +15,7 @@ from raftcore.checks.state_invariants.single_server import check_server
 from raftcore.checks.state_invariants.two_state import ServerSummary, summarize_server
 from raftcore.cluster.rule_determinism import custom_rules_in, nondeterminism_message, nondeterministic_rule
 from raftcore.cluster.rule_supervisor import invalid_state_error
+from raftcore.cluster.rule_timeout import limited
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.rule_table import Rules
@@ -22,6 +23,7 @@ from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.canonical import Interner, canonicalize, canonicalize_files, recovered
 from raftcore.modelcheck.server_harness import DiskFiles, Output, ServerHarness
 from raftcore.modelcheck.state import CRASH, FIRST_START, RESTART, Packet
+from raftcore.server import Server
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.errors import CorruptLogError, RaftLabError
 from raftcore.vocabulary.events import Crashed, Halted, Restarted
@@ -99,6 +101,8 @@ class TransitionTable:
         book = bounds.rulebook
         self._custom, self._custom_code = book.everywhere.custom, book.custom_code()
         self._bounds = replace(bounds, rules=replace(book, everywhere=_tracking_rules(book.everywhere, self.called_rules)))
+        respond = TransitionTable._response  # a bound method would keep the table in memory until the next garbage collection
+        self._respond = respond if book.server is Server else limited(respond, book.timeout_s, book.server_title)
         self._interner = interner
         self._transitions: dict[tuple[int, int | str | Stimulus], Transition] = {}
         self.states: dict[int, ServerState] = {}
@@ -117,11 +121,7 @@ class TransitionTable:
     def _compute(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
         """Compute the response to a packet, which is given by its number, or to another stimulus."""
         try:
-            found = (
-                self._replay_and_apply(server_state, self.packets[stimulus].message)
-                if isinstance(stimulus, int)
-                else self._compute_event(server_state, stimulus)
-            )
+            found: Transition = self._respond(self, server_state, stimulus)
         except Exception as error:
             if not self._custom_code or isinstance(error, RaftLabError | NondeterministicRule):
                 raise
@@ -129,7 +129,9 @@ class TransitionTable:
         self._transitions[server_state, stimulus] = found
         return found
 
-    def _compute_event(self, server_state: int, stimulus: str | Stimulus) -> Transition:
+    def _response(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
+        if isinstance(stimulus, int):
+            return self._replay_and_apply(server_state, self.packets[stimulus].message)
         me = self.states[server_state]
         if stimulus == CRASH:
             return self._transition(me, self._add_stopped(me.server, me.synced_files), [Crashed(0.0, me.server)])

@@ -1,5 +1,7 @@
 """An invalid state is blamed on the user's code, and not on the line that found it."""
 
+import sys
+
 import pytest
 
 from raftcore import Cluster, Rules
@@ -8,6 +10,7 @@ from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import hunt
 from raftcore.fuzz.progress_line import silent
+from raftcore.modelcheck import Bounds, explore
 from raftcore.server import Server
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntriesReply
@@ -45,3 +48,22 @@ def test_a_server_class_is_named_with_the_line_that_the_exception_came_through()
     with pytest.raises(RuleError, match="Careless left an invalid state behind") as caught:
         Cluster(size=3, rules=Rulebook(server=Careless)).run_for(1_000)
     assert str(caught.value).endswith(f"(line {Careless.receive.__code__.co_firstlineno + 1} of {__file__})")
+
+
+class Exits(Server):
+    def receive(self, stimulus: Stimulus) -> None:
+        sys.exit()
+
+
+class Endless(Server):
+    def receive(self, stimulus: Stimulus) -> None:
+        for _ in range(10**9):  # it ends, so that the test fails and does not hang
+            pass
+        sys.exit()
+
+
+@pytest.mark.parametrize("run", [lambda book: Cluster(3, rules=book).run_for(1_000), lambda book: explore(Bounds(rules=book))])
+@pytest.mark.parametrize("server, timeout_s, what", [(Exits, 60, "raised SystemExit"), (Endless, 0.2, "has not returned")])
+def test_a_server_class_that_exits_or_does_not_return_is_named(run, server: type[Server], timeout_s: float, what: str) -> None:
+    with pytest.raises(RuleError, match=rf"^the server class {server.__name__} {what}"):
+        run(Rulebook(server=server, timeout_s=timeout_s))

@@ -197,6 +197,20 @@ def test_an_exploration_that_was_interrupted_can_be_made_again():
     )
 
 
+@pytest.mark.parametrize("act", [lambda path: path.choose(0), ModelPath.back])
+def test_a_model_path_is_interrupted_before_or_after_a_step(act: Callable[[ModelPath], None]):
+    world = Bounds(size=2, terms=2)
+    act(ModelPath(world, (0, 0)))  # fills the caches, so that each later call has the same lines
+    lines = lines_of(partial(act, ModelPath(world, (0, 0))))
+    for line in range(lines - 50, lines):  # the path changes last
+        model_path = ModelPath(world, (0, 0))
+        with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
+            act(model_path)
+        again = ModelPath(world, model_path.path)
+        assert model_path.path in ((0,), (0, 0), (0, 0, 0))
+        assert (model_path.descriptions, model_path.trace.to_bytes()) == (again.descriptions, again.trace.to_bytes())
+
+
 def test_a_hunt_that_was_interrupted_can_be_made_again():
     rules = PLANTED_BUGS["2"].rules
 

@@ -1,7 +1,7 @@
 """Grades a solution: compares it with Raft's own rule in recorded calls, then runs clusters with it."""
 
 from collections.abc import Callable, Iterator
-from contextlib import redirect_stdout, suppress
+from contextlib import suppress
 from functools import partial
 from math import inf
 from typing import Any
@@ -43,9 +43,9 @@ def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
         comparison = Comparison(exercise, tested, seed)
         wrong_play, runs = IDLE, ClusterRuns(mistake=IDLE)
         if comparison.is_useful:
-            with redirect_stdout(Discarded(inf)):  # a function that prints without end reaches its time limit
-                wrong_play = first_wrong_play(exercise, tested)
-                runs = run_clusters(exercise, tested, (seed + 1) * 1_000)
+            output = Discarded(inf)  # a function that prints without end reaches its time limit
+            wrong_play = output.during(first_wrong_play, exercise, tested)
+            runs = output.during(run_clusters, exercise, tested, (seed + 1) * 1_000)
     except Ungradable as error:
         find = partial(run_that_stops, exercise, tested) if isinstance(error, Endless) else lambda: None
         return Report(no_points(exercise, f"{error}."), find)

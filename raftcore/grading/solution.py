@@ -1,10 +1,10 @@
 """Calls a student's function in recorded situations, and finds out whether it can be graded at all."""
 
 import io
+import sys
 from collections.abc import Callable
-from contextlib import redirect_stdout
 from types import ModuleType
-from typing import Any
+from typing import Any, TypeVar
 
 from raftcore.cluster.difference_text import Effects
 from raftcore.cluster.rule_comparison import RuleCall, differences
@@ -15,6 +15,8 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.grading.exercise import Exercise, RecordedCall
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import global_names_across_modules
+
+Result = TypeVar("Result")
 
 TIMEOUT_S = 4.0
 """Processor time after which a call counts as endless. It is long, since other processes may compete for the processor."""
@@ -53,6 +55,15 @@ class Discarded(io.StringIO):
             raise EndlessOutput
         return len(text)
 
+    def during(self, act: Callable[..., Result], *arguments: Any) -> Result:
+        """Return `act(*arguments)`, which prints to this. An interrupt can keep `redirect_stdout` from restoring the output."""
+        before = sys.stdout
+        try:
+            sys.stdout = self
+            return act(*arguments)
+        finally:
+            sys.stdout = before
+
 
 class Solution:
     """A student's function for one exercise. rule: the same, with validation and a timeout. Raises ConfigError for what can't be called."""
@@ -67,8 +78,7 @@ class Solution:
     def call(self, call: RecordedCall) -> Effects:
         """What comes of the recorded call with this function. Raises Ungradable."""
         output = Discarded(MAX_PRINTED)
-        with redirect_stdout(output):
-            effects = RuleCall((call.me,) if call.request is None else (call.me, call.request)).try_on_copy(self.rule)
+        effects = output.during(RuleCall((call.me,) if call.request is None else (call.me, call.request)).try_on_copy, self.rule)
         if output.printed > MAX_PRINTED:
             raise Ungradable("Your function prints without end")
         error = effects.get("raised")

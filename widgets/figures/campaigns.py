@@ -32,6 +32,7 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | None = None) -> Figure:
         return empty(f"no run has a value of {y}")
     summary = _share if pd.api.types.is_bool_dtype(table[y]) else _spread
     in_order = pd.api.types.is_numeric_dtype(table[x])  # random points are in no order, and texts in that of the campaign
+    mode = "lines+markers" if in_order else "markers"  # nothing lies between two texts
     lines = []
     groups = known.groupby(by, sort=False, dropna=False) if by else [(y, known)]
     for colour, (name, runs) in zip(COLOURS * len(table), groups, strict=False):
@@ -39,7 +40,7 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | None = None) -> Figure:
         at, low, middle, high = zip(*rows, strict=True)
         bars = {"array": np.subtract(high, middle), "arrayminus": np.subtract(middle, low), "thickness": 1.2, "width": 4}
         line = {"color": colour, "width": 2}
-        lines.append(go.Scatter(x=at, y=middle, name=str(name), mode="lines+markers", line=line, error_y={"type": "data", **bars}))
+        lines.append(go.Scatter(x=at, y=middle, name=str(name), mode=mode, line=line, error_y={"type": "data", **bars}))
     what = f"share of {y}, with 95 % confidence" if summary is _share else f"{y}: median, and the range of 90 % of the runs"
     axes = {"xaxis": {"title": x, **GRID}, "yaxis": {"title": y, "rangemode": "tozero", **GRID}}
     return canvas(lines, what, height=340, showlegend=by is not None, legend={"title": by}, **axes)

@@ -62,3 +62,7 @@ def test_random_points_and_runs_without_a_value_are_shown_as_they_are():
 def test_unknown_columns_are_named():
     with pytest.raises(ConfigError, match="the table has no column 'delay'; it has size, kind, waited_ms, split"):
         sweep(TABLE, "delay", "split")
+
+
+def test_only_numbers_are_joined_by_a_line():
+    assert [sweep(TABLE, x, "waited_ms").data[0].mode for x in ("size", "kind")] == ["lines+markers", "markers"]

@@ -93,7 +93,7 @@ def linearizability_row(checked: CheckReport) -> InvariantState:
             "about": f"{LINEARIZABILITY} In code, check(history(run), KEY_VALUE) checks them.",
             "state": "unknown",
         }
-    return {"name": f"{LINEARIZABLE}: checked at each pause", "about": LINEARIZABILITY, "state": "waits"}
+    return {"name": f"{LINEARIZABLE}: on pause", "about": LINEARIZABILITY, "state": "waits"}
 
 
 def linearizability_name(operations: int, result: Result) -> str:

@@ -3,6 +3,7 @@
 import copyreg
 import marshal
 import re
+import sys
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import cached_property
@@ -10,12 +11,16 @@ from hashlib import sha256
 from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any
 
+from raftcore.cluster.cluster import Cluster
 from raftcore.fuzz.plain_values import has_name
 
 ATOMS = frozenset({type(None), bool, int, float, complex, str, bytes})
 
-NO_DATA = ("random", "numpy.random", "logging", "threading", "queue", "concurrent", "multiprocessing", "tempfile")
-"""Modules whose objects change by being used. They count as None, as do iterators, files and locks, which are often made on first use."""
+NO_DATA = (
+    *("random.", "numpy.random.", "logging.", "threading.", "queue.", "concurrent.", "multiprocessing.", "tempfile."),
+    *("os._Environ", "typing.ForwardRef", "rich.console.", "hypothesis."),
+)
+"""Classes whose objects change by being used. They count as None, as do iterators, files and locks, which are often made on first use."""
 
 
 def is_cache(name: object) -> bool:
@@ -64,9 +69,27 @@ def _parts(value: Any) -> Iterable[object] | None:
         return value.__code__, value.__defaults__, value.__kwdefaults__, _without_caches(kind, cells)
     if kind is CodeType:  # without its lines, which a comment may move
         return value.co_code, value.co_consts, value.co_names, value.co_varnames, value.co_argcount, value.co_exceptiontable
-    if isinstance(value, Iterator) or any(f"{base.__module__}.".startswith(f"{name}.") for base in kind.__mro__ for name in NO_DATA):
+    if isinstance(value, Iterator) or any(f"{base.__module__}.{base.__name__}".startswith(NO_DATA) for base in kind.__mro__):
         return None
-    return _state(value)
+    if isinstance(value, Cluster):
+        return [it for name, it in vars(value).items() if name not in ("_forks", "_recording")]
+    return _table_parts(value) or _state(value)
+
+
+def _table_parts(value: Any) -> list[object] | None:
+    """The labels and cells of an object of pandas, which stores them in another way after some reads. None for other objects."""
+    pandas = sys.modules.get("pandas")
+    if pandas is None or not isinstance(value, pandas.DataFrame | pandas.Series | pandas.Index):
+        return None
+    if isinstance(value, pandas.Index):
+        return [list(value.names), *_cells(value)]
+    if isinstance(value, pandas.Series):
+        return [value.attrs, value.index, value.name, *_cells(value)]
+    return [value.attrs, value.index, value.columns, *(_cells(column) for _, column in value.items())]
+
+
+def _cells(column: Any) -> tuple[object, object]:
+    return column.dtype, column.values.__array__()  # to_numpy makes an object of each time that has a zone
 
 
 def _state(value: Any) -> Iterable[object] | None:

@@ -80,7 +80,7 @@ def _namespaces(name: str, owner: Any) -> Iterator[tuple[str, object, dict[str, 
     if isinstance(owner, FunctionType):
         values = {"__code__": owner.__code__, "__defaults__": owner.__defaults__, "__kwdefaults__": owner.__kwdefaults__}
     for key, value in list(vars(owner).items()):
-        inner = _undecorated(value)
+        inner = None if key == "__hash__" else _undecorated(value)  # attrs writes a number into it that differs in each process
         if isinstance(inner, FunctionType | type) and f"{inner.__module__}.{inner.__qualname__}" == f"{name}.{key}":
             yield from _namespaces(f"{name}.{key}", inner)
         elif not key.startswith("__"):

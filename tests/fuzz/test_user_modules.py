@@ -204,6 +204,7 @@ from raftcore import Cluster
 
 ARRAY, LARGE, LATER = numpy.zeros(50_000), list(range(50_000)), None
 FRAME = pandas.DataFrame({"name": ["a", "b"], "loss": [0.1, 0.2]})
+SERIES, LABELS = pandas.Series([1]), pandas.DataFrame({"a": [1]})
 COUNTS, PATTERN, BASE = collections.defaultdict(list), re.compile("a"), Cluster(size=1)
 LOGGER, IDS, JOBS, BEGAN = logging.getLogger("mine"), itertools.count(), queue.Queue(), datetime.datetime.now()
 GENERATOR, _cache = numpy.random.default_rng(), {}
@@ -235,6 +236,8 @@ CHANGES = {
     "LATER": "settings.LATER = settings.ARRAY",
     "NEW": "settings.NEW = settings.ARRAY",
     "FRAME": "settings.FRAME.loc[1, 'name'] = 'c'",
+    "SERIES": "settings.SERIES.index = [1]",
+    "LABELS": "settings.LABELS.columns = ['b']",
     "COUNTS": "settings.COUNTS['a'].append(1)",
     "PATTERN": "settings.PATTERN = settings.re.compile('b')",
     "BASE": "settings.BASE.run_for(500)",
@@ -254,6 +257,39 @@ def test_an_object_that_was_changed_and_is_not_sent_is_named(file: Path) -> None
                 measured(names, workers)
             vars(names["settings"]).pop("NEW", None)
             reload(names["settings"])
+
+
+READS = {
+    "a table from a file": (
+        "TABLE = pandas.read_csv(io.StringIO('a,b,c,d\\n1,x,2,2020-01-01\\n3,y,4,2020-01-02'), parse_dates=['d'])",
+        "TABLE.iloc[0], TABLE.query('a > 1'), TABLE.dropna(), TABLE.T",
+    ),
+    "an index": (
+        "TABLE = pandas.Series([1, 2, 3], pandas.to_datetime(['2020-01-01', '2020-01-02', '2020-01-03']))",
+        "TABLE.loc['2020-01']",
+    ),
+    "an index with levels": (
+        "TABLE = pandas.DataFrame({'a': ['x', 'y'], 'b': [1, 2], 'c': [3, 4]}).set_index(['a', 'b'])",
+        "TABLE.loc['x']",
+    ),
+    "a fork": ("BASE = Cluster(size=3)\nBASE.run_for(500)", "BASE.fork(), BASE.fork(at_ms=100).run_for(500)"),
+    "a recording": ("BASE = Cluster(size=3)\nBASE.run_for(500)", "BASE.recording.elections, BASE.violations, BASE.trace.view_at(100)"),
+    "a type hint": ("Kinds = typing.List['Kind']\ndef first(kinds: Kinds): pass", "typing.get_type_hints(first)"),
+    "the environment": ("from os import environ", "environ['MINE']"),
+    "a strategy": ("from hypothesis import strategies\nSEEDS = strategies.integers()", "SEEDS.validate()"),
+    "a class of attrs": ("import attrs\n@attrs.frozen\nclass Link: loss: float = 0.1", "Link()"),
+}
+
+
+def test_an_object_that_was_only_read_is_no_change(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    with LocalProcesses(1) as workers:
+        for name, (definition, read) in READS.items():
+            file.write_text(f"{SETTINGS}\nimport io, pandas, typing\nfrom raftcore import Cluster\n{definition}")
+            sys.modules.pop("mine", None), sys.modules.pop("mine.settings", None)
+            monkeypatch.setenv("MINE", name)
+            names = notebook(STUDY)
+            exec(read, vars(names["settings"]))
+            assert measured(names, workers) == 1, name
 
 
 def test_objects_that_were_only_used_are_no_change(file: Path) -> None:

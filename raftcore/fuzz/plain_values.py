@@ -1,6 +1,7 @@
 """Tells values, for which an equal copy is as good as the original, from other objects, and makes one value equal to another."""
 
 import sys
+from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Iterable
 from datetime import date, timedelta
 from enum import Enum
@@ -16,7 +17,8 @@ from msgspec import Struct, structs
 MAX_SIZE = 10_000
 """Items and characters in one value. Values are sent with each batch of a campaign."""
 
-MUTABLE = (dict, list, set)
+DICTIONARIES = (dict, Counter, OrderedDict, defaultdict)
+MUTABLE = (*DICTIONARIES, list, deque, set)
 
 
 def is_value(value: object) -> bool:
@@ -45,13 +47,18 @@ def _parts(value: Any) -> Iterable[object] | None:
         return None
     if isinstance(value, Number | str | bytes | range | PurePath | Enum | date | timedelta | UUID):
         return ()
-    if kind is dict:
-        return chain(value, value.values())
-    if kind in (list, set, frozenset) or isinstance(value, tuple):
+    if kind in DICTIONARIES:
+        return chain(value, value.values(), _options([value]))
+    if kind in (list, deque, set, frozenset) or isinstance(value, tuple):
         return cast("Iterable[object]", value)
     if isinstance(value, Struct):
         return structs.astuple(value) if _is_frozen(value.__struct_config__) else None
     return [object.__getstate__(value)] if _is_frozen(getattr(kind, "__dataclass_params__", None)) else None
+
+
+def _options(values: Iterable[object]) -> list[object]:
+    """What `==` ignores in these containers."""
+    return [it.maxlen if isinstance(it, deque) else it.default_factory for it in values if isinstance(it, deque | defaultdict)]
 
 
 def _is_frozen(options: Any) -> bool:
@@ -74,7 +81,7 @@ def has_name(code: Any) -> bool:
 
 def is_equal(own: object, wanted: object) -> bool:
     """Whether an object equals a value."""
-    return type(own) is type(wanted) and is_value(own) and own == wanted
+    return type(own) is type(wanted) and is_value(own) and own == wanted and _options(contents(own)) == _options(contents(wanted))
 
 
 def updated(own: Any, wanted: Any, settled: dict[int, object]) -> object:
@@ -85,12 +92,14 @@ def updated(own: Any, wanted: Any, settled: dict[int, object]) -> object:
     if is_equal(own, wanted):
         settled.update((id(it), it) for it in contents(own))
         return own
-    can_change = type(own) is type(wanted) and type(own) in MUTABLE and id(own) not in settled
+    can_change = type(own) is type(wanted) and type(own) in MUTABLE and _options([own]) == _options([wanted]) and id(own) not in settled
     if not can_change:
         return wanted
     settled[id(own)] = own
-    if isinstance(own, list):
-        own[:] = [updated(old, new, settled) for old, new in zip(chain(own, repeat(None)), wanted, strict=False)]
+    if isinstance(own, list | deque):
+        items = [updated(old, new, settled) for old, new in zip(chain(own, repeat(None)), wanted, strict=False)]
+        own.clear()
+        own.extend(items)
         return own
     if isinstance(own, dict):
         wanted = {key: updated(own.get(key), new, settled) for key, new in wanted.items()}

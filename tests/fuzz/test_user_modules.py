@@ -15,6 +15,7 @@ from raftcore.vocabulary.errors import ConfigError
 
 SETTINGS = """
 import enum, os, random, threading
+from collections import Counter, OrderedDict, defaultdict, deque
 from dataclasses import dataclass
 from functools import cache
 from msgspec import Struct
@@ -33,6 +34,8 @@ RNG = random.Random()
 draw = RNG.random
 is_nothing = lambda given: given is NOTHING
 LOG = None
+CALLS, VOTES, ORDER, LATEST = Counter(a=1), defaultdict(list), OrderedDict(a=1, b=3), deque([1], maxlen=2)
+TALLY = {"calls": CALLS, "terms": defaultdict(int)}
 
 class Kind(enum.Enum):
     ONE = 1
@@ -101,6 +104,12 @@ CELLS = {
     "def work(seed): return settings.RULES.answer_request_vote(0, 0)",
     "an item that an object holds": "settings.TABLE['loss'] = 3\ndef work(seed): return settings.HOLDER.held['loss']",
     "a list in a tuple": "settings.FIRST[0] = 3\ndef work(seed): return settings.PAIR[0] is settings.FIRST and settings.FIRST[0]",
+    "a counter": "settings.CALLS['a'] += 2\ndef work(seed): return settings.TALLY['calls'] is settings.CALLS and settings.CALLS['a']",
+    "a defaultdict": "settings.VOTES['a'].append(3)\ndef work(seed): return sum(settings.VOTES['a'] + settings.VOTES['b'])",
+    "a default": "settings.TALLY['terms'].default_factory = lambda: 3\ndef work(seed): return settings.TALLY['terms']['a']",
+    "an order": "settings.ORDER.move_to_end('a')\ndef work(seed): return next(iter(settings.ORDER.values()))",
+    "a deque": "settings.LATEST.extend([3, 4])\ndef work(seed): return settings.LATEST[0]",
+    "the length of a deque": "settings.LATEST = settings.deque([1], maxlen=3)\ndef work(seed): return settings.LATEST.maxlen",
     "one of two names": "settings.CURRENT = {'loss': 2}\ndef work(seed): return settings.CURRENT['loss'] + settings.OLD.held['loss']",
     "what a function reads": "settings.LOSS = 3\nloss = settings.loss\ndef work(seed): return loss()",
     "what a cached function reads": "settings.LOSS = 3\nloss = settings.cached\ndef work(seed): return loss()",
@@ -205,7 +214,7 @@ from raftcore import Cluster
 ARRAY, LARGE, LATER = numpy.zeros(50_000), list(range(50_000)), None
 FRAME = pandas.DataFrame({"name": ["a", "b"], "loss": [0.1, 0.2]})
 SERIES, LABELS = pandas.Series([1]), pandas.DataFrame({"a": [1]})
-COUNTS, PATTERN, BASE = collections.defaultdict(list), re.compile("a"), Cluster(size=1)
+COUNTS, PATTERN, BASE = collections.defaultdict(lambda: []), re.compile("a"), Cluster(size=1)
 LOGGER, IDS, JOBS, BEGAN = logging.getLogger("mine"), itertools.count(), queue.Queue(), datetime.datetime.now()
 GENERATOR, _cache = numpy.random.default_rng(), {}
 

@@ -61,7 +61,7 @@ def campaign(
     cells, numbers = check_points(parameters), check_numbers(seeds)
     names = check_tables(tables, cells[0], path is not None)
     packed = pack_trial(run, measure, parameters, limit_s, names)
-    table = open_table(cells, path, purpose_of(run, measure, parameters, names))
+    table = open_table(cells, path, {} if path is None else purpose_of(run, measure, parameters, names))
     jobs, count = table.missing_jobs(numbers)
     if not count:
         return table.frame(numbers)

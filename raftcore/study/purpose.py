@@ -4,6 +4,7 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
+from hashlib import sha256
 from importlib import import_module
 from inspect import getclosurevars, getsource
 from linecache import getline
@@ -14,6 +15,9 @@ from msgspec import Struct, structs
 from raftcore.study.parameters import Named, Point
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.source_lines import all_instructions, global_names, is_user_code
+
+LONGEST_TEXT = 100_000
+"""Each file of a dataset holds the texts, so a longer one is replaced by its hash."""
 
 
 def purpose_of(run: object, measure: object, parameters: Sequence[Point], tables: Iterable[str]) -> dict[str, str]:
@@ -28,7 +32,8 @@ def purpose_of(run: object, measure: object, parameters: Sequence[Point], tables
 
 def source_of(value: object) -> str:
     """A text that differs if the value does, or the user's code that it consists of and uses. It is the same in each process."""
-    return _Description().of(value)
+    text = _Description().of(value)
+    return text if len(text) <= LONGEST_TEXT else sha256(ascii(text).encode()).hexdigest()
 
 
 class _Description:
@@ -38,6 +43,8 @@ class _Description:
         self._described: dict[int, object] = {}
 
     def of(self, value: object) -> str:
+        if type(value) is float:  # only for speed: an array may have millions
+            return repr(value)
         if id(value) in self._described:
             return getattr(value, "__qualname__", "…")
         parts = _parts(value)

@@ -97,8 +97,7 @@ class Player:
     def play(self) -> None:
         """Let time pass. The violations up to the moment shown do not stop it again."""
         with self._lock:
-            branch, violations = self._violations()
-            self._known_violations = branch, len(violations)
+            self._accept_violations()
             self._forks.pending = None
             self.playing, self._resumes_when_shown = True, False
         self._pacer.wake()
@@ -288,6 +287,8 @@ class Player:
             if not self.playing or span_ms <= 0:
                 return
             try:
+                if self._known_violations[0] is not self.playhead.main.branch:
+                    self._accept_violations()
                 if not self.playhead.advance(span_ms):
                     self.playing = False
                 self._stop_at_violation()
@@ -297,16 +298,17 @@ class Player:
 
     def _stop_at_violation(self) -> None:
         """Pause if there is a new violation."""
-        branch, violations = self._violations()
-        (known_branch, known), self._known_violations = self._known_violations, (branch, len(violations))
-        if branch is known_branch and len(violations) > known:
+        known, violations = self._known_violations[1], self._accept_violations()
+        if len(violations) > known:
             self.playing = False
             self.notice = violation_text(violations[known].violation)
 
-    def _violations(self) -> tuple[Branch, tuple[ViolationReport, ...]]:
-        """The selected run, and its violations up to the moment shown."""
+    def _accept_violations(self) -> tuple[ViolationReport, ...]:
+        """Return the violations of the selected run up to the moment shown. From now on they do not stop time."""
         moment = self.playhead.moments[0]
-        return moment.branch, moment.branch.checker.violations_at(moment.position)
+        violations = moment.branch.checker.violations_at(moment.position)
+        self._known_violations = moment.branch, len(violations)
+        return violations
 
     def _advance_fork(self) -> None:
         if (builder := self._forks.builder) is None:

@@ -133,7 +133,7 @@ def test_moving_the_playhead_while_violations_are_read_is_no_error():
     try:
         for line in range(1, 60, 3):
             handle_command(player, {"type": "GoToTime", "at_ms": 0})
-            player._known_violations = player._violations()[0], 0
+            player._known_violations = player.playhead.main.branch, 0
             handle_command(player, {"type": "GoToEnd"})
             with at_line(line, lambda: player.playhead.go_to(0)):
                 player._stop_at_violation()
@@ -183,6 +183,15 @@ def test_a_slice_that_begins_after_a_pause_is_not_executed(player: Player, clust
     stopped_ms = cluster.now_ms
     assert not player.advance(10)
     assert cluster.now_ms == stopped_ms
+
+
+def test_a_violation_in_the_first_slice_of_another_run_stops_time(player: Player):
+    broken = PLANTED_BUGS["1"].reproduce()
+    with player.playhead.lock:
+        player.play()
+        player.playhead.show(broken, broken.violations[0].at_ms - 1)
+        player.advance(SLICE_MS)
+        assert (player.playing, player.notice) == (False, violation_text(broken.violations[0]))
 
 
 def test_a_closed_lab_has_no_running_pacer(cluster: Cluster, slow: threading.Event):

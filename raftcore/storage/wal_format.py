@@ -24,8 +24,7 @@ other.
 A power failure may leave any subset of the sectors that were not synced. A fragment that can't be read is *torn* if both conditions hold;
 otherwise the file is *damaged*:
 
-1. It was not written: the file ends within it, or the bytes at its place are not the tag, give or take MOST_FLIPPED_BITS bits. If only
-   its payload is wrong, it is enough that a later fragment of its record was not written: the record would be torn with any payload.
+1. It was not written: the file ends within it, or the bytes at its place are not the tag, give or take MOST_FLIPPED_BITS bits.
 2. No later fragment proves, by its third field, that a sync had covered it.
 
 No acknowledged record is dropped as torn: a record is acknowledged after a sync that covers it and everything before it, and that sync
@@ -36,11 +35,11 @@ the end of the file, or in a new sector the contents of another file: no tag, an
 exception is a new sector with a fragment of an older log file. ext4 can produce it with data=writeback only; its default, XFS and APFS
 can't.
 
-Flipped bits leave the tag recognisable, and are refused. One fault can't be noticed: whole sectors are missing at the end of a file,
-because the disk reported a sync that it had not done, or erased them before another record followed. This looks exactly like a legal power
-failure, as in every log on a single disk. A separate record of the synced length, as in "Protocol-Aware Recovery for Consensus-Based
-Storage" (FAST 2018, 3.3.2), helps if one of two places on a disk fails, but a lying disk loses that record too. Here each later record
-serves that purpose.
+Flipped bits leave the tag recognisable, and are refused. So are wrong bytes from the middle of a fragment on. One fault can't be noticed:
+a tag and all later proofs of its sync are gone, because the disk reported a sync that it had not done, or lost or overwrote them later.
+This looks exactly like a legal power failure, as in every log on a single disk. A separate record of the synced length, as in
+"Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018, 3.3.2), helps if one of two places on a disk fails, but a lying disk loses
+that record too. Here each later record serves that purpose.
 """
 
 import struct
@@ -110,15 +109,11 @@ class FileContents(Struct):
 
 
 class _Flaw(Struct):
-    """Why the bytes at `offset` can't be read. was_written: whether they were written by this log and have changed since.
-
-    continues_at: where the next fragment of the record is, if there is one and only the payload is wrong.
-    """
+    """Why the bytes at `offset` can't be read. was_written: whether they were written by this log and have changed since."""
 
     offset: int
     was_written: bool
     reason: str
-    continues_at: int | None = None
 
 
 class _Fragment(Struct):
@@ -248,26 +243,13 @@ def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int] | _Flaw:
     while True:
         fragment = _fragment(data, offset, seed)
         if isinstance(fragment, _Flaw):
-            return _Flaw(offset, fragment.was_written and _is_rest_written(data, fragment.continues_at, seed), fragment.reason)
+            return fragment
         if bool(fragment.kind & _FIRST) is bool(parts):
             return _Flaw(offset, True, "a part of another record is where this one should continue")
         parts.append(fragment.payload)
         offset = fragment.end
         if fragment.kind & _LAST:
             return b"".join(parts), offset
-
-
-def _is_rest_written(data: bytes, offset: int | None, seed: int) -> bool:
-    """Whether the fragments of a record were written from `offset` on, as far as they can be followed. None: there are no more."""
-    while offset is not None:
-        fragment = _fragment(data, offset, seed)
-        if isinstance(fragment, _Fragment):
-            offset = None if fragment.kind & _LAST else fragment.end
-        elif fragment.was_written:
-            offset = fragment.continues_at
-        else:
-            return False
-    return True
 
 
 def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
@@ -287,8 +269,7 @@ def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
         return _Flaw(offset, False, f"the payload takes {end - begin} bytes, and {len(data) - begin} are left")
     found_crc = crc32(memoryview(data)[begin:end], place_crc)
     if found_crc != payload_crc:
-        flaw = f"the payload should have the checksum {payload_crc:#010x}, and has {found_crc:#010x}"
-        return _Flaw(offset, True, flaw, None if kind & _LAST else end)
+        return _Flaw(offset, True, f"the payload should have the checksum {payload_crc:#010x}, and has {found_crc:#010x}")
     return _Fragment(data[begin : begin + length], end, synced_bytes, kind)
 
 

@@ -161,15 +161,16 @@ def test_any_unsynced_sectors_may_be_missing(unwritten: bytes) -> None:
         assert (recovered == model(records)) == all(is_written)
 
 
-@pytest.mark.parametrize("stale_from", [100, 600, 1_100])
-def test_a_record_with_stale_bytes_from_the_middle_of_a_sector_on_is_torn(stale_from: int) -> None:
-    """As ext4 with data=writeback can leave it. The last of its four sectors was not written, so it was never acknowledged."""
+@pytest.mark.parametrize("filler", [b"\0", b"\xa5"])
+@pytest.mark.parametrize("begin, end", [(100, None), (600, None), (1_100, None), (1_020, 1_028)])
+def test_damage_from_the_middle_of_a_fragment_on_is_refused(begin: int, end: int | None, filler: bytes) -> None:
+    """Disks write whole sectors, so no power failure leaves this, and the records may have been acknowledged."""
     data = b"".join(written([HardState(3, "S1"), big(1_600)]))
-    stale = data[:stale_from].ljust(len(data), b"\xa5")
-    assert WriteAheadLog(disk_with(stale)).recover() == model([HardState(3, "S1")])
     proof = encode_record(HardState(4, "S2"), 1, len(data), synced_bytes=len(data))
-    with pytest.raises(CorruptLogError, match="the payload should have the checksum"):
-        WriteAheadLog(disk_with(stale + proof)).recover()
+    for damaged in map(bytearray, (data, data + proof)):
+        damaged[begin:end] = filler * len(damaged[begin:end])
+        with pytest.raises(CorruptLogError, match="the payload should have the checksum"):
+            WriteAheadLog(disk_with(bytes(damaged))).recover()
 
 
 @pytest.mark.parametrize("filler", [b"\0", b"\xa5"])

@@ -118,7 +118,8 @@ class ProbeClients:
     def _failed_after_retry(self, outcome: Completed) -> bool:
         """Whether a server has answered that a compare-and-set failed. Without sessions, the outcome is unknown after a retry."""
         config = self._cluster.config
-        return isinstance(outcome.command, Cas) and not config.client_sessions and outcome.latency_ms < config.client_limit_ms
+        is_after_retry = config.client_retry_ms <= outcome.latency_ms < config.client_limit_ms
+        return isinstance(outcome.command, Cas) and not config.client_sessions and is_after_retry
 
     def first_unanswered(self, since_ms: float, reason: str) -> NotConverged:
         """The first command without an answer, and the state of the cluster."""

@@ -15,6 +15,7 @@ from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Append, Cas
 from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest
+from raftcore.vocabulary.reasons import Reason
 
 REFUSING = Rules(answer_client_request=refuse_everything, answer_read=refuse_everything)
 ONLY_PARTIAL_PARTITIONS = FaultMix(**dict.fromkeys(FaultMix.__struct_fields__, 0) | {"commands": 1, "partial_partitions": 1})
@@ -306,5 +307,15 @@ def test_refused_compare_and_set_is_found_without_sessions() -> None:
         return refuse_everything(me, request) if isinstance(request.command, Cas) else answer_client_request(me, request)
 
     not_live = why_not_live_after_heal(led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=refuse_cas)))
+    assert not_live is not None
+    assert "no answer to CAS" in not_live.sentence
+
+
+def test_compare_and_set_that_a_server_calls_unknown_is_found_without_sessions() -> None:
+    def forget_cas(me: NodeState, request: ClientRequest) -> ClientReply | None:
+        unknown = ClientReply(request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.SESSION_EXPIRED)
+        return unknown if isinstance(request.command, Cas) else answer_client_request(me, request)
+
+    not_live = why_not_live_after_heal(led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=forget_cas)))
     assert not_live is not None
     assert "no answer to CAS" in not_live.sentence

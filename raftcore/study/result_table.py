@@ -12,6 +12,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
+from raftcore.interrupts import Uninterrupted
 from raftcore.stopwatch import Stopwatch
 from raftcore.study.parameters import Value
 from raftcore.study.run_tables import FOLDER, concatenated, read_parquet, save_tables, write_parquet
@@ -104,10 +105,11 @@ class ResultTable:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.flush()  # also after an interrupt
-        if self._path is not None:
-            for folder in (self._path, *self._path.glob(f"{FOLDER}/*")):
-                _unify_types(sorted(folder.glob("*.parquet")))
+        with Uninterrupted():  # a campaign that finds all its rows does not unify their types
+            self.flush()  # also after an interrupt
+            if self._path is not None:
+                for folder in (self._path, *self._path.glob(f"{FOLDER}/*")):
+                    _unify_types(sorted(folder.glob("*.parquet")))
 
     def add(self, row: Row) -> None:
         """Add a row. Raises ConfigError if it has other measures than the rows before, or other kinds of values."""
@@ -126,13 +128,14 @@ class ResultTable:
         """Turn the latest rows into columns, and write them, unless no run could be measured yet: a later campaign tries those again."""
         if not self._rows:
             return
-        part = self._to_columns(self._rows)
-        if self._path is not None and self._measures is not None:
-            file = self._path / f"part-{len(self._parts):06}-{token_hex(4)}.parquet"  # another campaign may write there too
-            save_tables(self._path, file.name, part.select([SEED, *self._parameters]), self._rows)
-            write_parquet(file, part.drop_columns(_POINT))
-        self._parts.append(part)
-        self._rows, self._watch = [], Stopwatch()
+        with Uninterrupted():  # else rows that are in a file already would be written again
+            part = self._to_columns(self._rows)
+            if self._path is not None and self._measures is not None:
+                file = self._path / f"part-{len(self._parts):06}-{token_hex(4)}.parquet"  # another campaign may write there too
+                save_tables(self._path, file.name, part.select([SEED, *self._parameters]), self._rows)
+                write_parquet(file, part.drop_columns(_POINT))
+            self._parts.append(part)
+            self._rows, self._watch = [], Stopwatch()
 
     def _to_columns(self, rows: Sequence[Row]) -> pa.Table:
         columns = {SEED: pa.array([row.job.seed for row in rows], pa.int64())}

@@ -9,8 +9,10 @@ from pathlib import Path
 import pandas as pd
 import pyarrow.parquet as pq
 import pytest
+from helpers.interrupt_at_line import at_call, interrupt
 
 from raftcore import Cluster
+from raftcore.atomic_files import save_atomically
 from raftcore.study import batches, campaign, grid, result_table
 from raftcore.study.run_tables import read_table
 from raftcore.vocabulary.errors import ConfigError, FileError
@@ -88,3 +90,16 @@ def test_a_file_without_a_column_is_refused(in_order, tmp_path: Path, column):
     pq.write_table(pq.read_table(file).drop_columns(column), file)
     with pytest.raises(FileError, match=f"{file.name} is damaged: it has no column {column}"):
         in_order(parameters=grid(x=[1]))
+
+
+def test_a_campaign_that_is_interrupted_while_it_writes_has_each_run_once_in_its_files(in_order, tmp_path: Path):
+    with pytest.raises(KeyboardInterrupt), at_call(save_atomically.__code__, interrupt):
+        in_order()
+    in_order()
+    assert sorted(pd.read_parquet(tmp_path)["seed"]) == [0, 1]
+
+
+def test_a_campaign_that_is_interrupted_at_its_end_leaves_files_that_are_one_dataset(in_order, tmp_path: Path):
+    with pytest.raises(KeyboardInterrupt), at_call(result_table._unify_types.__code__, interrupt):
+        in_order(measure=lambda run: {"a": [1, 0.5][run.scenario.seed]})
+    assert list(pd.read_parquet(tmp_path)["a"]) == [1, 0.5]

@@ -56,6 +56,26 @@ def test_the_lab_pauses_at_the_first_difference_and_the_next_try_starts_before_i
     assert lab.cluster.leader is not None
 
 
+def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_first_did(lab: Lab) -> None:
+    answered = set()
+
+    def once_a_term(me: NodeState, request: RequestVote) -> RequestVoteReply:
+        is_first = request.term not in answered
+        answered.add(request.term)
+        return RIGHT(me, request) if is_first else refuse_all(me, request)
+
+    began_ms = lab.cluster.now_ms
+    try_it(answer_request_vote=once_a_term)
+    play(lab, 1_000)
+    assert lab.cluster.rule_difference is not None
+
+    try_it(answer_request_vote=RIGHT)
+    assert lab.cluster.now_ms == began_ms
+    play(lab, 1_000)
+    assert lab.notice == ""
+    assert lab.cluster.leader is not None
+
+
 def test_a_rule_can_be_tried_on_one_server_alone(lab: Lab) -> None:
     try_it(answer_request_vote=refuse_all)
     try_it(answer_request_vote=RIGHT, server="S2")

@@ -4,6 +4,7 @@ Moving the playhead changes no run. Only `advance` and `step_forward` do, at the
 """
 
 from _thread import RLock
+from contextlib import suppress
 from itertools import count
 
 from raftcore import Cluster
@@ -11,7 +12,7 @@ from raftcore.cluster.rule_thread import reentrant_in_rules
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 from widgets.play.autopilot import Autopilot
@@ -184,7 +185,8 @@ class Playhead:
     def _catch_up(self) -> None:
         late = self.compared.branch.cluster if self.is_comparing else None
         if late is not None and late.now_ms < self.shown_ms:
-            late.run_for(min(self.shown_ms - late.now_ms, CATCH_UP_MS))
+            with suppress(IncompleteStepError):  # an error of a rule has ended it
+                late.run_for(min(self.shown_ms - late.now_ms, CATCH_UP_MS))
 
     # ---- forks
 

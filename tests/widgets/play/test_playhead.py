@@ -4,8 +4,8 @@ import pytest
 from helpers.frame_list import FrameList
 from helpers.playheads import forked, recorded
 
-from raftcore import Cluster
-from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore import Cluster, Rules
+from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
 from widgets.play.branch import Branch, moment_after, moment_before
 from widgets.play.frame import Frame, LabState
 from widgets.play.pane import MAX_EVENTS, Pane
@@ -205,3 +205,16 @@ def test_the_events_of_a_frame_are_bounded():
         pane.publish(pane.moment_at(at_ms), LabState(), lambda act: act())
     assert frames[1].events == tuple(cluster.trace[-MAX_EVENTS:])
     assert (frames[1].discontinuity, frames[1].changed_keys, frames[1].past) == (2, None, False)
+
+
+def test_a_compared_run_that_a_rule_has_ended_does_not_stop_the_selected_one(cluster: Cluster):
+    def broken(_me: object, _request: object):
+        raise LookupError
+
+    ended = Cluster(size=3, seed=2, rules=Rules(answer_request_vote=broken))
+    with pytest.raises(RuleError):
+        ended.run_for(2_000)
+    head = Playhead(cluster)
+    head.compare(ended)
+    assert head.advance(100)
+    assert [moment.at_ms for moment in head.moments] == [2_100, ended.now_ms]

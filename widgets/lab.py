@@ -264,6 +264,9 @@ def _replace_predecessors(lab: Lab, run: Run) -> None:
     cell, execution = cell_outputs.current_execution()
     if cell is not None:
         cell_outputs.register_output(_LabInCell(lab, cell), ("lab", cell), execution)
+    for other in cell_outputs.all_outputs():
+        if isinstance(other, Lab) and other.is_open and other.has(run):  # also as a fork
+            other.close()
     cell_outputs.register_output(lab, ("lab", id(run)), lab)
 
 

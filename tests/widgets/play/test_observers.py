@@ -85,3 +85,12 @@ def test_a_filter_that_is_typed_while_a_frame_is_shown_is_applied_after_it(clust
     table.show(Frame(view=cluster.view))
     others[0].join()
     assert table.state["filter"] == "x"
+
+
+def test_a_second_lab_on_a_fork_closes_the_lab_that_has_it(cluster: Cluster):
+    fork = cluster.fork()
+    with Lab(cluster, playing=False) as first:
+        first.show(fork, fork.now_ms)
+        with Lab(fork, playing=False):
+            assert not first.is_open
+            assert not first.playing

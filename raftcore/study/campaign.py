@@ -64,6 +64,7 @@ def campaign(
     table = open_table(cells, path, {} if path is None else purpose_of(run, measure, parameters, names))
     jobs, count = table.missing_jobs(numbers)
     if not count:
+        table.finish()
         return table.frame(numbers)
     measured, first = len(cells) * len(numbers) - count, list(islice(jobs, max(FIRST_RUNS, len(cells))))
     with given_or_local(executor) as workers, Progress(count, measured, first, on_progress) as progress, table:

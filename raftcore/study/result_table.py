@@ -105,7 +105,11 @@ class ResultTable:
         return self
 
     def __exit__(self, *_: object) -> None:
-        with Uninterrupted():  # a campaign that finds all its rows does not unify their types
+        self.finish()
+
+    def finish(self) -> None:
+        """Write the latest rows, and give all files the same types of columns, also those of a campaign that was killed."""
+        with Uninterrupted():
             self.flush()  # also after an interrupt
             if self._path is not None:
                 for folder in (self._path, *self._path.glob(f"{FOLDER}/*")):

@@ -9,7 +9,7 @@ from pathlib import Path
 import pandas as pd
 import pyarrow.parquet as pq
 import pytest
-from helpers.interrupt_at_line import at_call, interrupt
+from helpers.interrupt_at_line import at_call, fail, interrupt
 
 from raftcore import Cluster
 from raftcore.atomic_files import save_atomically
@@ -102,4 +102,12 @@ def test_a_campaign_that_is_interrupted_while_it_writes_has_each_run_once_in_its
 def test_a_campaign_that_is_interrupted_at_its_end_leaves_files_that_are_one_dataset(in_order, tmp_path: Path):
     with pytest.raises(KeyboardInterrupt), at_call(result_table._unify_types.__code__, interrupt):
         in_order(measure=lambda run: {"a": [1, 0.5][run.scenario.seed]})
+    assert list(pd.read_parquet(tmp_path)["a"]) == [1, 0.5]
+
+
+def test_a_campaign_without_missing_runs_repairs_the_types_that_a_killed_one_left(in_order, tmp_path: Path):
+    mixed = partial(in_order, measure=lambda run: {"a": [1, 0.5][run.scenario.seed]})
+    with pytest.raises(MemoryError), at_call(result_table._unify_types.__code__, fail):
+        mixed()
+    mixed()
     assert list(pd.read_parquet(tmp_path)["a"]) == [1, 0.5]

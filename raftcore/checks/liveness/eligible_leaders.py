@@ -57,9 +57,13 @@ def _carries_in_time(link: Link, config: Config) -> bool:
 
 
 def all_healthy(view: ClusterView, config: Config) -> bool:
-    """Whether all members and all links are free of faults."""
-    members = (view.servers[name] for name in view.configuration.members)
-    return all(is_healthy(member, config) for member in members) and all(_carries_in_time(link, config) for link in view.links.values())
+    """Whether all members and all links are free of faults.
+
+    So must be every other server that is not down: it may be the only one that knows of its removal.
+    """
+    members = view.configuration.members
+    servers = (server for server in view.servers.values() if server.alive or server.id in members)
+    return all(is_healthy(server, config) for server in servers) and all(_carries_in_time(link, config) for link in view.links.values())
 
 
 def has_disruptive_server(view: ClusterView, config: Config) -> bool:

@@ -201,3 +201,16 @@ def test_a_client_may_give_up_during_a_short_backlog() -> None:
     cluster.run_for(700)
     assert cluster.view.completed[-1].ok is None
     assert sign(cluster) == ""
+
+
+def test_a_leader_that_is_paused_while_it_removes_itself_is_a_fault() -> None:
+    """Only its own log has the configuration without it, so the other server still needs its vote."""
+    cluster = Cluster(2)
+    cluster.run_for(1_000)
+    leader = cluster.leader
+    assert leader
+    cluster.remove_server(leader)
+    cluster.pause(leader)
+    cluster.run_for(WAIT_MS + 3_000)
+    assert cluster.leader is None
+    assert sign(cluster) == ""

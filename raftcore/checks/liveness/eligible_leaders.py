@@ -7,6 +7,8 @@ steps down (thesis 6.2), and servers that can't win disturb no one (thesis 9.6, 
 
 from collections.abc import Iterable, Iterator
 
+from msgspec.structs import replace
+
 from raftcore.checks.explain.connectivity import is_running
 from raftcore.checks.explain.timing import timeouts_differ, timing_problem
 from raftcore.trace.view import ClusterView, ServerView
@@ -14,6 +16,7 @@ from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.scalars import LONGEST_MS
 
 
 def has_reliable_network(config: Config) -> bool:
@@ -22,6 +25,14 @@ def has_reliable_network(config: Config) -> bool:
     Otherwise Raft guarantees no leader.
     """
     return not config.loss and timeouts_differ(config) and not timing_problem(config)
+
+
+def with_actual_delays(view: ClusterView, config: Config) -> Config:
+    """The configuration with the range of delays that healthy links have now. Reordering delays a message a second time."""
+    links = [config.healthy_link, *(link for link in view.links.values() if _carries_in_time(link, config))]
+    shortest_ms = min(link.delay_ms[0] for link in links)
+    longest_ms = max(link.delay_ms[1] * (2 if link.reordering else 1) for link in links)
+    return replace(config, delay_ms=(shortest_ms, min(longest_ms, LONGEST_MS)))
 
 
 def guarantees_leader(config: Config) -> bool:

@@ -23,6 +23,7 @@ from raftcore.checks.liveness.eligible_leaders import (
     has_disruptive_server,
     has_reliable_network,
     is_healthy,
+    with_actual_delays,
 )
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId
@@ -44,7 +45,7 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
     time for a backlog that is being worked off. exactly_at: needed if `view_at` rounds times, since a command may begin and end within
     one of its steps.
     """
-    if not has_reliable_network(config):
+    if not has_reliable_network(with_actual_delays(now, config)):
         return None
     wait_ms = convergence_limit_ms(config)
     if now.at_ms - since_ms < wait_ms:

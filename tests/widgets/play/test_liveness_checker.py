@@ -1,6 +1,7 @@
 """The convergence check of a lab, at the end of a run and at earlier moments."""
 
 from collections.abc import Callable
+from itertools import permutations
 
 import pytest
 
@@ -214,3 +215,23 @@ def test_a_leader_that_is_paused_while_it_removes_itself_is_a_fault() -> None:
     cluster.run_for(WAIT_MS + 3_000)
     assert cluster.leader is None
     assert sign(cluster) == ""
+
+
+def with_reordering(cluster: Cluster) -> Cluster:
+    for source, target in permutations(cluster.server_ids, 2):
+        cluster.link(source, target, reordering=1)
+    return cluster
+
+
+def test_reordering_that_makes_links_too_slow_for_the_timeouts_is_a_fault() -> None:
+    cluster = with_reordering(Cluster(3, seed=1, config=Config(delay_ms=(60, 70))))
+    checking = RunChecker(cluster)
+    for _ in range(25):
+        cluster.run_for(1_000)
+        assert sign(cluster, checking=checking) == ""
+
+
+def test_reordering_on_fast_links_excuses_nothing() -> None:
+    cluster = with_reordering(Cluster(3, rules=LEADERLESS))
+    cluster.run_for(WAIT_MS + 1)
+    assert sign(cluster) == NO_LEADER

@@ -1,7 +1,7 @@
 """Finds liveness violations in a running cluster that nobody has touched for a while."""
 
 from collections.abc import Callable, Iterator
-from itertools import chain
+from itertools import chain, pairwise, takewhile
 
 from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
@@ -40,10 +40,10 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
     """The liveness property that is overdue; None if none is, or if Raft guarantees nothing in this situation.
 
     since_ms: the last change to the run other than client commands, or the last time that a server halted. Without faults since then, the
-    cluster must have converged; with faults, there must be a leader if one is eligible. In both cases clients must have answers. The time
-    limits are those of fuzzing. Raft guarantees nothing while the network loses messages, or is too slow for the timeouts (§5.6), and no
-    time for a backlog that is being worked off. exactly_at: needed if `view_at` rounds times, since a command may begin and end within
-    one of its steps.
+    cluster must have converged under a leader that stays; with faults, there must be a leader if one is eligible. In both cases clients
+    must have answers. The time limits are those of fuzzing. Raft guarantees nothing while the network loses messages, or is too slow for
+    the timeouts (§5.6), and no time for a backlog that is being worked off. exactly_at: needed if `view_at` rounds times, since a command
+    may begin and end within one of its steps.
     """
     if not has_reliable_network(with_actual_delays(now, config)):
         return None
@@ -53,7 +53,8 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
     before = view_at(now.at_ms - wait_ms)
     if all_healthy(now, config) and not has_disruptive_server(now, config):
         is_early = now.at_ms - since_ms < wait_ms + snapshot_ms(now, config)
-        missing, why = _not_converged(now, before, wait_ms, view_at, is_early), "there was no fault"
+        missing = _not_converged(now, before, wait_ms, view_at, is_early) or _no_stable_leader(now, wait_ms, view_at)
+        why = "there was no fault"
     else:
         eligible = eligible_leaders(now, config) if guarantees_leader(config) and eligible_leaders(before, config) else ()
         if not eligible:
@@ -92,6 +93,17 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
     return NotConverged(
         "behind", f"{behind[0].id} has not applied index {last_index}, which has been in the log of {now.leader} all the time"
     )
+
+
+def _no_stable_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotConverged | None:
+    """Elections that never end: the members have begun a new term between every two of the earlier moments."""
+    members = now.configuration.members
+    views = chain([now], _past_views(now, wait_ms, view_at))
+    terms = (max((it.current_term for it in view.servers.values() if it.id in members), default=0) for view in views)
+    risen = list(takewhile(lambda pair: pair[0] > pair[1], pairwise(terms)))
+    if len(risen) < PAST_SAMPLES:
+        return None
+    return NotConverged("no stable leader", f"no leader has stayed: the term has risen from {risen[-1][1]} to {risen[0][0]}")
 
 
 def _no_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotConverged | None:

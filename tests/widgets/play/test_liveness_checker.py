@@ -5,7 +5,7 @@ from itertools import permutations
 
 import pytest
 
-from raftcore import Cluster, Config, Rules
+from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.bugs.availability import never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import convergence_limit_ms
 from raftcore.consensus import election
@@ -235,3 +235,25 @@ def test_reordering_on_fast_links_excuses_nothing() -> None:
     cluster = with_reordering(Cluster(3, rules=LEADERLESS))
     cluster.run_for(WAIT_MS + 1)
     assert sign(cluster) == NO_LEADER
+
+
+def send_no_heartbeat(me: NodeState, follower: str) -> None:
+    pass
+
+
+@pytest.mark.parametrize("config", [Config(), FIGURE_2], ids=["default", "Figure 2"])
+def test_leaders_that_never_stay_are_overdue(config: Config) -> None:
+    cluster = Cluster(3, seed=1, config=config, rules=Rules(start_heartbeat=send_no_heartbeat))
+    cluster.run_for(WAIT_MS - 1)
+    assert sign(cluster) == ""
+    for _ in range(5):
+        cluster.run_for(700)
+        assert "there was no fault, but no leader has stayed: the term has risen from " in sign(cluster)
+
+
+def test_one_change_of_the_leader_is_not_overdue() -> None:
+    cluster = Cluster(3, seed=1, config=FIGURE_2)
+    cluster.run_for(1_000)
+    cluster.time_out(next(name for name in cluster.server_ids if name != cluster.leader))
+    cluster.run_for(WAIT_MS + 1)
+    assert sign(cluster) == ""

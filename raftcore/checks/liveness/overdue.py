@@ -124,10 +124,10 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
     due_ms = since_ms + convergence_limit_ms(config)  # from then on there is a leader
     limit_ms = answer_limit_ms(config, len(now.servers))
     for operation in now.waiting:
-        client, began_ms = operation.client, operation.invoked_at_ms
-        is_overdue = began_ms >= due_ms and now.at_ms - began_ms > limit_ms and _reaches_all_servers(now, config, client)
-        if is_overdue and not works_off_backlog(view_at(began_ms), now, config):
-            what = f"has waited since {began_ms:,.0f} ms for an answer to its command {operation.sequence_num}"
+        client, counted_from_ms = operation.client, max(operation.invoked_at_ms, due_ms)
+        is_overdue = now.at_ms - counted_from_ms > limit_ms and _reaches_all_servers(now, config, client)
+        if is_overdue and not works_off_backlog(view_at(counted_from_ms), now, config):
+            what = f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command {operation.sequence_num}"
             return NotConverged("unanswered", f"{client} {what}", ANSWERED)
     last = now.completed[-1] if now.completed else None
     if last is None or last.ok is not None or last.latency_ms < config.client_limit_ms or last.at_ms - last.latency_ms < due_ms:

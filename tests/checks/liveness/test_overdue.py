@@ -131,11 +131,11 @@ def waiting(began_ms: float, now_ms: float, **more: object) -> ClusterView:
     [
         (waiting(DUE_MS, DUE_MS + ANSWER_MS + 1), True),
         (waiting(DUE_MS, DUE_MS + ANSWER_MS), False),
-        (waiting(DUE_MS - 1, DUE_MS + ANSWER_MS + 1), False),
+        (waiting(DUE_MS - 1, DUE_MS + ANSWER_MS), False),
         (waiting(DUE_MS, DUE_MS + ANSWER_MS + 1, links={("C1", "S2"): CUT}), False),
         (waiting(DUE_MS, DUE_MS + ANSWER_MS + 1, links={("S3", "C1"): CUT}), False),
     ],
-    ids=["too long", "long enough", "began too early", "a cut link to a server", "a cut link from a server"],
+    ids=["too long", "long enough", "too long only with the time before", "a cut link to a server", "a cut link from a server"],
 )
 def test_waiting_client_is_overdue_after_its_time_limit(now: ClusterView, is_overdue: bool) -> None:
     sentence = f"for {WAIT_MS:,.0f} ms there was no fault, but C1 has waited since {DUE_MS:,.0f} ms for an answer to its command 4"

@@ -7,7 +7,7 @@ import pytest
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.bugs.availability import never_lose_a_majority, refuse_everything
-from raftcore.checks.liveness.convergence import convergence_limit_ms
+from raftcore.checks.liveness.convergence import answer_limit_ms, convergence_limit_ms
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
@@ -257,3 +257,12 @@ def test_one_change_of_the_leader_is_not_overdue() -> None:
     cluster.time_out(next(name for name in cluster.server_ids if name != cluster.leader))
     cluster.run_for(WAIT_MS + 1)
     assert sign(cluster) == ""
+
+
+def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
+    cluster = Cluster(3, config=Config(client_limit_ms=60_000), rules=Rules(answer_client_request=refuse_everything))
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(WAIT_MS + answer_limit_ms(cluster.config, 3))
+    assert sign(cluster) == ""
+    cluster.run_for(1)
+    assert "but C1 has waited since 0 ms for an answer to its command 1." in sign(cluster)

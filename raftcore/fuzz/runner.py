@@ -142,13 +142,14 @@ def _run_and_check(cluster: Cluster, run: Callable[[Callable[[], object]], None]
             raise
         found = first_violation() or violation_of_exception(cluster, error)
     if found is None or wanted not in (None, found.property):
-        return _result(cluster, final, None)
+        return _result(cluster, wanted, final, None)
     if found.property not in FINAL_PROPERTIES:
         scenario, faults_end_ms = cluster.scenario, cluster.now_ms
     if found.property == CONVERGENCE:  # a replay that wants it begins with the heal
         scenario, faults_end_ms = final.before_heal
     kinds = _evidence_kinds(cluster, found, final.not_live)
-    return _result(cluster, final, Failure(scenario, faults_end_ms, cluster.scenario, found, kinds, tuple(expired_timers(cluster.trace))))
+    failure = Failure(scenario, faults_end_ms, cluster.scenario, found, kinds, tuple(expired_timers(cluster.trace)))
+    return _result(cluster, wanted, final, failure)
 
 
 def _counts(found: str, wanted: str | None, cluster: Cluster) -> bool:
@@ -170,9 +171,10 @@ class FinalChecks:
         self.undecided = False
 
 
-def _result(cluster: Cluster, final: FinalChecks, failure: Failure | None) -> RunResult:
+def _result(cluster: Cluster, wanted: str | None, final: FinalChecks, failure: Failure | None) -> RunResult:
     seen = cluster.situations
-    properties = (*exercised((*INVARIANTS, *STATE_INVARIANTS), seen), *(name for name in FINAL_PROPERTIES if name in final.checked))
+    invariants = (name for name in exercised((*INVARIANTS, *STATE_INVARIANTS), seen) if wanted or _counts(name, None, cluster))
+    properties = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
     situations = tuple(it.name for it in SITUATIONS if it.name in seen)
     return RunResult(failure, final.undecided and failure is None, situations, properties)
 

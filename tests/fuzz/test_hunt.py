@@ -162,6 +162,14 @@ def test_correct_raft_of_figure_2_is_not_blamed_for_retries() -> None:
     assert hunt(seeds=[8], cores=1, config=FIGURE_2, wanted="Client Integrity")
 
 
+def test_a_property_whose_violations_do_not_count_is_not_exercised() -> None:
+    messages: list[str] = []
+    assert hunt(seeds=[8], cores=1, config=FIGURE_2, on_progress=messages.append) is None
+    assert {"Client Integrity", "Linearizability"} <= set(messages[-1].partition("; not exercised: ")[2].split(", "))
+    assert "Client Integrity" in runner.run_seed(8, config=FIGURE_2, wanted="Client Integrity").properties
+    assert "Client Integrity" in runner.run_seed(8).properties
+
+
 def test_cluster_without_a_leader_needs_no_action() -> None:
     never = hunt(Rules(answer_request_vote=deny_every_vote), seeds=[5], cores=1)
     assert never

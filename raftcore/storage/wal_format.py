@@ -40,6 +40,9 @@ a tag and all later proofs of its sync are gone, because the disk reported a syn
 This looks exactly like a legal power failure, as in every log on a single disk. A separate record of the synced length, as in
 "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018, 3.3.2), helps if one of two places on a disk fails, but a lying disk loses
 that record too. Here each later record serves that purpose.
+
+A proof counts only at its own place. So if a program inserts or removes bytes, which no disk does, and the first place that can't be read
+is left without a tag, the rest of the file counts as torn too.
 """
 
 import struct

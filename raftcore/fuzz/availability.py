@@ -1,6 +1,6 @@
 """Checks that clients get answers after a heal, and while a quorum stays connected.
 
-Probe clients submit one command of each kind, and one read of each mode but STALE, and submit them again until each has an answer.
+Probe clients submit one command of each kind, and one read of each mode, and submit them again until each has an answer.
 """
 
 from collections.abc import Callable, Iterator
@@ -36,6 +36,7 @@ PROBES: tuple[Command, ...] = (
     Get(PROBE_KEY, ReadMode.READ_INDEX),
     Get(PROBE_KEY, ReadMode.LEASE),
     Get(PROBE_KEY, ReadMode.LOG),
+    Get(PROBE_KEY, ReadMode.STALE),
 )
 
 FIRST_PROBE_CLIENT = 9

@@ -6,6 +6,7 @@ from raftcore import Cluster, Config, Rules
 from raftcore.bugs.availability import never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
 from raftcore.checks.liveness.eligible_leaders import eligible_leaders, has_disruptive_server
+from raftcore.consensus.reads import answer_read
 from raftcore.consensus.replication import advance_commit_index, answer_client_request, handle_append_entries_reply
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import FaultMix, hunt, silent
@@ -13,7 +14,7 @@ from raftcore.fuzz.availability import NOT_APPLICABLE, LivenessResult, check_whi
 from raftcore.fuzz.liveness_after_heal import check_after_heal, heal_all, why_not_live, why_not_live_after_heal
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.actions import Submit
-from raftcore.vocabulary.commands import Append, Cas
+from raftcore.vocabulary.commands import Append, Cas, ReadMode
 from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest
 from raftcore.vocabulary.reasons import Reason
 
@@ -319,3 +320,13 @@ def test_compare_and_set_that_a_server_calls_unknown_is_found_without_sessions()
     not_live = why_not_live_after_heal(led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=forget_cas)))
     assert not_live is not None
     assert "no answer to CAS" in not_live.sentence
+
+
+@pytest.mark.parametrize("mode", [ReadMode.READ_INDEX, ReadMode.LEASE, ReadMode.STALE])
+def test_a_mode_of_reads_that_is_never_answered_is_found(mode: ReadMode) -> None:
+    def ignore_mode(me: NodeState, request: ClientRequest) -> ClientReply | None:
+        return None if request.command.mode is mode else answer_read(me, request)
+
+    not_live = why_not_live_after_heal(led(3, rules=Rules(answer_read=ignore_mode)))
+    assert not_live is not None
+    assert f"no answer to GET answered {mode.name}" in not_live.sentence

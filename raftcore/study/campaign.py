@@ -45,9 +45,8 @@ def campaign(
 ) -> "pd.DataFrame":
     """Run a cluster for each seed, and return their measures, one row for each run.
 
-    run: `run(seed)` returns a cluster that has run. It may be a function of a notebook cell, as may `measure`.
+    run: `run(seed)` returns a cluster that has run. It and `measure` may be functions of a notebook cell. seeds: a number, or an iterable.
     measure: `measure(cluster)` returns a dictionary of numbers, texts and booleans, with the same names for each run.
-    seeds: a number of seeds, or an iterable of them.
     parameters: points from `grid` or `draws`. Then `run(seed, **point)` is called, and the table has a column for each parameter.
     executor: any `concurrent.futures.Executor`, such as `dask.distributed.Client(…).get_executor()`. By default, processes on all cores.
     path: a folder for a Parquet dataset. Rows are written as they arrive, and the same campaign continues there after an interrupt.

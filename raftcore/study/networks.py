@@ -51,13 +51,13 @@ def normal(mean_ms: float, deviation_ms: float) -> Delays:
 def lognormal(median_ms: float, sigma: float) -> Delays:
     """Delays whose logarithm is normally distributed. sigma: of that logarithm; 0.5 is usual between data centres."""
     check_positive(median_ms=median_ms, sigma=sigma)
-    return _from_quantiles(lambda share: median_ms * exp(sigma * NormalDist().inv_cdf(share)))
+    return _from_quantiles(lambda share: float(median_ms) * exp(float(sigma) * NormalDist().inv_cdf(share)))
 
 
 def pareto(shortest_ms: float, alpha: float) -> Delays:
     """Delays with a heavy tail. The smaller alpha, the heavier."""
     check_positive(shortest_ms=shortest_ms, alpha=alpha)
-    return _from_quantiles(lambda share: shortest_ms * (1 - share) ** (-1 / alpha))
+    return _from_quantiles(lambda share: float(shortest_ms) * (1 - share) ** (-1 / float(alpha)))
 
 
 def empirical(delays_ms: Iterable[float]) -> Delays:

@@ -4,6 +4,7 @@ from itertools import pairwise
 from math import inf, nan
 from statistics import fmean, quantiles, stdev
 
+import numpy as np
 import pytest
 
 from raftcore import Cluster, Config, Scenario
@@ -131,3 +132,8 @@ def test_wrong_delays_of_replies_are_refused(wrong):
 def test_wrong_distributions_are_refused(distribution, values):
     with pytest.raises(ConfigError, match=r"must be|lighter tail"):
         distribution(*values)
+
+
+@pytest.mark.parametrize("distribution", [normal, lognormal, pareto])
+def test_small_numbers_of_numpy_give_the_same_delays(distribution):
+    assert distribution(np.float16(2_000), np.float16(1.5)) == distribution(2_000, 1.5)

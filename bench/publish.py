@@ -10,7 +10,7 @@ PAGE = Path(__file__).parents[1] / "docs" / "benchmarks.md"
 README = Path(__file__).parents[1] / "README.md"
 IN_README = (
     "messages/s, trace on", "commands/s, 100 in flight", "live commands/s, many in flight", "failover in ticks, median",
-    "1,000 elections on one core", "1,000,000 events to tables", "5,000,000 events, loaded",
+    "1,000 elections on one core", "1,000,000 events to tables", "5,000,000 events, loaded as a trace",
 )  # fmt: skip
 INTRODUCTION = """# Benchmarks
 

@@ -246,3 +246,11 @@ def test_compaction_starts_a_new_file_whatever_the_checksums_are(monkeypatch: py
 
     assert disk.names() == [FIRST, SECOND]
     assert WriteAheadLog(disk).recover() == model([checkpoint])
+
+
+def test_a_proof_of_a_sync_counts_also_before_a_torn_record() -> None:
+    data = b"".join(written([HardState(3, "S1"), big(900)]))
+    proof = encode_record(HardState(4, "S2"), 1, len(data), synced_bytes=len(data))
+    torn = encode_record(HardState(5, "S3"), 1, len(data + proof), synced_bytes=len(data))[:-1]
+    with pytest.raises(CorruptLogError):
+        WriteAheadLog(disk_with(data[:512].ljust(len(data), b"\0") + proof + torn)).recover()

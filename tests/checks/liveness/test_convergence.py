@@ -13,9 +13,11 @@ from raftcore.checks.liveness.convergence import (
     NotConverged,
     answer_limit_ms,
     can_answer_in_time,
+    catches_up,
     check_answered,
     check_convergence,
     convergence_limit_ms,
+    makes_progress,
     snapshot_ms,
     still_catches_up,
 )
@@ -120,3 +122,35 @@ def test_a_follower_may_still_receive_a_snapshot_that_was_larger_than_the_latest
 def test_a_follower_that_lacks_many_entries_still_catches_up(applied: tuple[int, int], still: bool) -> None:
     then, now = (cluster_view(member("S1", 5), member("S2", 5), member("S3", index)) for index in applied)
     assert still_catches_up(then, now, Config(max_entries_per_message=1, max_messages_in_flight=2)) is still
+
+
+@pytest.mark.parametrize("retry_ms, needed_ms", [(44, TWICE_MS + 2 * 4 * 44), (45, TWICE_MS)])
+def test_a_client_that_retries_before_a_reply_needs_time_for_all_five_servers(retry_ms: int, needed_ms: int) -> None:
+    configs = (Config(sync_ms=2, client_retry_ms=retry_ms, client_limit_ms=limit_ms) for limit_ms in (needed_ms, needed_ms + 1))
+    assert [can_answer_in_time(config, 5) for config in configs] == [False, True]
+
+
+def test_a_snapshot_of_one_chunk_takes_no_extra_time() -> None:
+    assert snapshot_ms(cluster_view(server("S1"), largest_snapshot_bytes=99), Config(snapshot_chunk_bytes=100)) == 0
+
+
+def follower_with(entries: int) -> ServerView:
+    return server("S2", 1, entries=(Entry(1),) * entries)
+
+
+def test_a_server_catches_up_while_it_receives_entries_and_still_lacks_some() -> None:
+    assert [catches_up(follower_with(entries), follower_with(1), 3) for entries in (1, 2, 3)] == [False, True, False]
+    assert not catches_up(follower_with(2), None, 3)
+
+
+@pytest.mark.parametrize("led_before, leads_now", [(True, True), (True, False), (False, True), (False, False)])
+def test_received_entries_are_progress_if_a_leader_of_then_or_now_had_more(led_before: bool, leads_now: bool) -> None:
+    first = server("S1", 1, entries=(Entry(1),) * 5)
+    before = cluster_view(replace(first, role=LEADER) if led_before else first, follower_with(1))
+    now = cluster_view(replace(first, role=LEADER) if leads_now else first, follower_with(2))
+    assert makes_progress(before, now) is (led_before or leads_now)
+
+
+def test_nobody_catches_up_while_all_members_are_down() -> None:
+    down = cluster_view(server("S1", 1, alive=False))
+    assert not still_catches_up(down, down, Config())

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from raftcore import Config
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE, NotConverged, answer_limit_ms, convergence_limit_ms
+from raftcore.checks.liveness.eligible_leaders import with_actual_delays
 from raftcore.checks.liveness.overdue import overdue
 from raftcore.trace.view import ClusterView, OperationView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT
@@ -190,3 +191,24 @@ def test_impatient_clients_are_never_overdue() -> None:
     config = Config(client_limit_ms=100)
     assert found(view(completed=(replace(GAVE_UP, latency_ms=100.0),)), config=config) is None
     assert found(waiting(DUE_MS, NOW_MS), config=config) is None
+
+
+@pytest.mark.parametrize(
+    "link, delay_ms",
+    [(Link((3.0, 15.0)), (3, 20)), (Link((10.0, 20.0), reordering=0.5), (10, 40)), (Link((1.0, 20.0), up=False, reordering=0.5), (10, 20))],
+    ids=["a faster link", "reordering", "a cut link"],
+)
+def test_actual_delays_are_those_of_all_links_that_work(link: Link, delay_ms: tuple[float, float]) -> None:
+    assert with_actual_delays(view(links={("S1", "S2"): link}), CONFIG).delay_ms == delay_ms
+
+
+@pytest.mark.parametrize("quiet_ms, is_overdue", [(WAIT_MS + 419, False), (WAIT_MS + 420, True)])
+def test_the_time_for_a_snapshot_counts_from_the_last_fault(quiet_ms: float, is_overdue: bool) -> None:
+    """Ten chunks take 42 ms each."""
+    leader = member("S1", 5, progress=Map(S2=ProgressView(1, 0, SNAPSHOT)))
+    now = view(leader, member("S2", 0), entries=5, largest_snapshot_bytes=1_000)
+    assert (found(now, since_ms=NOW_MS - quiet_ms, config=Config(snapshot_chunk_bytes=100)) is not None) is is_overdue
+
+
+def test_members_that_did_not_exist_at_the_earlier_moments_have_a_stable_leader() -> None:
+    assert found(view(), lambda _: cluster_view(server("S9", 1))) is None

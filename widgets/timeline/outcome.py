@@ -24,7 +24,7 @@ def probabilities(table: "pd.DataFrame") -> tuple[Probability, ...]:
     missing = [name for name in ("at_ms", "outcome") if name not in getattr(table, "columns", ())]
     if missing:
         raise ConfigError(f"this is not a table that when_inevitable() returned: it has no column {missing[0]}")
-    groups = table.dropna(subset=["outcome"]).groupby("at_ms")["outcome"].agg(["sum", "size"])
+    groups = table.dropna(subset=["outcome"]).groupby("at_ms")["outcome"].agg(["sum", "size"]).astype(int)
     groups = groups[(groups != groups.shift()).any(axis="columns")]  # one bar for equal results, so that its number stands at its start
     begins = [float(at_ms) for at_ms in groups.index]
     return tuple(map(Probability, begins, [*begins[1:], None], map(int, groups["sum"]), map(int, groups["size"])))

@@ -42,5 +42,5 @@ def test_another_table_is_refused():
 
 
 def test_neighbouring_moments_with_equal_results_are_one_bar():
-    table = pd.DataFrame({"at_ms": [0, 10, 20, 30, 40], "outcome": [False, True, True, False, False]})
+    table = pd.DataFrame({"at_ms": [0, 10, 20, 30, 40], "outcome": pd.array([False, True, True, False, False], "boolean")})
     assert probabilities(table) == (Probability(0, 10, 0, 1), Probability(10, 30, 1, 1), Probability(30, None, 0, 1))

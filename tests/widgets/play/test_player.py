@@ -263,7 +263,7 @@ def test_the_cluster_is_free_for_others_after_each_slice(cluster: Cluster, monke
     with Lab(cluster) as lab:
         lab.speed = 10
         wait_until(lambda: sum(spans) > 1_000)
-    assert max(spans) <= SLICE_MS
+    assert round(max(spans), 6) <= SLICE_MS  # a span is the difference of two times
 
 
 # ---- unchanged frames

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from raftcore.trace.server_fold import SERVER_FOLDS
 from raftcore.trace.view import ClusterView, OperationView, ServerView
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import ChangeMembership
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
@@ -139,7 +140,15 @@ def _with_new_transfer_deadline(server: ServerView, event: ev.ConfigChanged) -> 
 
 
 def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
-    return replace(view, at_ms=event.at_ms)
+    """A membership change goes to the leader of the highest term that is not paused."""
+    if type(event.action) is not ChangeMembership:
+        return replace(view, at_ms=event.at_ms)
+    term = max((leader.current_term for leader in view.leaders if not leader.paused), default=None)
+    return replace(view, at_ms=event.at_ms, change_term=term)
+
+
+def _membership_change_ended(view: ClusterView, event: ev.MembershipChangeEnded) -> ClusterView:
+    return replace(view, at_ms=event.at_ms, change_term=None)
 
 
 def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
@@ -164,6 +173,7 @@ FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
     ev.LinkChanged: _link_changed,
     ev.ConfigChanged: _config_changed,
     ev.Acted: _acted,
+    ev.MembershipChangeEnded: _membership_change_ended,
     ev.Invoked: _invoked,
     ev.Completed: _completed,
 }

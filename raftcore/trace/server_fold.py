@@ -238,7 +238,6 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.TimerSet: _timer_set,
     ev.QuorumHeard: _quorum_heard,
     ev.ConfigurationChanged: _configuration_changed,
-    ev.MembershipChangeEnded: _unchanged,
     ev.TransferStarted: _transfer_started,
     ev.TransferEnded: _transfer_ended,
     ev.ReadStarted: _read_started,

@@ -154,6 +154,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     pending: the command that each client waits for.
     completed: the latest results, oldest first.
     largest_snapshot_bytes: the size of the largest snapshot so far, which a leader may still be sending.
+    change_term: the term whose leader was asked for a membership change that has not ended; None without one.
 
     The order of a Map differs between processes: sort what is shown.
     """
@@ -168,6 +169,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     pending: Map[ClientId, OperationView] = Map()
     completed: tuple[Completed, ...] = ()
     largest_snapshot_bytes: int = 0
+    change_term: Term | None = None
 
     @property
     def leader(self) -> ServerId | None:

@@ -330,3 +330,39 @@ def test_a_mode_of_reads_that_is_never_answered_is_found(mode: ReadMode) -> None
     not_live = why_not_live_after_heal(led(3, rules=Rules(answer_read=ignore_mode)))
     assert not_live is not None
     assert f"no answer to GET answered {mode.name}" in not_live.sentence
+
+
+# ---- membership changes
+
+
+def take_no_step(me: NodeState) -> None:
+    pass
+
+
+def test_membership_change_must_end() -> None:
+    stuck, correct = led(3, rules=Rules(advance_change=take_no_step)), led(3)
+    for cluster in (stuck, correct):
+        cluster.add_server()
+    missing = why_not_live_after_heal(stuck)
+    assert missing is not None
+    assert (missing.property, missing.kind) == (CONVERGENCE, "membership change")
+    assert why_not_live_after_heal(correct) is None
+    assert "S4" in correct.view.configuration.voters
+
+
+def test_membership_change_of_an_earlier_leader_is_not_waited_for() -> None:
+    cluster = led(3)
+    leader = cluster.leader
+    assert leader
+    cluster.disk(leader, capacity_bytes=0)
+    cluster.add_server()
+    cluster.run_for(2_000)
+    assert cluster.view.servers[leader].halted
+    assert why_not_live_after_heal(cluster) is None
+
+
+def test_hunt_finds_a_membership_change_that_never_ends() -> None:
+    faults = FaultMix(**dict.fromkeys(FaultMix.__struct_fields__, 0) | {"membership": 1})
+    found = hunt(Rules(advance_change=take_no_step), faults, seeds=5, cores=1, on_progress=silent)
+    assert found is not None
+    assert "has neither completed nor given up the membership change" in found.violation.sentence

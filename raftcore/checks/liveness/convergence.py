@@ -1,7 +1,7 @@
 """The two liveness properties and their time limits (§9.3).
 
-Convergence: there is a leader, all running servers have applied its whole log, and no joint configuration remains. Answered: clients have
-the outcomes of their commands.
+Convergence: there is a leader, all running servers have applied its whole log, and no membership change is in progress. Answered:
+clients have the outcomes of their commands.
 Both are checked in a single view; the caller decides when the time limit has passed.
 """
 
@@ -9,13 +9,22 @@ from msgspec import Struct
 
 from raftcore.checks.explain.timing import broadcast_ms, round_trip_ms
 from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView
+from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.events import Applied, Committed, EntriesAppended, Event, LogTruncated, SnapshotInstalled
+from raftcore.vocabulary.events import Event
 
 CONVERGENCE, ANSWERED = "Convergence", "Answered"
 
-CONVERGING: frozenset[type[Event]] = LEADERSHIP | {Applied, Committed, EntriesAppended, LogTruncated, SnapshotInstalled}
+CONVERGING: frozenset[type[Event]] = LEADERSHIP | {
+    ev.Acted,
+    ev.Applied,
+    ev.Committed,
+    ev.EntriesAppended,
+    ev.LogTruncated,
+    ev.MembershipChangeEnded,
+    ev.SnapshotInstalled,
+}
 """The event types that can change whether a cluster has converged."""
 
 
@@ -112,6 +121,8 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
             )
     if leader.configuration.is_joint:
         return NotConverged("joint configuration", f"{name} still needs two majorities: the joint configuration has not ended (§6)")
+    if view.change_term == leader.current_term:
+        return NotConverged("membership change", f"{name} has neither completed nor given up the membership change (thesis 4.2.1)")
     return None
 
 

@@ -130,13 +130,24 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
             what = f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command {operation.sequence_num}"
             return NotConverged("unanswered", f"{client} {what}", ANSWERED)
     last = now.completed[-1] if now.completed else None
-    if last is None or last.ok is not None or last.latency_ms < config.client_limit_ms or last.at_ms - last.latency_ms < due_ms:
+    if last is None or last.ok is not None or last.latency_ms < config.client_limit_ms:
+        return None
+    began_ms = last.at_ms - last.latency_ms
+    settled_ms = since_ms + 2 * config.election_timeout_ms[1]  # a transfer, during which commands are refused, has ended by then
+    if began_ms < settled_ms or (began_ms < due_ms and not _has_led_since(exactly_at(began_ms), now)):
         return None
     if not _reaches_all_servers(now, config, last.client) or not _has_time_to_find_leader(now, config):
         return None
-    if works_off_backlog(exactly_at(last.at_ms - last.latency_ms), exactly_at(last.at_ms), config):
+    if works_off_backlog(exactly_at(began_ms), exactly_at(last.at_ms), config):
         return None
     return NotConverged("unanswered", f"{last.client} gave up on its command {last.sequence_num} after {last.latency_ms:,.0f} ms", ANSWERED)
+
+
+def _has_led_since(then: ClusterView, now: ClusterView) -> bool:
+    """Whether the cluster had converged then under the leader of now, so that a command needed no time for an election."""
+    if now.leader is None or now.leader != then.leader or check_convergence(then):
+        return False
+    return now.servers[now.leader].current_term == then.servers[now.leader].current_term
 
 
 def _reaches_all_servers(now: ClusterView, config: Config, client: ClientId) -> bool:

@@ -143,6 +143,7 @@ def test_waiting_client_is_overdue_after_its_time_limit(now: ClusterView, is_ove
     assert found(now) == (NotConverged("unanswered", sentence, ANSWERED) if is_overdue else None)
 
 
+SETTLED_MS = 2 * CONFIG.election_timeout_ms[1]
 GAVE_UP = Completed(DUE_MS + CONFIG.client_limit_ms, "C1", 4, Set("x", "1"), None, None, 0, 9, CONFIG.client_limit_ms)
 
 
@@ -151,16 +152,30 @@ GAVE_UP = Completed(DUE_MS + CONFIG.client_limit_ms, "C1", 4, Set("x", "1"), Non
     [
         (GAVE_UP, {}, True),
         (replace(GAVE_UP, ok=True), {}, False),
-        (replace(GAVE_UP, at_ms=GAVE_UP.at_ms - 1), {}, False),
+        (replace(GAVE_UP, at_ms=SETTLED_MS + GAVE_UP.latency_ms), {}, True),
+        (replace(GAVE_UP, at_ms=SETTLED_MS + GAVE_UP.latency_ms - 1), {}, False),
         (replace(GAVE_UP, latency_ms=GAVE_UP.latency_ms - 1), {}, False),
         (GAVE_UP, {("C1", "S2"): CUT}, False),
     ],
-    ids=["gave up", "answered", "began too early", "ended early", "a cut link"],
+    ids=["gave up", "answered", "began early under this leader", "began too early", "ended early", "a cut link"],
 )
 def test_client_that_gave_up_is_overdue(last: Completed, links: dict[tuple[str, str], Link], is_overdue: bool) -> None:
     missing = found(view(completed=(replace(GAVE_UP, client="C2", ok=True), last), links=links))
     sentence = f"for {WAIT_MS:,.0f} ms there was no fault, but C1 gave up on its command 4 after 10,000 ms"
     assert missing == (NotConverged("unanswered", sentence, ANSWERED) if is_overdue else None)
+
+
+@pytest.mark.parametrize(
+    "then",
+    [leaderless(), view(member("S2", entries=0)), view(*(member(name, term=0) for name in ("S1", "S2", "S3")))],
+    ids=["no leader", "a server behind", "another term"],
+)
+@pytest.mark.parametrize("early_ms, is_overdue", [(0, True), (1, False)])
+def test_command_of_a_cluster_that_had_not_converged_counts_only_after_the_time_limit(
+    then: ClusterView, early_ms: float, is_overdue: bool
+) -> None:
+    now = view(completed=(replace(GAVE_UP, at_ms=GAVE_UP.at_ms - early_ms),))
+    assert (found(now, lambda at_ms: then if at_ms <= DUE_MS else now) is not None) is is_overdue
 
 
 @pytest.mark.parametrize(

@@ -266,3 +266,23 @@ def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
     assert sign(cluster) == ""
     cluster.run_for(1)
     assert "but C1 has waited since 0 ms for an answer to its command 1." in sign(cluster)
+
+
+def test_a_command_that_is_refused_soon_after_the_start_is_overdue() -> None:
+    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything))
+    cluster.run_for(1_000)
+    assert cluster.client("C1").set("x", "1").ok is None
+    assert "C1 gave up on its command 1" in sign(cluster)
+
+
+def take_no_step(me: NodeState) -> None:
+    pass
+
+
+@pytest.mark.parametrize("rules, is_overdue", [(Rules(advance_change=take_no_step), True), (Rules(), False)])
+def test_a_membership_change_that_never_ends_is_overdue(rules: Rules, is_overdue: bool) -> None:
+    cluster = Cluster(3, rules=rules)
+    cluster.run_for(1_000)
+    cluster.add_server()
+    cluster.run_for(2 * WAIT_MS)
+    assert ("has neither completed nor given up the membership change" in sign(cluster)) is is_overdue

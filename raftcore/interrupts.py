@@ -8,6 +8,7 @@ ways (MemoryError, PyThreadState_SetAsyncExc) can't be delayed, so callers must 
 import _signal  # type: ignore[import-not-found]  # signal.signal makes an enum of each handler, which takes ten times as long
 import sys
 from collections.abc import Callable
+from itertools import compress
 from math import inf
 from opcode import opmap
 from threading import current_thread, main_thread
@@ -71,11 +72,8 @@ class Uninterrupted:
                 return self
             self._outer = _holding
         try:
-            for number in SIGNALS:
-                handler = _signal.getsignal(number)
-                if not callable(handler):
-                    continue  # with `if callable(handler)`, IPython can't show an interrupt that comes at the end of the loop
-                self._handlers[number] = handler
+            for number in compress(SIGNALS, map(callable, map(_signal.getsignal, SIGNALS))):  # those with a handler in Python
+                self._handlers[number] = _signal.getsignal(number)
                 _signal.signal(number, self._handle_signal)
             self._block, _holding = block, self
         except BaseException:
@@ -94,7 +92,8 @@ class Uninterrupted:
             self._restore()
             raise
         finally:
-            self._call_handlers()
+            if self._pending:
+                self._call_handlers()
 
     def run_interruptible(self, act: Callable[[Given], Result], given: Given) -> Result:
         """Within the block, return `act(given)`, which can be interrupted as usual. Delayed interrupts take effect first.

@@ -7,10 +7,9 @@
 """
 
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from itertools import groupby
 from math import inf
-from typing import cast
 
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, ProposeConfChange, Ready, Saved, SnapshotReady, Stimulus
@@ -75,7 +74,7 @@ class Server:
         self.reports_applied = True
         """Whether there is an event for each applied entry. These take as long as applying the entries."""
 
-        self._inbox: deque[Stimulus] = deque()  # arrived during a sync or a pause
+        self.inbox: deque[Stimulus] = deque(maxlen=MAX_INBOX)  # arrived during a sync or a pause
         self._unsaved = bool(disk.names())  # written data is not synced; recovery writes, unless the disk is new
         self._syncing = False
         self._held: list[Ready] = []  # wait for the next sync
@@ -98,7 +97,7 @@ class Server:
             return
         self.alive = False
         leader_state = self.node.state.leader_state
-        was_asked = (leader_state and leader_state.change) or any(isinstance(it, ProposeConfChange) for it in self._inbox)
+        was_asked = (leader_state and leader_state.change) or any(isinstance(it, ProposeConfChange) for it in self.inbox)
         if was_asked and self._emit:
             self._emit(MembershipChangeEnded(self._clock.now_ms, self.id, f"{self.id} has stopped; ask the next leader"))
 
@@ -113,13 +112,13 @@ class Server:
 
     def is_full(self) -> bool:
         """Whether new messages are dropped, because too many wait."""
-        return len(self._inbox) >= MAX_INBOX
+        return len(self.inbox) == self.inbox.maxlen
 
     def receive(self, stimulus: Stimulus) -> None:
         """Process a stimulus, or queue it while the disk syncs or the server is paused."""
         if self._syncing or self.paused:
             if not self.is_full():
-                self._inbox.append(stimulus)
+                self.inbox.append(stimulus)
             return
         node = self.node
         ready = node.step(stimulus, self._clock.now_ms)
@@ -132,7 +131,7 @@ class Server:
     def time_out(self) -> None:
         """Let the election timer run out now, before the messages that wait for the disk are processed."""
         if self._syncing:
-            self._inbox.appendleft(DeadlineReached())
+            self.inbox.appendleft(DeadlineReached())
         else:
             self.receive(DeadlineReached())
 
@@ -177,15 +176,19 @@ class Server:
             self._save(ready)
             if not self.alive:  # the disk is full: this step has no effect
                 return
-        if self._emit:
-            self._emit_events(ready)
+        if emit := self._emit:
+            for event in ready.events:
+                emit(event)
+            if ready.deadline_ms != self._deadline_ms:
+                emit(TimerSet(self.node.state.now_ms, self.id, ready.deadline_ms))
         self._deadline_ms = ready.deadline_ms
         if self._unsaved:
             self.hold(ready)
         elif ready.apply or ready.reads:
             self._carry_out(ready)
         elif ready.send:
-            self._send(self.id, ready.send)
+            send = self._send
+            send(self.id, ready.send)
 
     def hold(self, ready: Ready) -> None:
         """Keep a Ready until the disk has synced (Figure 2: "before responding to RPCs")."""
@@ -199,7 +202,7 @@ class Server:
                 ready.reads, earlier.reads = (*earlier.reads, *ready.reads), ()
         try:
             for record in ready.save:
-                if isinstance(record, Checkpoint):
+                if type(record) is Checkpoint:
                     self._wal.compact(record)
                 else:
                     self._wal.append(record)
@@ -236,13 +239,6 @@ class Server:
         reply = ClientReply(request.client_id, request.sequence_num, self.id, True, value, self.applied_index)
         self._send(self.id, [(request.client_id, reply)])
 
-    def _emit_events(self, ready: Ready) -> None:
-        assert self._emit
-        for event in ready.events:
-            self._emit(event)
-        if ready.deadline_ms != self._deadline_ms:
-            self._emit(TimerSet(self.node.state.now_ms, self.id, ready.deadline_ms))
-
     def _apply(self, first_index: Index, entries: tuple[Entry, ...]) -> None:
         """Apply committed entries, and answer the clients whose requests this leader received."""
         results = self._machine.apply_all(first_index, entries)
@@ -256,8 +252,9 @@ class Server:
         if state.role is not LEADER:
             return
         replies = []
-        for index, (entry, result) in enumerate(zip(entries, results, strict=True), first_index):
+        for index, entry in enumerate(entries, first_index):
             if entry.term == state.current_term and entry.client_id:
+                result = results[index - first_index]
                 reply = ClientReply(entry.client_id, entry.sequence_num, self.id, result.ok, result.value, index, None, result.reason)
                 replies.append((entry.client_id, reply))
         self._send(self.id, replies)
@@ -285,7 +282,7 @@ class Server:
         if self._unsaved:
             self._unsaved, self._syncing = False, True
             self._wal.sync(self._disk_synced)
-        left_over = self._inbox and not self._syncing  # after an error in a rule
+        left_over = self.inbox and not self._syncing  # after an error in a rule
         wake_ms = self._clock.now_ms if left_over else self._deadline_ms
         if wake_ms < self._wake_ms:
             self._wake_at(wake_ms)
@@ -312,7 +309,7 @@ class Server:
     def _wake(self, at_ms: float) -> None:
         if at_ms != self._wake_ms:  # replaced by an earlier wake-up
             return
-        if at_ms < self._deadline_ms and not self._inbox:  # the deadline has moved
+        if at_ms < self._deadline_ms and not self.inbox:  # the deadline has moved
             self._wake_at(self._deadline_ms)
         else:
             self._wake_ms = inf
@@ -335,10 +332,12 @@ class Server:
             for ready in held:
                 self._carry_out(ready)
             self._process_ready(self.node.step(Saved(), now_ms))
-        if len(self._inbox) > 1:
-            self._inbox = deque(batch_requests(self._inbox))
-        while self._inbox and self.alive:
-            self._process_ready(self.node.step(self._inbox.popleft(), now_ms))
+        if len(self.inbox) > 1:
+            batched = batch_requests(self.inbox)
+            self.inbox.clear()
+            self.inbox += batched
+        while self.inbox and self.alive:
+            self._process_ready(self.node.step(self.inbox.popleft(), now_ms))
         if self._deadline_ms <= now_ms and self.alive:
             self._process_ready(self.node.step(DeadlineReached(), now_ms))
 
@@ -347,10 +346,12 @@ MAX_INBOX = 10_000
 """Messages that may wait at a server; further ones are dropped, as with a full socket buffer."""
 
 
-def batch_requests(stimuli: Iterable[Stimulus]) -> Iterator[Stimulus]:
+def batch_requests(stimuli: Iterable[Stimulus]) -> list[Stimulus]:
     """The stimuli in the same order, with consecutive client requests combined into one ProposalBatch."""
+    batched: list[Stimulus] = []
     for kind, run in groupby(stimuli, type):
         if kind is ClientRequest:
-            yield ProposalBatch(cast("tuple[ClientRequest, ...]", tuple(run)))
+            batched.append(ProposalBatch(tuple(run)))  # type: ignore[arg-type]  # by `kind`
         else:
-            yield from run
+            batched += run
+    return batched

@@ -36,7 +36,7 @@ def test_messages_to_a_paused_server_wait_up_to_a_limit() -> None:
     stage.server.pause()
     for number in range(MAX_INBOX + 50):
         stage.receive(RequestVoteReply(0, f"S{number}", vote_granted=False))
-    assert len(stage.server._inbox) == MAX_INBOX
+    assert len(stage.server.inbox) == MAX_INBOX
 
 
 def test_messages_beyond_that_limit_are_reported_as_dropped(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -38,7 +38,7 @@ class LeasePolicy:
 
     def absorb(self, event: LeaseEvent) -> None:
         """Take in an event that may change a clock or a timer."""
-        if isinstance(event, TimerSet):
+        if type(event) is TimerSet:
             self._timer_set_ms[event.server] = event.at_ms
         elif isinstance(event, ConfigChanged):
             self._change_timeouts(event.config.election_timeout_ms[0], event.at_ms)

@@ -32,7 +32,8 @@ class VirtualClock:
 
     def call_after(self, delay_ms: float, act: Callable[[T], None], subject: T) -> None:
         """Schedule `act(subject)` in `delay_ms`."""
-        self.call_at(self.now_ms + delay_ms, act, subject)
+        self.planned += 1
+        heappush(self.queue, (self.now_ms + delay_ms, self.planned, act, subject))
 
     def cancel(self, planned: Planned) -> None:
         """Remove a call from the queue."""

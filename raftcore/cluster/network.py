@@ -3,6 +3,7 @@
 Delays and each kind of fault have separate streams, so removing a fault does not change the random numbers of the rest of the run.
 """
 
+from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence
 from heapq import heappush
 from math import inf
@@ -31,9 +32,8 @@ Receive = Callable[[Message], None]
 REPLIES = (AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply)
 
 
-def never() -> bool:
-    """For receivers that are never full."""
-    return False
+NO_INBOX: deque[Any] = deque()
+"""For receivers at which no message waits."""
 
 
 def quantile_at(quantiles: Sequence[float], share: float) -> float:
@@ -54,7 +54,7 @@ class _DirectedLink:
         "deliver_untraced",
         "draw_delay",
         "faulty",
-        "is_full",
+        "inbox",
         "is_untraced",
         "last_arrival_ms",
         "link",
@@ -72,7 +72,7 @@ class _DirectedLink:
         self.receive: Receive | None
         if target not in net.receivers:
             raise LookupError(f"a message goes to {target}, and there is no {target}")
-        self.receive, self.is_full = net.receivers[target]
+        self.receive, self.inbox = net.receivers[target]
         self.reseed(source, target)
         self.last_arrival_ms = 0.0
         self.sent = 0
@@ -120,17 +120,17 @@ class _DirectedLink:
 
     def arrive(self, flight: MessageSent) -> None:
         """Deliver a message, or drop it if the link is cut, the server is down or its inbox is full."""
-        net = self.net
+        net, receive = self.net, self.receive
         if not self.link.up:
             net.drop(flight, Reason.LINK_CUT)
-        elif self.receive is None:
+        elif receive is None:
             net.drop(flight, Reason.SERVER_DOWN)
-        elif self.is_full():
+        elif self.inbox and len(self.inbox) == self.inbox.maxlen:
             net.drop(flight, Reason.SERVER_FULL)
         else:
-            if net.emit:
-                net.emit(MessageDelivered(net.clock.now_ms, flight.id, flight.source, flight.target, flight.message))
-            self.receive(flight.message)
+            if emit := net.emit:
+                emit(MessageDelivered(net.clock.now_ms, flight.id, flight.source, flight.target, flight.message))
+            receive(flight.message)
 
     def _deliver_untraced(self, message: Message) -> None:
         """Deliver a message of a run without a trace."""
@@ -173,7 +173,7 @@ class SimNetwork:
         self.emit = emit
         self.has_ids = emit is not None
         self.held: dict[int, MessageSent] = {}
-        self.receivers: dict[Address, tuple[Receive | None, Callable[[], bool]]] = {}
+        self.receivers: dict[Address, tuple[Receive | None, deque[Any]]] = {}
         self.seed = seed
         self._directions: dict[Address, dict[Address, _DirectedLink]] = {}  # by source, by target
         self.last_id = 0
@@ -183,13 +183,13 @@ class SimNetwork:
         quantiles = self._quantiles
         return (lambda: quantile_at(quantiles, draw())) if quantiles else draw
 
-    def join(self, address: Address, receive: Receive | None, is_full: Callable[[], bool] = never) -> None:
-        """Deliver messages for this address to `receive`, or drop them if that is None or while `is_full()` is true."""
+    def join(self, address: Address, receive: Receive | None, inbox: deque[Any] = NO_INBOX) -> None:
+        """Deliver messages for this address to `receive`, or drop them if that is None or while the inbox has its `maxlen`."""
         is_new = address not in self.receivers
-        self.receivers[address] = receive, is_full
+        self.receivers[address] = receive, inbox
         for directions in () if is_new else self._directions.values():  # else each of many clients would look at all others
             if address in directions:
-                directions[address].receive, directions[address].is_full = receive, is_full
+                directions[address].receive, directions[address].inbox = receive, inbox
 
     def reseed(self, seed: int) -> None:
         """Draw all delays and faults from another seed."""

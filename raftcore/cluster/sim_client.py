@@ -91,7 +91,7 @@ class SimClient:
     def receive(self, message: Message) -> None:
         """Process a reply. Replies to earlier requests are ignored."""
         operation = self._current
-        if not isinstance(message, ClientReply) or operation is None or message.sequence_num != self._request.sequence_num:
+        if type(message) is not ClientReply or operation is None or message.sequence_num != self._request.sequence_num:
             return
         if message.is_answer:
             self._take_answer(operation, message)
@@ -114,7 +114,7 @@ class SimClient:
             self._finish(self._current, None)
 
     def _take_answer(self, operation: SubmittedCommand, reply: ClientReply) -> None:
-        if isinstance(self._request.command, OpenSession):
+        if type(self._request.command) is OpenSession:
             self._session_id = reply.index
             self._session_active_ms = self._request_began_ms
             self._ask_for_command(operation)
@@ -132,7 +132,7 @@ class SimClient:
         self._attempts = 0
         if self._emit:
             self._emit(Invoked(self._clock.now_ms, self.id, operation.sequence_num, operation.command))
-        if self._needs_session(operation.command) and self._session_may_be_over():
+        if self._session_may_be_over() and self._needs_session(operation.command):
             self._ask_for_session()
         else:
             self._ask_for_command(operation)
@@ -141,7 +141,7 @@ class SimClient:
 
     def _needs_session(self, command: Command) -> bool:
         """Whether the command becomes a log entry: only those can be applied twice."""
-        return self.config.client_sessions and not (isinstance(command, Get) and self._mode(command) is not ReadMode.LOG)
+        return self.config.client_sessions and not (type(command) is Get and self._mode(command) is not ReadMode.LOG)
 
     def _mode(self, read: Get) -> ReadMode:
         return read.mode or self.config.reads
@@ -164,7 +164,7 @@ class SimClient:
     def _ask_for_command(self, operation: SubmittedCommand) -> None:
         command = operation.command
         session_id = self._session_id if self._needs_session(command) else 0
-        if isinstance(command, Get):
+        if type(command) is Get:
             command = Get(command.key, self._mode(command))
         request = ClientRequest(self.id, operation.sequence_num, command, session_id)
         self._start_asking(request, operation.through or self._asked)
@@ -174,7 +174,7 @@ class SimClient:
         self._request_began_ms = self._clock.now_ms
         self._redirects = 0
         self._is_out = self._is_in_doubt = False
-        self._tried = set()
+        self._tried.clear()
         self._ask(server)
 
     def _ask(self, server: ServerId) -> None:
@@ -185,7 +185,7 @@ class SimClient:
         self._tried.add(server)
         if self._request.sequence_num > 0:  # a request for a session is no attempt at the command
             self._attempts += 1
-        self._send(self.id, [(server, self._request)])
+        self._send(self.id, ((server, self._request),))
         self._wait(self.config.client_retry_ms)
 
     def _follow_redirect(self, leader: ServerId | None) -> None:
@@ -200,12 +200,12 @@ class SimClient:
 
     def _wait(self, duration_ms: float) -> None:
         self._deadline_ms = self._clock.now_ms + duration_ms
-        self._schedule_wake()
+        if self._deadline_ms < self._wake_ms:
+            self._schedule_wake()
 
     def _schedule_wake(self) -> None:
-        if self._deadline_ms < self._wake_ms:
-            self._wake_ms = self._deadline_ms
-            self._clock.call_at(self._deadline_ms, self._wake, self._deadline_ms)
+        self._wake_ms = self._deadline_ms
+        self._clock.call_at(self._deadline_ms, self._wake, self._deadline_ms)
 
     def _wake(self, at_ms: float) -> None:
         if at_ms != self._wake_ms:  # replaced by an earlier one

@@ -35,7 +35,7 @@ from raftcore.vocabulary.errors import ConditionNotReached, ControlError, Incomp
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import ACTION_TYPES, check_action
+from raftcore.vocabulary.validation import check_action
 
 Result = TypeVar("Result")
 
@@ -52,7 +52,7 @@ def each_limited(run: RunClock, timeout_s: float, title: str) -> RunClock:
     return lambda clock, until_ms, limit: any(run_one(clock, until_ms, 1) for _ in range(limit))
 
 
-class GivenAction(Struct):
+class GivenAction(Struct, gc=False):
     """An action that a run was given at `given_ms`, and takes at its own `at_ms`, which may be later.
 
     is_undone: this run is a fork without it. was_refused: it was not possible when its time came.
@@ -257,20 +257,27 @@ class Simulation:
                 raise ControlError(f"it is {world.now_ms:g} ms, so nothing can be done at {action.at_ms:g} ms any more")
             if action.at_ms > world.now_ms:
                 return self._give(GivenAction(world.now_ms, action), self._next_order())
-            with Uninterrupted(), self.step_guard, self._supervisor:
-                return self._execute(self._act_last, action)
-
-    def _act_last(self, action: Action) -> SubmittedCommand | None:
-        """Take an action after every event of this instant, as when the run is repeated."""
-        now_ms = self.world.now_ms
-        while self._next_ms <= now_ms and not self._advance_time(now_ms, SLICE):
-            pass
-        return self._give(GivenAction(now_ms, action), self._next_order())
+            return self._take(action)
 
     def act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, whatever its `at_ms`."""
         with self.lock:  # so that no time passes between looking at the clock and acting
-            return self.act(replace(action, at_ms=self.world.now_ms) if type(action) in ACTION_TYPES else action)
+            action = check_action(action, self.world.clock.now_ms)
+            self.world.check_names(action)
+            return self._take(action)
+
+    def _take(self, action: Action) -> SubmittedCommand | None:
+        with Uninterrupted(), self.step_guard, self._supervisor:
+            return self._execute(self._act_last, action)
+
+    def _act_last(self, action: Action) -> SubmittedCommand | None:
+        """Take an action after every event of this instant, as when the run is repeated."""
+        now_ms = action.at_ms
+        while self._next_ms <= now_ms and not self._advance_time(now_ms, SLICE):
+            pass
+        given = GivenAction(now_ms, action)
+        self.given.append(given)
+        return self._apply(given)
 
     def _next_order(self) -> int:
         self._scheduled_count += 1
@@ -296,4 +303,4 @@ class Simulation:
                 given.was_refused = True
             raise
         finally:
-            self.checks.check_state_invariants(self.world.now_ms)
+            self.checks.check_state_invariants(self.world.clock.now_ms)

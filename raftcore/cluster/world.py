@@ -173,7 +173,7 @@ class SimWorld:
         if crashed := self.servers.get(server.id):
             self._commit_index_before_restarts = max(self._commit_index_before_restarts, crashed.node.state.commit_index)
         self.servers[server.id] = server
-        self.network.join(server.id, server.receive, server.is_full)
+        self.network.join(server.id, server.receive, server.inbox)
         server.start()
 
     def _recovered(self, name: ServerId, disk: SimDisk | None = None) -> Server:
@@ -241,6 +241,8 @@ class SimWorld:
 
     def check_names(self, action: act.Action) -> None:
         """Raise ServerNotFound, ClientNotFound or UnknownRulesError if the action names what can never exist. Also for later actions."""
+        if type(action) is act.Submit and action.through is None and type(action.client) is str and action.client in self.clients:
+            return  # as for most actions of a busy run
         if isinstance(action, act.SwapRules):
             self.rules.table(action.rules)
         for kind, name in names_in_action(action):

@@ -14,10 +14,10 @@ from raftcore.consensus.election import deny_pre_vote, deny_vote, mark_as_transf
 from raftcore.consensus.membership_change import start_change
 from raftcore.consensus.node_io import (
     DeadlineReached,
-    OtherStimulus,
     ProposalBatch,
     ProposeConfChange,
     ProposeTransfer,
+    RareStimulus,
     Ready,
     Saved,
     SnapshotReady,
@@ -99,19 +99,21 @@ class RaftNode:
         """Process one stimulus at `now_ms` and return what to do. If there is nothing to do, the result is the object `self.idle`."""
         me, rules = self.state, self.rules
         me.now_ms = now_ms
-        if type(stimulus) is AppendEntries:
+        if type(stimulus) is AppendEntries:  # frequent stimuli come first, since a `match` is slow
             if stimulus.term > me.current_term:  # all servers, §5.1
                 me.become_follower(stimulus.term)
-            reply = rules.answer_append_entries(me, stimulus)
+            answer = rules.answer_append_entries  # Python calls a local variable faster than a field
+            reply = answer(me, stimulus)
             me.outbox.append((stimulus.leader_id, reply))
             if reply.reason:
                 me.emit(AppendRefused(now_ms, me.id, stimulus.leader_id, stimulus.term, stimulus.prev_log_index, reply.reason))
         elif type(stimulus) is AppendEntriesReply:
             if stimulus.term > me.current_term:  # all servers, §5.1
                 me.become_follower(stimulus.term)
-            rules.handle_append_entries_reply(me, stimulus)
+            handle = rules.handle_append_entries_reply
+            handle(me, stimulus)
             self._continue_replication(stimulus.follower_id)
-        else:  # the two above are by far the most frequent, and handled without a `match`
+        else:
             self._step_other(stimulus)
 
         save: Sequence[Record] = ()
@@ -133,7 +135,21 @@ class RaftNode:
         me.outbox = []
         return Ready(save, outbox, install, apply, apply_from, reads, events, me.deadline_ms)
 
-    def _step_other(self, stimulus: OtherStimulus) -> None:
+    def _step_other(self, stimulus: Saved | DeadlineReached | ProposalBatch | RareStimulus) -> None:
+        me = self.state
+        if type(stimulus) is Saved:
+            me.synced_index = me.log.last_index
+            if me.role is LEADER:
+                self._advance_commit()
+        elif type(stimulus) is DeadlineReached:
+            handle = self._leader_deadline if me.role is LEADER else self._election_timeout
+            handle()
+        elif type(stimulus) is ProposalBatch:
+            self._answer_client_requests(stimulus.requests)
+        else:
+            self._step_rare(stimulus)
+
+    def _step_rare(self, stimulus: RareStimulus) -> None:
         me, rules = self.state, self.rules
         term = getattr(stimulus, "term", 0)  # only RPCs carry a term
         if isinstance(stimulus, RequestVote) and term >= me.current_term and rules.hears_leader(me, stimulus):
@@ -142,16 +158,8 @@ class RaftNode:
         if term > me.current_term:  # all servers, §5.1
             me.become_follower(term)
         match stimulus:
-            case DeadlineReached():
-                self._handle_deadline()
             case ClientRequest():
                 self._answer_client_requests((stimulus,))
-            case ProposalBatch():
-                self._answer_client_requests(stimulus.requests)
-            case Saved():
-                me.synced_index = me.log.last_index
-                if me.role is LEADER:
-                    self._advance_commit()
             case RequestVote() | RequestVoteReply() | PreVote() | PreVoteReply() | TimeoutNow():
                 self._step_election(stimulus)
             case InstallSnapshot() | InstallSnapshotReply() | SnapshotReady():
@@ -225,11 +233,9 @@ class RaftNode:
 
     # ---- elections
 
-    def _handle_deadline(self) -> None:
+    def _election_timeout(self) -> None:
         me = self.state
-        if me.role is LEADER:
-            self._leader_deadline()
-        elif not me.can_campaign:
+        if not me.can_campaign:
             me.reset_election_timer()
         elif me.config.pre_vote:
             self.rules.start_pre_vote(me)
@@ -252,7 +258,7 @@ class RaftNode:
             self._replicate()
             if me.leader_state:
                 me.leader_state.round_is_sent = True
-            self._next_heartbeat()
+            me.deadline_ms = me.now_ms + me.heartbeat_ms
 
     # ---- leader
 
@@ -274,12 +280,11 @@ class RaftNode:
         if rules.is_removed(me):  # the round above has informed the others
             me.step_down()
         else:
-            self._next_heartbeat()
+            me.deadline_ms = me.now_ms + me.heartbeat_ms
 
     def _broadcast(self) -> None:
         """Send the heartbeat round that was just started. Servers whose removal is committed receive their last message."""
-        me = self.state
-        start_heartbeat = self.rules.start_heartbeat
+        me, start_heartbeat = self.state, self.rules.start_heartbeat
         for peer in me.progress:
             start_heartbeat(me, peer)
         if me.leader_state:
@@ -350,10 +355,6 @@ class RaftNode:
             if me.log.last_index >= progress.next_index:
                 self.rules.start_append_entries(me, peer)
 
-    def _next_heartbeat(self) -> None:
-        me = self.state
-        me.deadline_ms = me.now_ms + me.heartbeat_ms
-
     # ---- output of a step
 
     def _newly_committed(self) -> tuple[Entry, ...]:
@@ -374,24 +375,23 @@ class RaftNode:
     def _records_to_save(self) -> list[Record]:
         me = self.state
         self._saved_version = me.log.version
-        hard_state = HardState(me.current_term, me.voted_for)
         records: list[Record] = []
         if me.current_term != self._saved_term or me.voted_for != self._saved_vote:
             self._saved_term, self._saved_vote = me.current_term, me.voted_for
-            records.append(hard_state)
+            records.append(HardState(me.current_term, me.voted_for))
         if me.log.changed_from:
             records.append(self._log_change())
         if me.snapshot and me.snapshot is not self._saved_snapshot:
             self._saved_snapshot = me.snapshot
-            records = [Checkpoint(hard_state, me.snapshot, me.log.after(me.snapshot.last_included_index, me.log.last_index))]
+            entries = me.log.after(me.snapshot_index, me.log.last_index)
+            records = [Checkpoint(HardState(me.current_term, me.voted_for), me.snapshot, entries)]
         if me.log.configuration is not me.configuration:
             me.adopt_configuration()
         return records
 
     def _log_change(self) -> LogSuffix:
         me, log = self.state, self.state.log
-        first_index = log.changed_from
-        entries = log.after(first_index - 1, log.last_index)
+        first_index, entries = log.changed_from, log.after(log.changed_from - 1, log.last_index)
         if log.truncated:
             me.synced_index = min(me.synced_index, first_index - 1)
             me.emit(LogTruncated(me.now_ms, me.id, first_index - 1))

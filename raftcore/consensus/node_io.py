@@ -1,7 +1,7 @@
 """The inputs and the output of `RaftNode.step`: a stimulus and a Ready. Both are plain data."""
 
 from collections.abc import Sequence
-from typing import TypeAlias
+from typing import TypeAlias, final
 
 from msgspec import Struct
 
@@ -26,14 +26,17 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.persistent_state import Record, Snapshot
 
 
+@final
 class DeadlineReached(Struct, frozen=True, gc=False):
     """The deadline of the last Ready has passed: an election timeout, or a leader's next heartbeat."""
 
 
+@final
 class Saved(Struct, frozen=True, gc=False):
     """Everything that earlier Readys asked to save is on the disk."""
 
 
+@final
 class ProposalBatch(Struct, frozen=True, gc=False):
     """Client requests that are appended, saved and replicated together."""
 
@@ -59,12 +62,12 @@ class ProposeTransfer(Struct, frozen=True, gc=False):
     target: ServerId
 
 
-OtherStimulus: TypeAlias = (
+RareStimulus: TypeAlias = (
     RequestVote | RequestVoteReply | PreVote | PreVoteReply | InstallSnapshot | InstallSnapshotReply | TimeoutNow | ClientRequest |
-    ClientReply | DeadlineReached | Saved | ProposalBatch | SnapshotReady | ProposeConfChange | ProposeTransfer
+    ClientReply | SnapshotReady | ProposeConfChange | ProposeTransfer
 )  # fmt: skip
 
-Stimulus: TypeAlias = AppendEntries | AppendEntriesReply | OtherStimulus
+Stimulus: TypeAlias = AppendEntries | AppendEntriesReply | Saved | DeadlineReached | ProposalBatch | RareStimulus
 
 
 class Ready(Struct, gc=False):

@@ -86,7 +86,8 @@ class Progress(Struct):
             return changed
         self.match_index = match_index
         self.match_round = known_round
-        self.next_index = max(self.next_index, match_index + 1)
+        if match_index >= self.next_index:
+            self.next_index = match_index + 1
         self.forget_arrived()
         return True
 

@@ -71,20 +71,21 @@ class StateMachine:
 
     def _apply_once(self, store: MapMutation[str, str], entry: Entry) -> Result:
         """Apply the command unless its session has seen it (thesis, Figure 6.1). Sequence numbers increase within a session."""
-        number = entry.session_id
-        session = self.sessions.get(number)
-        result = self.answer_repeated(session, entry)
+        number, sessions, answer_repeated = entry.session_id, self.sessions, self.answer_repeated
+        session = sessions.get(number)
+        result = answer_repeated(session, entry)
         if session is None:
             return result or EFFECTS[type(entry.command)](store, entry.command)
-        at_ms = self._latest_ms = max(entry.at_ms, self._latest_ms)
+        if entry.at_ms > self._latest_ms:  # noqa: PLR1730  max() is slower
+            self._latest_ms = entry.at_ms
         if result is None:
             result = EFFECTS[type(entry.command)](store, entry.command)
-            self.sessions[number] = Session(session.client_id, entry.sequence_num, result.ok, result.value, at_ms)
+            sessions[number] = Session(session.client_id, entry.sequence_num, result.ok, result.value, self._latest_ms)
         else:
             if not result.ok and result.reason is None:
                 result = msgspec.structs.replace(result, reason=FAILURES.get(type(entry.command)))
-            self.sessions[number] = msgspec.structs.replace(session, active_at_ms=at_ms)
-        self.sessions.move_to_end(number)
+            sessions[number] = msgspec.structs.replace(session, active_at_ms=self._latest_ms)
+        sessions.move_to_end(number)
         return result
 
     def _expire(self, at_ms: float) -> tuple[tuple[ClientId, Index], ...]:

@@ -37,10 +37,6 @@ class _File:
         self.lost: list[tuple[int, int]] = []  # begin and end, in order, never adjacent
         self.unsynced: deque[tuple[int, int]] = deque()
 
-    def append(self, number: int, data: bytes) -> None:
-        self.content += data
-        self.unsynced.append((number, len(self.content)))
-
     def mark_synced(self, number: int, kept: bool) -> None:
         """Record that a sync covered all appends up to this one, and whether it kept them."""
         begin = self.synced_end
@@ -154,7 +150,8 @@ class SimDisk:
         if file is None:
             self._change_names(name, None)
             file = self.files[name] = _File()
-        file.append(self.changes, data)
+        file.content += data
+        file.unsynced.append((self.changes, len(file.content)))
 
     def _check_room(self, name: str, more_bytes: int, capacity_bytes: int) -> None:
         used_bytes = sum(len(file.content) for file in self.files.values())

@@ -62,8 +62,8 @@ class WriteAheadLog:
             if kept:
                 if self._oldest < generation:
                     self._remove_before(generation)
-                if generation == self._generation:
-                    self._synced_bytes = max(self._synced_bytes, end)
+                if generation == self._generation and end > self._synced_bytes:
+                    self._synced_bytes = end
             done(kept)
 
         self.disk.sync(finish)

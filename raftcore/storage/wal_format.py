@@ -76,7 +76,7 @@ _FRAGMENT_BYTES = _FRAGMENT.size
 _PLACE = struct.Struct("<QQHH")
 _NAME = b"raft-wal"
 _TAG_BYTES = TAG.to_bytes(4, "little")
-_FIRST, _LAST = 1, 2
+_FIRST, _LAST, _WHOLE = 1, 2, 3
 
 _ENCODER = msgspec.msgpack.Encoder()
 _DECODER: msgspec.msgpack.Decoder[Record] = msgspec.msgpack.Decoder(Record)
@@ -150,6 +150,9 @@ def _file_header(version: int = VERSION) -> bytes:
 def encode_record(record: Record, generation: int, offset: int = 0, synced_bytes: int = 0) -> bytes:
     """The bytes of the record at `offset` of this file, with the file header if that is 0. synced_bytes: how much of the file is synced."""
     payload, seed = _ENCODER.encode(record), _seed(generation)
+    if offset and len(payload) < SECTOR_BYTES - offset % SECTOR_BYTES - 2 * _FRAGMENT_BYTES:  # as most records: one fragment, no padding
+        place_crc = crc32(_PLACE.pack(offset, synced_bytes, len(payload), _WHOLE), seed)
+        return _FRAGMENT.pack(TAG, place_crc, synced_bytes, len(payload), _WHOLE, crc32(payload, place_crc)) + payload
     parts = [] if offset else [_file_header()]
     offset = offset or _FILE_HEADER.size
     begin, end = 0, len(payload)

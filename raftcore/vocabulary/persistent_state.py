@@ -1,6 +1,6 @@
 """The state that a server must save before it replies (Figure 2, "Persistent state"), as records of its write-ahead log."""
 
-from typing import TypeAlias
+from typing import TypeAlias, final
 
 from msgspec import Struct
 
@@ -49,6 +49,7 @@ class Snapshot(Struct, frozen=True, array_like=True):
     data: bytes
 
 
+@final
 class Checkpoint(Struct, frozen=True, array_like=True, tag="checkpoint"):
     """The whole persistent state in one record. A new write-ahead log starts with it, and replaces the previous one.
 

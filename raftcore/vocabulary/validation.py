@@ -52,6 +52,8 @@ _LIMITS = {"key": ("key", MAX_KEY_BYTES), "value": ("value", MAX_VALUE_BYTES), "
 
 def check_command(command: Command) -> Command:
     """The command. Raises CommandError if clients may not send it, or the store does not accept its keys and values."""
+    if type(command) is Set and _is_plain(command.key, MAX_KEY_BYTES) and _is_plain(command.value, MAX_VALUE_BYTES):  # most commands
+        return command
     if isinstance(command, OpenSession):
         raise CommandError("a client opens its sessions by itself when it needs one; give it the command that it is to carry out")
     if type(command) not in EXAMPLES:
@@ -63,6 +65,10 @@ def check_command(command: Command) -> Command:
     if not checked.key:
         raise CommandError(f"the key is empty; write one: {EXAMPLES[type(command)]}")
     return checked
+
+
+def _is_plain(text: object, limit_bytes: int) -> bool:
+    return type(text) is str and text.isascii() and 0 < len(text) <= limit_bytes
 
 
 def _check_mode(mode: object) -> ReadMode | None:
@@ -89,16 +95,19 @@ def _check_field(field: str, text: object) -> Any:
 # ---- actions
 
 
-def check_action(action: Action) -> Action:
-    """The action with normalised values. Raises ConfigError or CommandError if a value is never valid; names of servers are not checked."""
+def check_action(action: Action, at_ms: float | None = None) -> Action:
+    """The action with normalised values. Raises ConfigError or CommandError if a value is never valid; names of servers are not checked.
+
+    at_ms: a valid time in place of the action's own.
+    """
     if type(action) not in ACTION_TYPES:
         raise ConfigError(f"{short_repr(action)} is not an action; give one of raftcore.vocabulary.actions, for example Crash(at_ms, 'S1')")
     changes = _CHECKS.get(type(action), _nothing)(action)
-    for field in action.__struct_fields__:
+    for field in _NAME_FIELDS[type(action)]:
         value = getattr(action, field)
-        if type(value) is not str and isinstance(value, str):
-            changes.setdefault(field, as_plain_str(value))
-    return replace(action, at_ms=check_time("act at", action.at_ms), **changes)
+        if type(value) is not str and value is not None:
+            changes[field] = as_plain_str(value)
+    return replace(action, at_ms=check_time("act at", action.at_ms) if at_ms is None else at_ms, **changes)
 
 
 def check_time(doing: str, ms: object) -> float:
@@ -308,6 +317,8 @@ _CHECKS: Mapping[type, Callable[[Any], dict[str, Any]]] = {
 }
 
 ACTION_TYPES = frozenset(Action.__args__)
+
+_NAME_FIELDS = {kind: {"server", "source", "target", "client", "through"}.intersection(kind.__struct_fields__) for kind in ACTION_TYPES}
 
 
 # ---- paths

@@ -7,7 +7,6 @@ from functools import cache
 from io import BytesIO
 from pathlib import Path
 from random import Random
-from tempfile import mkdtemp
 from typing import Any
 
 import msgspec
@@ -15,7 +14,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from input_fuzz.api_calls import CALLS, valid_cluster
-from input_fuzz.junk import broken_bytes, broken_json
+from input_fuzz.junk import FOLDER, broken_bytes, broken_json
 from input_fuzz.study_calls import studies
 from input_fuzz.widget_calls import SCREENS_AND_FIGURES
 from raftcore import Cluster, Config, Scenario
@@ -24,15 +23,17 @@ from raftcore.checks.linearizability.history_files import read_edn, read_jepsen,
 from raftcore.fuzz.workload import RandomRun
 from raftcore.recording import Recording
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
-from raftcore.recording.parquet_file import from_parquet, sealed
+from raftcore.recording.parquet_file import Header, from_parquet, sealed
+from raftcore.recording.sources import FileSource
 from raftcore.recording.streaming_file import from_part_file
 from raftcore.recording.table_schemas import TABLES
+from raftcore.recording.validation import check_columns
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.vocabulary.errors import CommandError, FileError, RaftLabError
 from widgets import to_html
 
 SCRIPT = "</script><script>alert(1)</script>"
-_FILE = Path(mkdtemp(prefix="raftlab-fuzz-"), "case")
+_FILE = Path(FOLDER.name, "case")
 
 
 @contextmanager
@@ -164,18 +165,18 @@ def _recordings() -> tuple[bytes, ...]:
 
 def recording(random: Random) -> None:
     """A broken or forged recording. If it loads, all its methods must work."""
-    data = random.choice(_recordings())
-    broken = broken_bytes(random, data, (b"PAR1", b"RAFTLAB>", b"\x00" * 9)) if random.random() < 0.3 else _forged(random, data)
     with allow_errors(FileError):
-        _look(random, broken)
+        if random.random() < 0.3:
+            _look(random, _load(broken_bytes(random, random.choice(_recordings()), (b"PAR1", b"RAFTLAB>", b"\x00" * 9))))
+        else:
+            _look(random, _forged(random))
 
 
 def page(random: Random) -> None:
     """The HTML page of a forged recording. No text of the file may become code of the page."""
     with allow_errors(FileError):
-        to_html(_load(_forged(random, random.choice(_recordings()))), _FILE)
-        text = _FILE.read_text(encoding="utf-8")
-        assert "<script>alert" not in text
+        to_html(_forged(random), _FILE)
+        assert b"<script>alert" not in _FILE.read_bytes()
 
 
 def _load(data: bytes) -> Recording:
@@ -183,8 +184,7 @@ def _load(data: bytes) -> Recording:
     return Recording.load(_FILE)
 
 
-def _look(random: Random, data: bytes) -> None:
-    loaded = _load(data)
+def _look(random: Random, loaded: Recording) -> None:
     looks: tuple[Callable[[], Any], ...] = (
         lambda: loaded.view,
         lambda: loaded.violations,
@@ -201,21 +201,27 @@ def _look(random: Random, data: bytes) -> None:
 
 
 @cache
-def _parsed(data: bytes) -> tuple[pa.Table, Any]:
+def _parsed(data: bytes) -> tuple[pa.Table, Header]:
     return from_parquet(data, "sound")
 
 
-def _forged(random: Random, data: bytes) -> bytes:
-    table, header = _parsed(data)
-    said = json.loads(msgspec.json.encode(header))
-    if random.random() < 0.4:
-        said = broken_json(random, said)
-    for _ in range(random.choice((0, 1, 1, 2))):
+def _forged(random: Random) -> Recording:
+    """A recording with a right checksum, and changes in its header, its columns or both. Raises FileError."""
+    table, header = _parsed(random.choice(_recordings()))
+    forges_header = random.random() < 0.4
+    for _ in range(random.choice((0, 1, 1, 2) if forges_header else (1, 1, 2))):
         table = _broken_table(random, table)
+    if forges_header:
+        return _load(_file(table, broken_json(random, json.loads(msgspec.json.encode(header)))))
+    check_columns(table, header.now_ms, "forged")  # Parquet would return the same columns, and take most of the time
+    return Recording(FileSource(table, header, "forged"), table, lambda: header.violations or ())
+
+
+def _file(table: pa.Table, header: Any) -> bytes:
     file = BytesIO()
-    with pq.ParquetWriter(file, table.schema, compression="none", use_dictionary=list(STRING_COLUMNS)) as writer:
+    with pq.ParquetWriter(file, table.schema, compression="none", use_dictionary=list(STRING_COLUMNS), write_statistics=False) as writer:
         writer.write_table(table)
-        writer.add_key_value_metadata({b"raftlab": json.dumps(said).encode(), b"raftlab_checksum": b"0" * 8})
+        writer.add_key_value_metadata({b"raftlab": json.dumps(header).encode(), b"raftlab_checksum": b"0" * 8})
     return sealed(file)
 
 
@@ -242,12 +248,14 @@ _NAMES = (
 
 
 def _broken_table(random: Random, table: pa.Table) -> pa.Table:
+    """The table with other values in one column, mostly in events that use this column."""
     place = random.randrange(len(SCHEMA))
-    values = table.column(place).to_pylist()
-    junk = (*_VALUES.get(SCHEMA.field(place).type, _NAMES), None, *random.sample(values, min(3, len(values))))
+    field, values = SCHEMA.field(place), table.column(place).to_pylist()
+    used = [row for row, value in enumerate(values) if value is not None]
+    junk = (*_VALUES.get(field.type, _NAMES), *([None] if field.nullable else []), *random.sample(values, 3))
     for _ in range(random.choice((1, 1, 3))):
-        values[random.randrange(len(values))] = random.choice(junk)
-    field = SCHEMA.field(place).with_nullable(True)
+        row = random.choice(used) if used and random.random() < 0.8 else random.randrange(len(values))
+        values[row] = random.choice([value for value in junk if value != values[row]])
     return table.set_column(place, field, pa.array(values, field.type))
 
 

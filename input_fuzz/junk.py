@@ -1,10 +1,13 @@
 """Invalid values that users, notebooks and files pass by mistake, and nearly correct texts."""
 
+import atexit
+import os
 from collections.abc import Callable
 from decimal import Decimal
 from math import inf, nan
 from pathlib import Path
 from random import Random
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import numpy as np
@@ -12,6 +15,10 @@ import pandas as pd
 
 from raftcore import Config, ReadMode, Rules
 from raftcore.vocabulary import commands
+
+FOLDER = TemporaryDirectory(prefix="raftlab-fuzz-", dir="/dev/shm" if os.access("/dev/shm", os.W_OK) else None)
+"""For the files of cases; in memory where that is possible, since syncing them to a disk takes longer than most cases."""
+atexit.register(FOLDER.cleanup)
 
 
 class Unprintable:

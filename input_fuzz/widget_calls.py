@@ -5,11 +5,11 @@ from collections.abc import Callable, Iterator
 from contextlib import chdir, contextmanager
 from functools import cache
 from random import Random
-from tempfile import mkdtemp
+from tempfile import TemporaryDirectory
 from typing import Any, get_args
 
 from input_fuzz.api_calls import is_accepted, valid_cluster
-from input_fuzz.junk import junk, plain_json
+from input_fuzz.junk import FOLDER, junk, plain_json
 from raftcore import Cluster, diff
 from raftcore.checks.linearizability import KEY_VALUE
 from raftcore.modelcheck import Bounds, ModelPath
@@ -20,9 +20,6 @@ from widgets.play.commands import ClusterCommand, PlayerCommand
 from widgets.play.player import Player
 from widgets.play.player_commands import _dispatch
 from widgets.text import error_text
-
-_FOLDER = mkdtemp(prefix="raftlab-fuzz-")
-"""Labs save their runs here."""
 
 SCREENS: tuple[Callable[[Any], Any], ...] = (
     CommandBar,
@@ -96,7 +93,8 @@ VIEW_COMMANDS = {
 COMMANDS = VIEW_COMMANDS | {kind.__name__: kind.__struct_fields__ for kind in get_args(ClusterCommand | PlayerCommand)}
 """What a browser sends: the name of each command, and its fields."""
 
-COMMANDS_PER_CALL = 20
+COMMANDS_PER_CALL = 100
+"""Making the widgets takes as long as 20 commands."""
 
 SERVERS = ("S1", "S2", "S3", "C1")
 TYPICAL: dict[str, tuple[Any, ...]] = {
@@ -131,12 +129,13 @@ def ui_commands(random: Random) -> None:
     """Send what a browser may send to a lab, its views and a ModelExplorer: it is done or refused, and the run can be repeated."""
     cluster, explorer = valid_cluster(), ModelExplorer(ModelPath(Bounds(terms=1)))
     player, others = Player.of(cluster), (LogGrid(), KvTable())
-    with chdir(_FOLDER), _mistakes() as mistakes:
+    ring, logs, choices = explorer._views
+    with TemporaryDirectory(dir=FOLDER.name) as folder, chdir(folder), _mistakes() as mistakes:  # labs save their runs there
         for _ in range(COMMANDS_PER_CALL):
             command = _ui_command(random)
             if isinstance(command["type"], str):  # views drop all other messages
                 is_accepted(lambda command=command: _dispatch(player, command, compared=False))
-            for view in (*explorer._views, *others):
+            for view in (random.choice((ring, choices)), logs, *others):  # the first two pass each command to the same function
                 view._on_message(view, command, [])
         player.close()
         for widget in (explorer, *others):

@@ -17,7 +17,7 @@ CASES = {
     "makes": 1_000,
     "figures": 300,
     "screens": 300,
-    "ui_commands": 10,
+    "ui_commands": 4,
     "studies": 300,
 }
 

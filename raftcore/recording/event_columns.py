@@ -320,13 +320,19 @@ def column_to_list(column: pa.ChunkedArray) -> list[Any]:
     if pa.types.is_binary(column.type):
         decoded: list[Any] = column.to_pylist()
         return decoded
-    numbers: list[Any] = column.fill_null(0).to_numpy().tolist()
+    numbers: list[Any] = filled(column, 0).tolist()
     return numbers
+
+
+def filled(numbers: pa.Array | pa.ChunkedArray, missing: int) -> np.ndarray[Any, Any]:
+    """These numbers, with this value for the missing ones."""
+    values: np.ndarray[Any, Any] = (numbers.fill_null(missing) if numbers.null_count else numbers).to_numpy()  # fill_null is slow to call
+    return values
 
 
 def dictionary_codes(column: pa.ChunkedArray) -> tuple[np.ndarray[Any, np.dtype[np.int32]], list[str]]:
     """The codes of a string column, with -1 for null, and the strings."""
     one = column.unify_dictionaries()
-    codes = [chunk.indices.fill_null(-1).to_numpy() for chunk in one.chunks]
+    codes = [filled(chunk.indices, -1) for chunk in one.chunks]
     strings = one.chunk(0).dictionary.to_pylist() if one.num_chunks else []
     return np.concatenate(codes) if codes else np.zeros(0, dtype=np.int32), strings

@@ -6,7 +6,7 @@ from typing import Any, TypeAlias
 import numpy as np
 import pyarrow as pa
 
-from raftcore.recording.event_columns import decode_events, dictionary_codes
+from raftcore.recording.event_columns import decode_events, dictionary_codes, filled
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.events import Acted, Event
 
@@ -32,7 +32,7 @@ class EventRows:
     def numbers(self, column: str) -> Array:
         """A numeric column, with 0 for missing values."""
         if column not in self._numbers:
-            self._numbers[column] = self.table.column(column).fill_null(0).to_numpy()
+            self._numbers[column] = filled(self.table.column(column), 0)
         return self._numbers[column]
 
     def present(self, column: str) -> Array:

@@ -118,8 +118,11 @@ def _value(file: BytesIO, kind: int, depth: int) -> Any:
 
 
 def _varint(file: BytesIO, bits: int) -> int:
-    value = 0
-    for shift in range(0, bits, 7):
+    value = _byte(file)
+    if value < 128:  # as most numbers
+        return value
+    value -= 128
+    for shift in range(7, bits, 7):
         more, digit = divmod(_byte(file), 128)
         value |= digit << shift
         if not more and value.bit_length() <= bits:

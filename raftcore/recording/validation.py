@@ -5,6 +5,7 @@ The fields in `rest` are validated when they are decoded.
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from functools import cache
 from types import NoneType
 from typing import Any, get_args, get_type_hints
 
@@ -119,10 +120,12 @@ def _numbers(table: pa.Table, most_entries: int) -> Iterator[str]:
 
 def _fields(table: pa.Table) -> Iterator[str]:
     """Check the required columns of each event type, and its values in the column `what`."""
-    kinds = table.column("kind")
-    without = {name: {*kinds.filter(table.column(name).is_null()).unique().to_pylist()} for name in table.schema.names}
-    for name in kinds.unique().to_pylist():
-        yield from (f"a {name} has no value in the column {column}" for column in _needs(EVENT_TYPES[name]) if name in without[column])
+    codes, names = dictionary_codes(table.column("kind"))
+    for column in table.schema.names:
+        if table.column(column).null_count:
+            counts = np.bincount(codes[table.column(column).is_null().to_numpy()])
+            without = (names[code] for code in np.flatnonzero(counts))
+            yield from (f"a {name} has no value in the column {column}" for name in without if column in _needs(EVENT_TYPES[name]))
     for name, what, source in _distinct(table.select(["kind", "what", "source"])):
         allowed = _allowed_in_what(EVENT_TYPES[name])
         if what is not None and allowed and what not in allowed:
@@ -133,18 +136,17 @@ def _fields(table: pa.Table) -> Iterator[str]:
 
 def _distinct(table: pa.Table) -> Iterator[tuple[Any, ...]]:
     """The rows of this table, each once."""
-    columns = table.group_by(table.schema.names).aggregate([]).columns
+    columns = table.group_by(table.schema.names, use_threads=False).aggregate([]).columns
     return zip(*(column.to_pylist() for column in columns), strict=True)
 
 
-def _needs(kind: type[Event]) -> Iterator[str]:
+@cache
+def _needs(kind: type[Event]) -> frozenset[str]:
     """The required columns of this event type."""
     types, layout = get_type_hints(kind), column_layout(kind)
-    yield from (column for field, column in layout.columns.items() if NoneType not in get_args(types[field]))
-    if layout.rest or kind is ev.MessageSent:
-        yield "rest"
-    if kind is ev.MessageSent:
-        yield "what"
+    of_fields = (column for field, column in layout.columns.items() if NoneType not in get_args(types[field]))
+    others = ("rest", "what") if kind is ev.MessageSent else ("rest",) if layout.rest else ()
+    return frozenset((*of_fields, *others))
 
 
 def _allowed_in_what(kind: type[Event]) -> frozenset[str]:

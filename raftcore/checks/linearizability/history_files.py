@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.linearizability.client_history import Operation
 from raftcore.checks.linearizability.edn_parser import EdnError, Form, Keyword, parse_forms
+from raftcore.checks.linearizability.models import Nil
 from raftcore.checks.reference_kv import KeyCommand
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
@@ -64,7 +65,7 @@ def read_edn(path: str | Path, *, failed_cas_is_evidence: bool = False) -> tuple
 
     The operations are on one register, or on a map with keys in `:key` or, as in jepsen.independent, in `:value [key value]`. Lines of the
     nemesis are ignored. An operation that ends with `:info` has no answer. A compare-and-set that ends with `:fail` did not happen, as in
-    Jepsen and Knossos, and is left out, unless `:result` has the key's value.
+    Jepsen and Knossos, and is left out, unless `:result` has the key's value. The value nil means that the key is absent.
 
     failed_cas_is_evidence: such a `:fail` means that the key had another value, as in porcupine's test data.
 
@@ -196,6 +197,8 @@ class _History:
             if kind.name == "ok":
                 raise _MalformedError(_MALFORMED)
             return _JepsenOp(str(process), kind.name, command)  # an outcome with a reason, such as :timed-out
+        if command is Set and "value" not in op:  # more probably a mistake than a write of nil
+            raise _MalformedError(_MALFORMED)
         asked = self._command(command, key, value)
         if command is Get and kind.name == "ok":
             return _JepsenOp(str(process), kind.name, asked, self._held(value))
@@ -220,11 +223,20 @@ class _History:
             pair = _pair(value)
             if pair is None:
                 raise _MalformedError(_MALFORMED)
-            return Cas(key, *(self._as_text(part, self._value_types) for part in pair))
+            return Cas(key, *map(self._value_or_nil, pair))
+        if command is Set and value is None:
+            return Set(key, self._value_or_nil(value))
         text = self._as_text(value, self._value_types)
         if self._empty_is_absent and not text:  # writing "" deletes the key, and appending "" only reads it
             return Delete(key) if command is Set else Get(key)
         return Set(key, text) if command is Set else Append(key, text)
+
+    def _value_or_nil(self, value: Any) -> str:
+        text = self._held(value)
+        if text is not None:
+            return text
+        self._as_text(Nil.NIL, self._value_types)  # it equals the text "nil", which no other value may therefore be
+        return Nil.NIL
 
     def _held(self, value: Any) -> str | None:
         """The value of a key; None if it is absent."""
@@ -237,7 +249,7 @@ class _History:
             raise _MalformedError(_MALFORMED)
         text = str(value).lower() if isinstance(value, bool) else str(value)
         if types.setdefault(text, type(value)) is not type(value):
-            raise _MalformedError(f"has {shortened(text)} both as a text and as a number or keyword; this checker can't tell them apart")
+            raise _MalformedError(f"has {shortened(text)} both as a text and as a number, keyword or nil; they can't be told apart")
         return text
 
 

@@ -108,7 +108,7 @@ def test_read_kv_reads_an_empty_value_as_an_absent_key(write: Write) -> None:
     [
         (("0 :invoke :write",), "line 1: .* is not a line of a history; a line is INFO jepsen.util - PROCESS"),
         (("0 :invoke :write 1", "hello"), "line 2: .*hello' is not a line"),
-        (("0 :invoke :write nil",), "line 1: .*is not a line"),
+        (("0 :invoke :append nil",), "line 1: .*is not a line"),
         (("0 :invoke :cas 1",), "line 1: .*is not a line"),
         (("0 :invoke :read nil", "0 :ok :read :timed-out"), "line 2: .*is not a line"),
         (
@@ -129,7 +129,7 @@ def test_a_malformed_line_of_a_jepsen_log_is_refused_with_its_number(write: Writ
 @pytest.mark.parametrize(
     "line",
     [
-        '{:process 0, :type :invoke, :f :put, :key "0", :value nil}',
+        '{:process 0, :type :invoke, :f :put, :key "0"}',
         '{:process zero, :type :invoke, :f :get, :key "0", :value nil}',
         '{:process 0, :type :invoke, :f :get, :key "0", :value nil',
         r'{:process 0, :type :invoke, :f :get, :key "\x", :value nil}',
@@ -306,7 +306,7 @@ def test_a_register_may_have_an_initial_value(write: Write) -> None:
         ("{:process 0, :type :ok, :f :write, :value 1}", "is an answer to process 0, which has no pending call"),
         ("{:process 0, :type :info, :f :write, :value 1}", "is an answer to process 0, which has no pending call"),
         ("{:process 0, :type :invoke, :f :write, :value [1 2 3]}", "is not a line of a history"),
-        ("{:process 0, :type :invoke, :f :write, :value nil}", "is not a line of a history"),
+        ("{:process 0, :type :invoke, :f :write, :val 1}", "is not a line of a history"),
         ("{:process 0, :type :invoke, :f :read, :key [1], :value nil}", "is not a line of a history"),
         ('{:process 0, :type :invoke, :f :write, :value "9"}', "has 9 both as a text and as a number"),
         ("17", "is not a line of a history"),

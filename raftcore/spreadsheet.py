@@ -1,19 +1,29 @@
 """Writes tables for spreadsheets."""
 
 import csv
+import re
 from collections.abc import Iterable
 from pathlib import Path
 
 WITHOUT_ENCODING = "backslashreplace"
 """What becomes of the name of a file that is not in UTF-8, as from an archive that Windows made."""
 
+ENCODING = "utf-8-sig"
+"""With the mark that Excel needs to find UTF-8."""
+
+_NEEDS_APOSTROPHE = re.compile(r"(?![+-][0-9]+(\.[0-9]+)?\Z)(\s*[=+@-]|['\t\r])")
+
 
 def write_csv(path: Path, rows: Iterable[Iterable[str | int]]) -> None:
     """Write rows as a CSV file. Raises OSError."""
-    with path.open("w", encoding="utf-8-sig", newline="", errors=WITHOUT_ENCODING) as file:  # Excel needs the mark to find UTF-8
-        csv.writer(file).writerows([_harmless(cell) for cell in row] for row in rows)
+    with path.open("w", encoding=ENCODING, newline="", errors=WITHOUT_ENCODING) as file:
+        csv.writer(file).writerows([harmless(cell) for cell in row] for row in rows)
 
 
-def _harmless(cell: str | int) -> str | int:
-    """The cell as text, where a spreadsheet would take it for a formula."""
-    return f"'{cell}" if isinstance(cell, str) and cell.startswith(("=", "+", "-", "@", "\t")) else cell
+def harmless(cell: str | int) -> str | int:
+    """The cell with an apostrophe in front if a spreadsheet would take it for a formula, or if it has one, so that this can be undone.
+
+    >>> harmless("=1+1"), harmless("-1"), harmless("-1+A1"), harmless("'a")
+    ("'=1+1", '-1', "'-1+A1", "''a")
+    """
+    return f"'{cell}" if isinstance(cell, str) and _NEEDS_APOSTROPHE.match(cell) else cell

@@ -1,4 +1,4 @@
-"""Exports for other tools: logs with vector clocks for ShiViz, and client histories in Jepsen's format."""
+"""Exports for other tools: tables for spreadsheets, logs with vector clocks for ShiViz, and client histories in Jepsen's format."""
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
@@ -6,18 +6,32 @@ from itertools import starmap
 from typing import Any
 
 import numpy as np
+import pandas as pd
 import pyarrow as pa
 from msgspec import UNSET, Struct
 
 from raftcore.checks.linearizability.client_history import EARLIER_CLIENTS, ClientHistory, Operation, observed_value
 from raftcore.checks.linearizability.edn_parser import to_edn
+from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import natural_sort_key
+from raftcore.spreadsheet import ENCODING, harmless
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set
 from raftcore.vocabulary.config import Config
+
+# ---- spreadsheets
+
+
+def csv_bytes(table: pd.DataFrame) -> bytes:
+    """The table as a CSV file without formulas: any text in a recording may come from a stranger."""
+    with Uninterrupted():  # pandas loses an interrupt that arrives while it compares dtypes
+        texts = {name: table[name].map(harmless, na_action="ignore") for name in table.select_dtypes(["string", "category"])}
+        table = table.assign(**texts)
+    return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)  # RFC 4180; else a \r in a value would end its row
+
 
 # ---- ShiViz
 

@@ -20,7 +20,7 @@ from raftcore.checks.violation import Violation
 from raftcore.interrupts import Uninterrupted
 from raftcore.recording.election_tables import elections_frame, leaderships_frame, pre_votes_frame
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.exports import edn_lines, shiviz_lines
+from raftcore.recording.exports import csv_bytes, edn_lines, shiviz_lines
 from raftcore.recording.incremental import EMPTY, IncrementalColumns
 from raftcore.recording.log_tables import log_frames
 from raftcore.recording.message_tables import events_frame, messages_frame
@@ -295,11 +295,13 @@ class Recording:
     # ---- exports
 
     def to_csv(self, folder: str | Path) -> None:
-        """Write each table to a CSV file in this folder: events.csv, messages.csv … The folder is created if needed. Raises OSError."""
+        """Write each table to a CSV file in this folder: events.csv, messages.csv … The folder is created if needed.
+
+        A text that a spreadsheet would take for a formula gets an apostrophe in front; `save_tables` keeps all values. Raises OSError.
+        """
         check_path(folder).mkdir(parents=True, exist_ok=True)
         for name, table in self._tables().items():
-            text = table.to_csv(index=False, lineterminator="\r\n")  # RFC 4180; else a \r in a value would end its row
-            _save_text(Path(folder, f"{name}.csv"), text)
+            save_atomically(Path(folder, f"{name}.csv"), partial(_write_bytes, data=csv_bytes(table)))
 
     def save_tables(self, folder: str | Path) -> None:
         """Write each table to a Parquet file in this folder: events.parquet, messages.parquet … The folder is created if needed.
@@ -360,8 +362,4 @@ def _write_bytes(file: Path, data: bytes) -> None:
 
 
 def _save_lines(path: str | Path, lines: Iterable[str]) -> None:
-    _save_text(path, "".join(f"{line}\n" for line in lines))
-
-
-def _save_text(path: str | Path, text: str) -> None:
-    save_atomically(path, lambda file: file.write_bytes(text.encode()))
+    save_atomically(path, partial(_write_bytes, data="".join(f"{line}\n" for line in lines).encode()))

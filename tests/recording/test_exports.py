@@ -3,6 +3,7 @@
 import csv
 import json
 import re
+from codecs import BOM_UTF8
 from collections import defaultdict
 from collections.abc import Callable
 
@@ -216,12 +217,25 @@ def test_each_table_becomes_a_file(tmp_path):
     cluster.recording.to_csv(tmp_path / "new" / "folder")
     assert {path.name for path in (tmp_path / "new" / "folder").iterdir()} == {f"{name}.csv" for name in TABLES}
     for name in TABLES:
-        with (tmp_path / "new" / "folder" / f"{name}.csv").open(encoding="utf-8", newline="") as file:
+        with (tmp_path / "new" / "folder" / f"{name}.csv").open(encoding="utf-8-sig", newline="") as file:
             head, *lines = csv.reader(file)
         table = getattr(cluster.recording, name)
         assert head == list(table.columns)
         ours = [["" if pd.isna(value) else str(value) for value in row] for row in table.itertuples(index=False)]
         assert lines == ours, name
+
+
+def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
+    formulas, others = ["=1+1", "+A1", "-1+A1", "@SUM(A1)", " =1", "\t1", "\r1", "-1\n", "'a"], ["-1", "+2.5", "a=1", "é", "007", "NA"]
+    cluster = Cluster(size=1, seed=1)
+    for text in formulas + others:
+        cluster.client("C1").set(text, text)
+        cluster.client("C1").get(text)
+    cluster.recording.to_csv(tmp_path)
+    assert (tmp_path / "operations.csv").read_bytes().startswith(BOM_UTF8)
+    reads = pd.read_csv(tmp_path / "operations.csv", dtype={"key": str, "value": str}, keep_default_na=False)[1::2]
+    assert list(reads["key"]) == list(reads["value"]) == [f"'{text}" for text in formulas] + others
+    assert list(reads["value"].str.removeprefix("'")) == formulas + others
 
 
 @pytest.mark.parametrize("from_ms, to_ms", [(500, 100), (100, 100), ("0", 100), (0, None), (0, float("nan"))])

@@ -2,7 +2,8 @@
 
 A Parquet file is readable only when it is complete, since its index is at the end. So the events go to `run.parquet.part`, a sequence of
 frames: each has a header with a length and a checksum, and a small Parquet file with the new events. The header has a checksum of its own,
-because a frame with a damaged length would look like one that was not written completely.
+because a frame with a damaged length would look like one that was not written completely. That checksum continues the one of the frame
+before, so that missing, repeated and foreign frames are found.
 """
 
 import atexit
@@ -38,6 +39,7 @@ BEHIND_WARNING = "The run continues in memory and will be written as soon as pos
 MAGIC = b"RAFTLAB>"
 PART = ".part"
 _HEAD = struct.Struct("<8sQII")
+"""The header of a frame: MAGIC, the length and the checksum of the data, and a checksum of these three in all frames so far."""
 _CHECKED_BYTES = _HEAD.size - 4
 
 
@@ -61,6 +63,8 @@ class RecordingStream:
         self._chunk_since, self._save = chunk_since, save
         self.error: Exception | None = None
         self._position = 0
+        self._head_checksum = 0  # of the latest frame
+        self._empty_chunk: Chunk | None = None  # that of the latest frame, if it has no events
         self._lock = Lock()
         self._closing = Flag()
         self._thread = Thread(target=self._keep_flushing, name=f"recording to {self.path.name}", daemon=True)
@@ -98,9 +102,14 @@ class RecordingStream:
             if self._file.closed:
                 return
             chunk = self._chunk_since(self._position)
+            if chunk == self._empty_chunk:  # else the file of a paused run would grow by 2 GB a day
+                return
+            fields = MAGIC, len(chunk.data), crc32(chunk.data)
+            head_checksum = crc32(_HEAD.pack(*fields, 0)[:_CHECKED_BYTES], self._head_checksum)
             with Uninterrupted():  # otherwise the chunk could be written twice
-                self._append(_head(chunk.data) + chunk.data)
+                self._append(_HEAD.pack(*fields, head_checksum) + chunk.data)
                 self._position += chunk.events
+                self._head_checksum, self._empty_chunk = head_checksum, None if chunk.events else chunk
 
     def _append(self, frame: bytes) -> None:
         """Write a frame completely or not at all, since an incomplete frame would hide all later ones."""
@@ -156,12 +165,6 @@ class RecordingStream:
             warnings.warn(f"{self.part} can't be written: {reason}. {BEHIND_WARNING}", RuntimeWarning, stacklevel=1)
 
 
-def _head(data: bytes) -> bytes:
-    """The header of a frame: a magic number, the length and the checksum of the data, and a checksum of these three."""
-    parts = MAGIC, len(data), crc32(data)
-    return _HEAD.pack(*parts, crc32(_HEAD.pack(*parts, 0)[:_CHECKED_BYTES]))
-
-
 def _advice_for(part: Path) -> str:
     with part.open("rb") as file:
         head = file.read(_HEAD.size)
@@ -186,12 +189,12 @@ def is_part_file(data: bytes, name: str) -> bool:
 def from_part_file(data: bytes, name: str) -> tuple[pa.Table, Header]:
     """The columns of all complete frames, and the latest header. Raises FileError."""
     data = data.rstrip(b"\0")  # a power failure can leave these instead of the last frame, whose own end is no zero
-    tables, header, start = [], None, 0
+    tables, header, start, checksum_before = [], None, 0, 0
     while len(data) - start >= _HEAD.size:
         mark, length, checksum, head_checksum = _HEAD.unpack_from(data, start)
-        if mark != MAGIC or crc32(data[start : start + _CHECKED_BYTES]) != head_checksum:
-            raise FileError(f"{name} is damaged: there is no frame at byte {start:,}")
-        start += _HEAD.size
+        if mark != MAGIC or crc32(data[start : start + _CHECKED_BYTES], checksum_before) != head_checksum:
+            raise FileError(f"{name} is damaged: there is no frame at byte {start:,}, or not the one that was written there")
+        start, checksum_before = start + _HEAD.size, head_checksum
         frame = data[start : start + length]
         if len(frame) < length:
             break  # the process ended while it wrote this frame

@@ -8,10 +8,12 @@ before, so that missing, repeated and foreign frames are found.
 
 import atexit
 import logging
+import os
 import struct
 import warnings
 from collections.abc import Callable
 from contextlib import suppress
+from errno import ENOENT
 from io import FileIO
 from pathlib import Path
 from threading import Event as Flag
@@ -35,6 +37,7 @@ FLUSH_INTERVAL_S = 0.5
 """Half a second, since writing takes time too; a crash may cost one second. A run at full speed waits for each flush."""
 
 BEHIND_WARNING = "The run continues in memory and will be written as soon as possible"
+REMOVED_WARNING = "The run continues in memory and will be written only if you close its stream"
 
 MAGIC = b"RAFTLAB>"
 PART = ".part"
@@ -75,7 +78,7 @@ class RecordingStream:
                 created = True
                 self.flush()
                 self._thread.start()
-                atexit.register(self.close)
+                atexit.register(self._close_at_exit)
         except BaseException:  # an interrupt, for example: nobody has this object and could close it
             if created:
                 self._discard()
@@ -89,7 +92,7 @@ class RecordingStream:
 
     def _discard(self) -> None:
         """End the thread, and remove the file."""
-        atexit.unregister(self.close)
+        atexit.unregister(self._close_at_exit)
         self._closing.set()
         if self._thread.is_alive():
             self._thread.join()
@@ -97,10 +100,12 @@ class RecordingStream:
         self.part.unlink()
 
     def flush(self) -> None:
-        """Write the new events. Raises OSError."""
+        """Write the new events. Raises OSError, also if the `.part` file was removed."""
         with self._lock:
             if self._file.closed:
                 return
+            if not self._has_part():
+                raise FileNotFoundError(ENOENT, "it was removed or replaced", str(self.part))
             chunk = self._chunk_since(self._position)
             if chunk == self._empty_chunk:  # else the file of a paused run would grow by 2 GB a day
                 return
@@ -110,6 +115,13 @@ class RecordingStream:
                 self._append(_HEAD.pack(*fields, head_checksum) + chunk.data)
                 self._position += chunk.events
                 self._head_checksum, self._empty_chunk = head_checksum, None if chunk.events else chunk
+
+    def _has_part(self) -> bool:
+        """Whether the `.part` file is still the one of this stream. Who runs a cell again may remove it, and start another stream."""
+        try:
+            return os.path.samestat(os.fstat(self._file.fileno()), self.part.stat())
+        except OSError:
+            return False
 
     def _append(self, frame: bytes) -> None:
         """Write a frame completely or not at all, since an incomplete frame would hide all later ones."""
@@ -134,9 +146,16 @@ class RecordingStream:
                 return
             self._save(self.path)
             with Uninterrupted():
+                has_part = self._has_part()
                 self._file.close()
-                self.part.unlink(missing_ok=True)
-        atexit.unregister(self.close)
+                if has_part:
+                    self.part.unlink(missing_ok=True)
+        atexit.unregister(self._close_at_exit)
+
+    def _close_at_exit(self) -> None:
+        """Close the stream unless it was given up, since its run would then replace a later one."""
+        if not self._file.closed and self._has_part():
+            self.close()
 
     def __enter__(self) -> Self:
         return self
@@ -161,8 +180,9 @@ class RecordingStream:
         if not isinstance(error, OSError):
             _LOG.error("%s can't be written", self.part, exc_info=error)
         reason = error if isinstance(error, OSError) else repr(error)
+        outlook = REMOVED_WARNING if isinstance(error, FileNotFoundError) else BEHIND_WARNING
         with suppress(RuntimeWarning):  # if warnings are errors, nothing could catch this one
-            warnings.warn(f"{self.part} can't be written: {reason}. {BEHIND_WARNING}", RuntimeWarning, stacklevel=1)
+            warnings.warn(f"{self.part} can't be written: {reason}. {outlook}", RuntimeWarning, stacklevel=1)
 
 
 def _advice_for(part: Path) -> str:

@@ -1,8 +1,11 @@
-"""Which frames the file of an unfinished recording has, and that it is loaded only with these, in this order."""
+"""The file of an unfinished recording: which frames it has, that it is loaded only with these, and what happens if it is removed."""
 
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
+from helpers.paths import ROOT
 
 from raftcore import Cluster
 from raftcore.recording import Recording, streaming_file
@@ -48,3 +51,30 @@ def test_the_file_of_a_paused_run_does_not_grow(tmp_path):
             cluster.heal()
             stream.flush()
         assert Recording.load(stream.part).trace[:] == cluster.trace[:]
+
+
+def test_a_stream_whose_file_was_removed_says_so_and_leaves_that_of_another(tmp_path):
+    path = tmp_path / "run.parquet"
+    first = Cluster(seed=1).recording.stream_to(path)
+    first.part.unlink()
+    with Cluster(seed=2).recording.stream_to(path) as second:
+        with pytest.raises(FileNotFoundError, match="removed or replaced") as caught:
+            first.flush()
+        with pytest.warns(RuntimeWarning, match="only if you close its stream"):
+            first._warn_once(caught.value)
+        first.close()
+        assert Recording.load(second.part).scenario.seed == 2
+
+
+CELL_RUN_AGAIN = """
+import sys
+from raftcore import Cluster
+
+Cluster(seed=1).recording.stream_to(sys.argv[1]).part.unlink()
+Cluster(seed=2).recording.stream_to(sys.argv[1])
+"""
+
+
+def test_a_stream_that_was_given_up_does_not_replace_a_later_run_at_exit(tmp_path):
+    subprocess.run([sys.executable, "-c", CELL_RUN_AGAIN, tmp_path / "run.parquet"], cwd=ROOT, check=True)
+    assert Recording.load(tmp_path / "run.parquet").scenario.seed == 2

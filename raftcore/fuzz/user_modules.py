@@ -134,10 +134,17 @@ def _check(module: str, state: ModuleState) -> None:
     reload = f"call importlib.reload({module}), or restart the kernel"
     for name, owner, values in _namespaces(module, sys.modules[module]):
         for key, wanted in state.get(name, {}).items():
-            if isinstance(wanted, bytes) or wanted == fingerprint(values.get(key, vars(owner).get(key))):
+            own = values.get(key, vars(owner).get(key))
+            if isinstance(wanted, bytes) or wanted == fingerprint(own):
                 continue
             if key == "__code__":
                 raise ConfigError(f"{name} was edited after its import; {reload}")
+            if own is None:
+                raise ConfigError(
+                    f"{name}.{key} is None or missing after a worker's import, and here it is an object that can't be sent to another "
+                    f"process. If the module loads it on first use, name it {key}_cache or use functools.cache, and {reload}; each worker "
+                    "then loads its own. Otherwise pass it as an argument"
+                )
             raise ConfigError(
                 f"{name}.{key} was set to an object that can't be sent to another process, or changed, so it differs from what a worker "
                 f"imports. Pass it as an argument, or set it in its module's file, the same at each import, and {reload}. "

@@ -211,7 +211,7 @@ OBJECTS = """
 import collections, datetime, functools, itertools, logging, queue, re, uuid, numpy, pandas
 from raftcore import Cluster
 
-ARRAY, LARGE, LATER = numpy.zeros(50_000), list(range(50_000)), None
+ARRAY, LARGE = numpy.zeros(50_000), list(range(50_000))
 FRAME = pandas.DataFrame({"name": ["a", "b"], "loss": [0.1, 0.2]})
 SERIES, LABELS = pandas.Series([1]), pandas.DataFrame({"a": [1]})
 COUNTS, PATTERN, BASE = collections.defaultdict(lambda: []), re.compile("a"), Cluster(size=1)
@@ -242,8 +242,6 @@ def use(seen={}):
 CHANGES = {
     "ARRAY": "settings.ARRAY[25_000] = 1",
     "LARGE": "settings.LARGE[-1] = 0",
-    "LATER": "settings.LATER = settings.ARRAY",
-    "NEW": "settings.NEW = settings.ARRAY",
     "FRAME": "settings.FRAME.loc[1, 'name'] = 'c'",
     "SERIES": "settings.SERIES.index = [1]",
     "LABELS": "settings.LABELS.columns = ['b']",
@@ -264,8 +262,31 @@ def test_an_object_that_was_changed_and_is_not_sent_is_named(file: Path) -> None
             names = notebook(f"{change}\n{STUDY}")
             with pytest.raises(ConfigError, match=rf"^mine\.settings\.{name} .* differs from what a worker imports\. Pass it"):
                 measured(names, workers)
-            vars(names["settings"]).pop("NEW", None)
             reload(names["settings"])
+
+
+LAZY = """
+import numpy
+NAME = None
+
+def delays():
+    global NAME
+    if NAME is None:
+        NAME = numpy.ones(3)
+    return NAME
+"""
+
+
+@pytest.mark.parametrize("cell, name", [("settings.delays()", "NAME"), ("settings.NEW = settings.numpy.ones(3)", "NEW")])
+def test_an_object_that_a_worker_lacks_is_named(file: Path, cell: str, name: str) -> None:
+    file.write_text(SETTINGS + LAZY)
+    with pytest.raises(ConfigError, match=rf"^mine\.settings\.{name} is None or missing .* on first use, name it {name}_cache"):
+        list(map_seeds(notebook(f"{cell}\ndef work(seed): return settings.LOSS")["work"], [0], cores=2))
+
+
+def test_a_worker_loads_its_own_array_if_it_is_named_as_a_cache(file: Path) -> None:
+    file.write_text(SETTINGS + LAZY.replace("NAME", "NAME_cache"))
+    assert list(map_seeds(notebook("settings.delays()\ndef work(seed): return settings.delays().sum()")["work"], [0], cores=2)) == [(0, 3)]
 
 
 READS = {

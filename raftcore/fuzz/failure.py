@@ -8,6 +8,7 @@ from msgspec import Struct
 
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.rule_timeout import NEVER_RETURNS
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import TimeOut
 from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
@@ -35,6 +36,11 @@ class Failure(Struct, frozen=True):
     def signature(self) -> tuple[str, tuple[str, ...]]:
         """The violated property and the kinds of its evidence. Two failures with the same signature count as the same failure."""
         return self.violation.property, self.evidence_kinds
+
+    @property
+    def is_timeout(self) -> bool:
+        """Whether a custom rule did not return, so that each such run takes its whole timeout."""
+        return isinstance(self.violation, RuleFailure) and self.violation.property.endswith(NEVER_RETURNS)
 
 
 def expired_timers(trace: Trace) -> Iterator[TimeOut]:

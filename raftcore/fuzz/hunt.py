@@ -14,7 +14,6 @@ from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.codegen import INDENT, as_code
 from raftcore.cluster.rule_determinism import NONDETERMINISTIC, custom_rules_in, nondeterminism_message, nondeterministic_rule
-from raftcore.cluster.rule_timeout import NEVER_RETURNS
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.custom_rules.errors import hide_wrapper_frames
 from raftcore.fuzz.failure import Failure
@@ -168,7 +167,7 @@ def minimize(seed: int, failure: Failure, rules: Rulebook, on_progress: Callable
     fails differently in each replay, so its scenario stays as it is.
     """
     actions = len(failure.full_scenario.actions)
-    if isinstance(failure.violation, RuleFailure) and failure.violation.property.endswith(NEVER_RETURNS):
+    if failure.is_timeout:
         short = replay_without_actions(failure, rules) or failure
     elif rule := _nondeterministic_rule(failure, rules):
         return _nondeterministic(seed, failure, rules, rule)

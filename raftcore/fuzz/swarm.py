@@ -6,13 +6,16 @@ from functools import partial
 
 from msgspec import Struct
 
+from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules
+from raftcore.consensus.custom_rules.errors import hide_wrapper_frames
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.progress_line import progress_callback, silent
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed, with_long_timeout
 from raftcore.fuzz.worker_pool import check_seeds, count_cores, map_seeds, single_core_note
 from raftcore.stopwatch import Stopwatch
+from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import as_int
 
@@ -36,7 +39,9 @@ class SwarmResult(Struct, frozen=True):
     def __str__(self) -> str:
         counts = {"failed": len(self.failed), "undecided": self.undecided}
         verdict = ", ".join(f"{count} {what}" for what, count in counts.items() if count)
-        return f"{self.runs:,} runs in {self.seconds:,.0f} s: {verdict or 'no violation'}"
+        of_rules = [f"\nseed {seed}: {failure.violation}" for seed, failure in self.failed if isinstance(failure.violation, RuleFailure)]
+        runs = f"{self.runs:,} run{'' if self.runs == 1 else 's'}"
+        return f"{runs} in {self.seconds:,.0f} s: {verdict or 'no violation'}{of_rules[-1] if of_rules else ''}"
 
     def table(self) -> str:
         """How many runs exercised each property, and in how many each situation occurred."""
@@ -62,7 +67,7 @@ def swarm(
     """Run random clusters with these rules, and count failures, exercised properties and situations.
 
     rules, seeds, cores, on_progress: as for `hunt`. limit_s: start no more runs after this wall-clock time. on_failure: called with the
-    seed and the failure, as soon as a run fails. Raises ConfigError.
+    seed and the failure, as soon as a run fails. A rule that does not return ends the swarm. Raises ConfigError.
     """
     numbers, count = check_seeds(seeds), count_cores(cores)
     total = as_int(seeds) or (len(seeds) if isinstance(seeds, Sized) else None)
@@ -71,12 +76,16 @@ def swarm(
     work = partial(run_seed, rules=with_long_timeout(rules))
     note = single_core_note(work, count)
     with progress_callback(on_progress) as show, closing(map_seeds(work, numbers, count)) as results:
-        for seed, result in results:
-            counts.add(seed, result)
-            if result.failure:
-                on_failure(seed, result.failure)
-            unknown = f", {counts.undecided} undecided" if counts.undecided else ""
-            show(f"{counts.runs:,}{of_total} runs, {len(counts.failed)} failed{unknown}, {watch.seconds:,.0f} s{note}")
-            if limit_s is not None and watch.seconds >= limit_s:
-                break
+        try:
+            for seed, result in results:
+                counts.add(seed, result)
+                if result.failure:
+                    on_failure(seed, result.failure)
+                unknown = f", {counts.undecided} undecided" if counts.undecided else ""
+                show(f"{counts.runs:,}{of_total} runs, {len(counts.failed)} failed{unknown}, {watch.seconds:,.0f} s{note}")
+                if (limit_s is not None and watch.seconds >= limit_s) or (result.failure and result.failure.is_timeout):
+                    break
+        except RuleError as error:
+            hide_wrapper_frames(error)
+            raise
     return SwarmResult(counts.runs, watch.seconds, counts.undecided, tuple(counts.failed), counts.properties, counts.situations)

@@ -37,6 +37,7 @@ class Server:
     bootstrap: the configuration until the disk contains one. draw: returns a random number in [0, 1) for each election timeout. send: sends
     messages from this server. emit: receives events, or None. on_halt: called with a reason when the server stops by itself. Call `start`
     once; after `stop`, the server does nothing. Subclasses may replace the log (`wal_type`) and the state machine (`machine_type`).
+    Views and checks read snapshots, so those must remain a SnapshotData.
     """
 
     wal_type = WriteAheadLog

@@ -5,8 +5,10 @@ from types import TracebackType
 from typing import Any
 
 from raftcore.cluster.clock import VirtualClock
-from raftcore.consensus.custom_rules.errors import hide_wrapper_frames, safe_repr, shortened_traceback
-from raftcore.vocabulary.errors import RaftLabError, RuleError
+from raftcore.cluster.rule_timeout import RuleTimeout
+from raftcore.cluster.step_guard import is_refusal
+from raftcore.consensus.custom_rules.errors import hide_wrapper_frames, raised_error, safe_repr, shortened_traceback
+from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import definition_place, is_user_code, line_of, user_frame
 
 MAX_PER_INSTANT = 100_000
@@ -16,14 +18,23 @@ MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
 
 
-def invalid_state_error(rules: Mapping[str, Callable[..., Any]], error: Exception) -> RuleError:
-    """The error for an exception outside all rules, which an invalid state must have caused. rules: the custom ones, by title.
+def needs_blame(error: BaseException) -> bool:
+    """Whether custom code must have caused this exception of a step, and the exception does not say so."""
+    return not isinstance(error, RuleError | KeyboardInterrupt | SystemExit | RuleTimeout) and not is_refusal(error)
 
-    It names the line of a custom server class if the exception came through one, and otherwise where the rules are defined.
+
+def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> RuleError:
+    """The error for an exception outside all rules: a server class raised it, or an invalid state caused it.
+
+    It names the line of a custom server class if the exception came through one, and otherwise where the rules are defined. rules: the
+    custom ones, by title.
     """
     assert error.__traceback__
     frame = user_frame(error.__traceback__)
     code, kind = frame.tb_frame.f_code, type(error).__name__
+    server_class = next((title for title, it in rules.items() if isinstance(it, type)), None)
+    if server_class and is_user_code(code.co_filename) and frame.tb_next is None:
+        return raised_error(server_class, error)
     where = line_of(code.co_filename, frame.tb_lineno)
     if not is_user_code(code.co_filename) and (places := " and ".join(filter(None, map(definition_place, rules.values())))):
         where = f"defined in {places}"
@@ -38,9 +49,8 @@ class RuleSupervisor:
     rules: all custom rules of the run, by title; more may be added.
     """
 
-    def __init__(self, rules: Mapping[str, Callable[..., Any]], clock: VirtualClock) -> None:
+    def __init__(self, rules: Mapping[str, Callable[..., Any]]) -> None:
         self._rules = rules
-        self._clock = clock
         self._instant_ms, self._happened = -1.0, 0
 
     def __enter__(self) -> None: ...
@@ -48,19 +58,19 @@ class RuleSupervisor:
     def __exit__(self, _kind: type[BaseException] | None, error: BaseException | None, _trace: TracebackType | None) -> None:
         if isinstance(error, RuleError):
             hide_wrapper_frames(error)
-        elif self._rules and isinstance(error, Exception) and not isinstance(error, RaftLabError):
-            raise invalid_state_error(self._rules, error) from None
+        elif error is not None and self._rules and needs_blame(error):
+            raise blame(self._rules, error) from None
 
-    def check_runaway(self, limit: int) -> None:
+    def check_runaway(self, clock: VirtualClock, limit: int) -> None:
         """Check after up to `limit` calls of the clock that time still passes. Raises RuleError."""
         if not self._rules:
             return
-        if self._clock.now_ms != self._instant_ms:
-            self._instant_ms, self._happened = self._clock.now_ms, 0
+        if clock.now_ms != self._instant_ms:
+            self._instant_ms, self._happened = clock.now_ms, 0
         self._happened += limit
         if self._happened > MAX_PER_INSTANT:
             raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
-        if len(self._clock.queue) > MAX_SCHEDULED:
+        if len(clock.queue) > MAX_SCHEDULED:
             raise self._runaway_error(f"{MAX_SCHEDULED:,} messages and timers are pending")
 
     def _runaway_error(self, fact: str) -> RuleError:

@@ -135,7 +135,7 @@ class Call:
         own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))  # without the code that has called the rule
         rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)] or [frame for frame in own if frame.f_code is self.code]
         where = f" ({line_of(rule[0].f_code.co_filename, rule[0].f_lineno)})" if rule else ""
-        what = f"has not returned for {round(after_s):g} s"
+        what = f"has not returned for {round(after_s) or self.timeout_s:g} s"
         if self.takes_all_memory:
             what = f"has taken {self.most_bytes / 1e9:.1f} GB of memory"
         elif len(frames) == MOST_FRAMES:
@@ -145,7 +145,7 @@ class Call:
     def error(self) -> RuleError:
         """The error after the timeout."""
         failure = RuleError(self.sentence)
-        failure.finding = f"{self.code.co_name if self.code else self.name} {NEVER_RETURNS}"
+        failure.finding = f"{self.code.co_name if self.code and is_user_code(self.code.co_filename) else self.name} {NEVER_RETURNS}"
         return failure
 
 

@@ -8,7 +8,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.cluster.rule_names import check_place, import_rule, name_rule, refuse_foreign
-from raftcore.cluster.rule_timeout import RULE_TIMEOUT_S, with_timeout
+from raftcore.cluster.rule_timeout import MOST_BYTES, RULE_TIMEOUT_S, limited, with_timeout
 from raftcore.consensus.custom_rules.errors import rule_title
 from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.rule_table import Rules
@@ -132,6 +132,10 @@ class Rulebook(Struct, frozen=True):
     def server_title(self) -> str:
         """The server class, as errors call it."""
         return f"the server class {self.server.__qualname__.rpartition('<locals>.')[2]}"
+
+    def with_server_limits(self, act: Callable[..., Any]) -> Callable[..., Any]:
+        """A function that calls servers, with the limits of a rule if their class is custom."""
+        return act if self.server is Server else limited(act, self.timeout_s, self.server_title, MOST_BYTES)
 
     # ---- rules that are swapped while the cluster runs
 

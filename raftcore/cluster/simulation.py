@@ -15,15 +15,14 @@ from typing import Any, TypeAlias, TypeVar
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.cluster.apply_action import apply_action
+from raftcore.cluster.apply_action import Handler, apply_action
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.rule_supervisor import RuleSupervisor
 from raftcore.cluster.rule_thread import call_rules, reentrant_in_rules
-from raftcore.cluster.rule_timeout import limited
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.cluster.sim_client import SubmittedCommand
-from raftcore.cluster.step_guard import StepGuard
+from raftcore.cluster.step_guard import StepGuard, is_refusal
 from raftcore.cluster.world import SimWorld
 from raftcore.interrupts import Uninterrupted
 from raftcore.server import Server
@@ -31,7 +30,7 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action, MessageAction
 from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError, IncompleteStepError, RaftLabError, RuleError
+from raftcore.vocabulary.errors import ConditionNotReached, ControlError, IncompleteStepError, RaftLabError
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
@@ -46,10 +45,16 @@ SLICE = 256
 RunClock: TypeAlias = Callable[[VirtualClock, float, int], bool]
 
 
-def each_limited(run: RunClock, timeout_s: float, title: str) -> RunClock:
-    """The same function, which raises RuleError if one of the things that happen takes longer. title: what the error calls the cause."""
-    run_one = limited(run, timeout_s, title)
-    return lambda clock, until_ms, limit: any(run_one(clock, until_ms, 1) for _ in range(limit))
+def one_by_one(run_one: RunClock) -> RunClock:
+    """The same function, called for each thing that happens, so that its limits apply to each."""
+
+    def run(clock: VirtualClock, until_ms: float, limit: int) -> bool:
+        for _ in range(limit):  # noqa: SIM110  a generator would hide the line that raised StopIteration
+            if run_one(clock, until_ms, 1):
+                return True
+        return False
+
+    return run
 
 
 class GivenAction(Struct, gc=False):
@@ -82,15 +87,14 @@ class Simulation:
     def __init__(self, scenario: Scenario, rules: Rulebook, trace: Trace | None, checks: CheckLevel) -> None:
         self._trace = trace
         self.checks = ClusterChecks(checks, scenario.config, trace, rules.supervised_reference())
-        self.world = SimWorld(scenario, rules, self.checks.emit, self.checks.comparison, trace)
+        create_world = rules.with_server_limits(lambda: SimWorld(scenario, rules, self.checks.emit, self.checks.comparison, trace))
+        with RuleSupervisor(rules.custom_code()):
+            self.world: SimWorld = create_world()
         self.checks.observe(self.world.servers, self.world.disks)
         self.step_guard = StepGuard(self.world.clock)
-        self._run_clock: RunClock = self.checks.run
-        self._apply_action = apply_action
-        if rules.server is not Server:
-            self._run_clock = each_limited(self.checks.run, rules.timeout_s, rules.server_title)
-            self._apply_action = limited(apply_action, rules.timeout_s, rules.server_title)
-        self._supervisor = RuleSupervisor(self.world.custom_rules, self.world.clock)
+        self._run_clock: RunClock = self.checks.run if rules.server is Server else one_by_one(rules.with_server_limits(self.checks.run))
+        self._apply_action: Handler = rules.with_server_limits(apply_action)
+        self._supervisor = RuleSupervisor(self.world.custom_rules)
         self.run_lock = RLock()
         self.actions: list[Action] = []
         self.given: list[GivenAction] = []
@@ -225,7 +229,7 @@ class Simulation:
         while True:
             action_ms = self.scheduled[0][0] if self.scheduled else math.inf
             if not self._run_clock(clock, min(until_ms, action_ms), limit):
-                self._supervisor.check_runaway(limit)
+                self._supervisor.check_runaway(clock, limit)
                 return False
             clock.now_ms = max(clock.now_ms, min(until_ms, action_ms))
             if action_ms > until_ms:
@@ -298,7 +302,7 @@ class Simulation:
         try:
             return self._apply_action(self.world, given.action)
         except RaftLabError as error:
-            if not isinstance(error, RuleError):
+            if is_refusal(error):
                 self.actions.pop()
                 given.was_refused = True
             raise

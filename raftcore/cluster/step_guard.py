@@ -8,7 +8,19 @@ from math import ceil
 from types import TracebackType
 
 from raftcore.cluster.clock import VirtualClock
-from raftcore.vocabulary.errors import IncompleteStepError, RaftLabError, RuleError
+from raftcore.vocabulary.errors import (
+    CorruptLogError,
+    CorruptSnapshotError,
+    DiskFullError,
+    DiskReadError,
+    IncompleteStepError,
+    RaftLabError,
+    RuleError,
+)
+from raftcore.vocabulary.source_lines import frames_of, is_user_code
+
+FAILURES = (RuleError, IncompleteStepError, CorruptLogError, CorruptSnapshotError, DiskFullError, DiskReadError)
+"""The errors of this project that come from the middle of a step."""
 
 
 class StepGuard:
@@ -25,7 +37,7 @@ class StepGuard:
         self._is_running = True
 
     def __exit__(self, _kind: type[BaseException] | None, error: BaseException | None, _trace: TracebackType | None) -> None:
-        if error is None or _is_refusal(error):
+        if error is None or is_refusal(error):
             self._is_running = False
         else:
             self._cause = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
@@ -39,6 +51,8 @@ class StepGuard:
         )
 
 
-def _is_refusal(error: BaseException) -> bool:
-    """Whether the error refuses an action, which changes nothing."""
-    return isinstance(error, RaftLabError) and not isinstance(error, (RuleError, IncompleteStepError))
+def is_refusal(error: BaseException) -> bool:
+    """Whether an error within a step refuses an action, which changes nothing. A custom server class can't refuse: the step has begun."""
+    if not isinstance(error, RaftLabError) or isinstance(error, FAILURES):
+        return False
+    return not any(is_user_code(frame.tb_frame.f_code.co_filename) for frame in frames_of(error.__traceback__))

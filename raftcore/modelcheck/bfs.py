@@ -102,8 +102,8 @@ def explore(
     count = as_int(limit)
     if count is None or count < 1:
         raise ConfigError(f"limit={short_repr(limit)} must be a number of states, 1 or more")
-    model_path = bounds if isinstance(bounds, ModelPath) else ModelPath(bounds)
     try:
+        model_path = bounds if isinstance(bounds, ModelPath) else ModelPath(bounds)
         try:
             return _run_search(model_path, count, on_progress, asymmetry="")
         except SymmetryBroken as difference:

@@ -14,8 +14,7 @@ from raftcore.checks.state_invariants.base import StateViolation
 from raftcore.checks.state_invariants.single_server import check_server
 from raftcore.checks.state_invariants.two_state import ServerSummary, summarize_server
 from raftcore.cluster.rule_determinism import custom_rules_in, nondeterminism_message, nondeterministic_rule
-from raftcore.cluster.rule_supervisor import invalid_state_error
-from raftcore.cluster.rule_timeout import limited
+from raftcore.cluster.rule_supervisor import blame, needs_blame
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.rule_table import Rules
@@ -23,9 +22,8 @@ from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.canonical import Interner, canonicalize, canonicalize_files, recovered
 from raftcore.modelcheck.server_harness import DiskFiles, Output, ServerHarness
 from raftcore.modelcheck.state import CRASH, FIRST_START, RESTART, Packet
-from raftcore.server import Server
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
-from raftcore.vocabulary.errors import CorruptLogError, RaftLabError
+from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.events import Crashed, Halted, Restarted
 from raftcore.vocabulary.messages import Entry
 
@@ -99,10 +97,10 @@ class TransitionTable:
     def __init__(self, bounds: Bounds, interner: Interner) -> None:
         self.called_rules: set[str] = set()
         book = bounds.rulebook
-        self._custom, self._custom_code = book.everywhere.custom, book.custom_code()
+        self._custom_code = book.custom_code()
         self._bounds = replace(bounds, rules=replace(book, everywhere=_tracking_rules(book.everywhere, self.called_rules)))
         respond = TransitionTable._response  # a bound method would keep the table in memory until the next garbage collection
-        self._respond = respond if book.server is Server else limited(respond, book.timeout_s, book.server_title)
+        self._respond = book.with_server_limits(respond)
         self._interner = interner
         self._transitions: dict[tuple[int, int | str | Stimulus], Transition] = {}
         self.states: dict[int, ServerState] = {}
@@ -122,10 +120,10 @@ class TransitionTable:
         """Compute the response to a packet, which is given by its number, or to another stimulus."""
         try:
             found: Transition = self._respond(self, server_state, stimulus)
-        except Exception as error:
-            if not self._custom_code or isinstance(error, RaftLabError | NondeterministicRule):
+        except BaseException as error:
+            if not self._custom_code or isinstance(error, NondeterministicRule) or not needs_blame(error):
                 raise
-            raise invalid_state_error(self._custom_code, error) from None
+            raise blame(self._custom_code, error) from None
         self._transitions[server_state, stimulus] = found
         return found
 
@@ -159,7 +157,7 @@ class TransitionTable:
         harness.server.start()
         for earlier in stimuli:
             harness.apply(earlier)
-        if self._custom and self._interner.id_of(canonicalize(harness.server)) != server_state:
+        if self._custom_code and self._interner.id_of(canonicalize(harness.server)) != server_state:
             raise NondeterministicRule(self._nondeterminism_message(me))
         harness.outputs.clear()
         harness.apply(stimulus)

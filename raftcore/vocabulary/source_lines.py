@@ -31,9 +31,9 @@ def notebook_cells() -> dict[str, str]:
 
 
 def definition_place(function: Callable[..., Any]) -> str:
-    """Where a function is defined, or the first method of a class; "" if it is not written in Python."""
-    methods = vars(function).values() if isinstance(function, type) else ()
-    code = code_of(next((it for it in methods if isinstance(it, FunctionType)), function))
+    """Where a function is defined, or the first method of a class or of a class that it names; "" if it is not written in Python."""
+    classes = [it for it in (function, *vars(function).values()) if isinstance(it, type)] if isinstance(function, type) else ()
+    code = code_of(next((it for kind in classes for it in vars(kind).values() if isinstance(it, FunctionType)), function))
     return line_of(code.co_filename, code.co_firstlineno) if code else ""
 
 

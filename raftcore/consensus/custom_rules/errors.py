@@ -53,7 +53,7 @@ def raised_error(name: str, error: BaseException) -> RuleError:
     inner = rule_frames(trace) or trace
     frame = user_frame(inner)
     code = frame.tb_frame.f_code
-    kind, text = type(error).__name__, safe_repr(error, show=str)
+    kind, text = type(error).__name__, " ".join(safe_repr(error, show=str).split())  # on one line
     raised = f"raised {kind}{f': {text}' if text else ''}"
     if isinstance(error, AttributeError) and text.startswith(FROZEN):
         raised = f"changed a field of {text.removeprefix(FROZEN).strip(QUOTE)}, which it may only read"

@@ -299,9 +299,10 @@ class Recording:
 
         A text that a spreadsheet would take for a formula gets an apostrophe in front; `save_tables` keeps all values. Raises OSError.
         """
-        check_path(folder).mkdir(parents=True, exist_ok=True)
+        place = check_path(folder)
+        place.mkdir(parents=True, exist_ok=True)
         for name, table in self._tables().items():
-            save_atomically(Path(folder, f"{name}.csv"), partial(_write_bytes, data=csv_bytes(table)))
+            save_atomically(place / f"{name}.csv", partial(_write_bytes, data=csv_bytes(table)))
 
     def save_tables(self, folder: str | Path) -> None:
         """Write each table to a Parquet file in this folder: events.parquet, messages.parquet … The folder is created if needed.
@@ -309,11 +310,12 @@ class Recording:
         pandas restores the same dtypes, except for categories in tables without rows; polars, DuckDB and others read the files too.
         Raises OSError.
         """
-        check_path(folder).mkdir(parents=True, exist_ok=True)
+        place = check_path(folder)
+        place.mkdir(parents=True, exist_ok=True)
         for name, table in self._tables().items():
             with Uninterrupted():  # pyarrow's writer loses interrupts
                 data = table.to_parquet(index=False)
-            save_atomically(Path(folder, f"{name}.parquet"), partial(_write_bytes, data=data))
+            save_atomically(place / f"{name}.parquet", partial(_write_bytes, data=data))
 
     def _tables(self) -> dict[str, pd.DataFrame]:
         """All tables of this moment, since the run may go on."""

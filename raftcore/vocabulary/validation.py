@@ -325,7 +325,7 @@ _NAME_FIELDS = {kind: {"server", "source", "target", "client", "through"}.inters
 
 
 def check_path(path: object) -> Path:
-    """The value as a Path. Raises ConfigError if it can't be one."""
+    """The value as a Path, in which ~ is the home folder, as in pandas. Raises ConfigError if it can't be one."""
     try:
         found = Path(path)  # type: ignore[arg-type]  # raises TypeError if it is no path
         fsencode(found)
@@ -333,4 +333,4 @@ def check_path(path: object) -> Path:
         found = None
     if found is None or "\0" in str(found):
         raise ConfigError(f'{short_repr(path)} is not a path; give a string or a Path, for example "run.json"')
-    return found
+    return found.expanduser() if found.parts[:1] == ("~",) else found  # a name such as ~old.json is no user's folder

@@ -225,6 +225,20 @@ def test_each_table_becomes_a_file(tmp_path):
         assert lines == ours, name
 
 
+def test_a_tilde_is_the_home_folder(tmp_path, monkeypatch):
+    """Else there would be a folder with that name, which is dangerous to remove."""
+    monkeypatch.chdir(tmp_path)
+    for variable in ("HOME", "USERPROFILE"):
+        monkeypatch.setenv(variable, str(tmp_path / "home"))
+    run = Cluster(size=1).recording
+    run.to_csv("~/csv")
+    run.save_tables("~/tables")
+    run.save("~/run.parquet")
+    run.save("~old.parquet")
+    assert {path.name for path in tmp_path.iterdir()} == {"home", "~old.parquet"}
+    assert {path.name for path in (tmp_path / "home").iterdir()} == {"csv", "tables", "run.parquet"}
+
+
 def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
     formulas, others = ["=1+1", "+A1", "-1+A1", "@SUM(A1)", " =1", "\t1", "\r1", "-1\n", "'a"], ["-1", "+2.5", "a=1", "é", "007", "NA"]
     cluster = Cluster(size=1, seed=1)

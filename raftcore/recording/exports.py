@@ -28,7 +28,7 @@ from raftcore.vocabulary.config import Config
 def csv_bytes(table: pd.DataFrame) -> bytes:
     """The table as a CSV file without formulas: any text in a recording may come from a stranger."""
     with Uninterrupted():  # pandas loses an interrupt that arrives while it compares dtypes
-        texts = {name: table[name].map(harmless, na_action="ignore") for name in table.select_dtypes(["string", "category"])}
+        texts = {str(name): table[name].map(harmless, na_action="ignore") for name in table.select_dtypes(["string", "category"])}
         table = table.assign(**texts)
     return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)  # RFC 4180; else a \r in a value would end its row
 

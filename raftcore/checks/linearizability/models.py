@@ -42,6 +42,7 @@ class Model(Struct, frozen=True):
 
 def _apply(held: KeyState, command: KeyCommand) -> tuple[KeyState, bool]:
     """`apply_command` for commands that may have Nil as a value."""
+    after: KeyState
     if isinstance(command, Cas) and command.expected is Nil.NIL:
         after, succeeds = (command.value, True) if held is None else (held, False)
     else:

@@ -118,7 +118,7 @@ def hunt(
         extensions, no seed draws membership changes, leadership transfers or snapshots. Without client sessions, correct servers violate
         Client Integrity and Linearizability too, so these are checked only if they are `wanted`
 
-    An interrupt ends all worker processes. Raises ConfigError.
+    An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while another property is wanted.
     """
     book, mix, numbers, count = Rulebook.of(rules), FaultMix.of(faults), check_seeds(seeds), count_cores(cores)
     _check_property(wanted)

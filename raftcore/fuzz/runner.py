@@ -16,6 +16,7 @@ from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
+from raftcore.cluster.rule_timeout import NEVER_RETURNS
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.custom_rules.errors import rule_frames
 from raftcore.fuzz.availability import check_while_connected
@@ -79,7 +80,8 @@ def run_seed(
 
     wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted` needs.
 
-    Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict meaningless.
+    Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict meaningless, or fails in a run in which
+    another property is wanted.
     """
     run = RandomRun(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
     try:
@@ -90,8 +92,9 @@ def run_seed(
 
 
 def with_long_timeout(rules: AnyRules) -> Rulebook:
-    """These rules with the timeout for worker processes."""
-    return replace(Rulebook.of(rules), timeout_s=RULE_CPU_LIMIT_S)
+    """These rules with at least the timeout for worker processes."""
+    book = Rulebook.of(rules)
+    return replace(book, timeout_s=max(book.timeout_s, RULE_CPU_LIMIT_S))
 
 
 def checks_needed_for(wanted: str | None) -> CheckLevel:
@@ -138,7 +141,7 @@ def _run_and_check(cluster: Cluster, run: Callable[[Callable[[], object]], None]
             _check_liveness(cluster, wanted, final)
             found = first_violation() or _check_at_end(cluster, wanted, final)
     except Exception as error:
-        if isinstance(error, RuleError) and not error.finding:  # a mistake in the rule's signature or result, and no violation
+        if isinstance(error, RuleError) and _ends_the_search(error, cluster, wanted):
             raise
         found = first_violation() or violation_of_exception(cluster, error)
     if found is None or wanted not in (None, found.property):
@@ -150,6 +153,19 @@ def _run_and_check(cluster: Cluster, run: Callable[[Callable[[], object]], None]
     kinds = _evidence_kinds(cluster, found, final.not_live)
     failure = Failure(scenario, faults_end_ms, cluster.scenario, found, kinds, tuple(expired_timers(cluster.trace)))
     return _result(cluster, wanted, final, failure)
+
+
+def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> bool:
+    """Whether the error must be raised, because the result of the run would not show it.
+
+    A mistake in a rule's signature or result is no violation. While another property is wanted, a failed rule would count as "no
+    violation". It is ignored only if it may follow from an earlier violation, and did not take the whole timeout.
+    """
+    if not error.finding:
+        return True
+    if wanted in (None, error.finding) or any(it.property == wanted for it in cluster.violations):
+        return False
+    return error.finding.endswith(NEVER_RETURNS) or not cluster.violations
 
 
 def _counts(found: str, wanted: str | None, cluster: Cluster) -> bool:

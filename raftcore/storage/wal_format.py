@@ -30,10 +30,11 @@ otherwise the file is *damaged*:
 No acknowledged record is dropped as torn: a record is acknowledged after a sync that covers it and everything before it, and that sync
 keeps its sectors, unless the disk lies.
 
-No legal result of a power failure is refused, with one exception. Disks write whole sectors, so a sector that was not written holds zeros,
-the end of the file, or in a new sector the contents of another file: no tag, and no later fragment that a sync had covered it. The
+No legal result of a power failure is refused, with two exceptions. Disks write whole sectors, so a sector that was not written holds zeros,
+the end of the file, or in a new sector the contents of another file: no tag, and no later fragment that a sync had covered it. One
 exception is a new sector with a fragment of an older log file. ext4 can produce it with data=writeback only; its default, XFS and APFS
-can't.
+can't. The other is a file that ends within a value in which a client has forged a fragment for exactly that place. Skipping such a value
+by its length would let a forged length hide real proofs.
 
 Flipped bits leave the tag recognisable, and are refused. So are wrong bytes from the middle of a fragment on. One fault can't be noticed:
 a tag and all later proofs of its sync are gone, because the disk reported a sync that it had not done, or lost or overwrote them later.

@@ -184,9 +184,12 @@ def test_a_lab_abandons_a_rule_that_waits_in_c_code() -> None:
 @pytest.mark.parametrize("cores", [1, 2])
 def test_a_hunt_reports_the_seed_of_a_rule_that_does_not_return(cores: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(runner, "RULE_CPU_LIMIT_S", 0.3)
-    found = hunt(elections(forever), seeds=3, cores=cores, on_progress=silent)
+    rules = elections(forever)
+    found = hunt(rules, seeds=3, cores=cores, on_progress=silent)
     assert found is not None
     assert str(found).startswith("seed 0: the rule answer_request_vote (forever) has not returned for ")
+    with pytest.raises(RuleError, match=r"seed 0: the rule answer_request_vote \(forever\) has not returned for "):
+        hunt(rules, seeds=3, wanted="Election Safety", cores=cores, on_progress=silent)
 
 
 def test_built_in_rules_have_no_timeout() -> None:

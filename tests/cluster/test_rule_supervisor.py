@@ -163,7 +163,7 @@ def test_the_model_checker_names_a_server_class_that_is_not_deterministic() -> N
 
 def test_a_swarm_ends_at_code_that_does_not_return_and_names_it(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(runner, "RULE_CPU_LIMIT_S", 0.2)
-    result = swarm(Rulebook(server=Endless), seeds=3, cores=1, on_progress=silent)
+    result = swarm(Rulebook(server=Endless, timeout_s=0.2), seeds=3, cores=1, on_progress=silent)
     [(_, failure)] = result.failed
     assert failure.violation.property == "the server class Endless does not return"
     assert "\nseed 0: the server class Endless has not returned" in str(result)

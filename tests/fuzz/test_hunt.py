@@ -195,6 +195,16 @@ def test_exception_of_a_rule_is_a_violation() -> None:
     assert broken.scenario.actions == ()
 
 
+def test_exception_of_a_rule_is_raised_while_another_property_is_wanted() -> None:
+    with pytest.raises(RuleError, match=r"seed 0: the rule answer_request_vote \(divide\) raised ZeroDivisionError"):
+        hunt(Rules(answer_request_vote=divide), seeds=10, wanted="Election Safety", cores=1)
+
+
+@pytest.mark.parametrize("timeout_s, expected_s", [(2, runner.RULE_CPU_LIMIT_S), (60, 60)])
+def test_hunt_keeps_a_longer_timeout(timeout_s: float, expected_s: float) -> None:
+    assert runner.with_long_timeout(Rulebook(timeout_s=timeout_s)).timeout_s == expected_s
+
+
 def test_exception_at_time_0_opens_as_a_cluster() -> None:
     rules = Rulebook(everywhere=Rules(start_pre_vote=wait_at_first))
     failure = replay(Scenario(size=3, seed=1, actions=(TimeOut(0.0, "S1"),)), rules, "ValueError in wait_at_first", 0)

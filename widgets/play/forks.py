@@ -2,6 +2,8 @@
 
 import math
 import time
+from _thread import RLock
+from collections.abc import Callable
 
 from msgspec import Struct
 
@@ -11,6 +13,9 @@ from widgets.play.branch import Branch, ExecutedCommand
 from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import ForkProgress
 from widgets.play.pane import RunMoment
+
+FORK_SLICE_S = 0.05
+"""Real time that a fork may take in one tick of the player."""
 
 SLICE_MS = 100.0
 """Simulated time between two looks at the real clock."""
@@ -114,7 +119,23 @@ class Forks:
         if self.builder is not None:
             raise ControlError("a fork is being made; wait for it, or stop it first")
 
-    def finish(self, builder: ForkBuilder) -> bool:
+    def advance(self, lock: RLock, add: Callable[[ForkBuilder], None]) -> None:
+        """Make a slice of the fork, without the owner's lock. Call `add` when it is complete. Raises what a rule raises."""
+        if (builder := self.builder) is None:
+            return
+        try:
+            complete = builder.advance(FORK_SLICE_S)
+        except Exception:
+            with lock:
+                self._finish(builder)
+            raise
+        if not complete:
+            return
+        with lock:
+            if self._finish(builder):
+                add(builder)  # with the lock, since nobody may delete its origin now
+
+    def _finish(self, builder: ForkBuilder) -> bool:
         """Forget this fork, which is complete or failed; False if it was cancelled before."""
         if builder is not self.builder:
             return False

@@ -23,21 +23,17 @@ from raftcore.cluster.rule_thread import reentrant_in_rules
 from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
-from widgets.play.branch import Branch
 from widgets.play.commands import ClusterCommand, Question
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, take_back
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
+from widgets.play.known_violations import KnownViolations
 from widgets.play.pacer import STOP_TIMEOUT_S, start_pacer
 from widgets.play.pane import FrameObserver, Pane, RunMoment
 from widgets.play.playhead import Playhead
 from widgets.play.questions import OpenQuestion
-from widgets.play.run_checker import ViolationReport
 from widgets.play.schedule import Schedule
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.text.error_text import error_text, log_unexpected, violation_text
-
-FORK_SLICE_S = 0.05
-"""Real time that a fork may take in one tick."""
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
 RECORDING_IS_READ_ONLY = "this is a recording, which takes no actions; fork it, and act on the fork"
@@ -58,7 +54,7 @@ class Player:
         self.clipboard = ClipboardText()
         self._forks = Forks()
         self._open_question: OpenQuestion | None = None
-        self._known_violations: tuple[Branch | None, int] = (None, 0)  # a run, and how many of its violations have stopped time already
+        self._known_violations = KnownViolations()
         self._latest: tuple[object, ...] = ()  # what the latest frames were made of
         self._schedule = Schedule()
         self._pacer = start_pacer(self.tick)
@@ -97,7 +93,7 @@ class Player:
     def play(self) -> None:
         """Let time pass. The violations up to the moment shown do not stop it again."""
         with self._lock:
-            self._accept_violations()
+            self._known_violations.accept(self.playhead.moments[0])
             self._forks.pending = None
             self.playing, self._resumes_when_shown = True, False
         self._pacer.wake()
@@ -246,7 +242,7 @@ class Player:
         self.closed = True
         self._pacer.wake()
         self._pacer.join()
-        self._known_violations, self._latest, self._forks = (None, 0), (), Forks()
+        self._known_violations, self._latest, self._forks = KnownViolations(), (), Forks()
         self._playhead = self._root = self._open_question = None
 
     def _end_views(self, reason: str) -> None:
@@ -257,9 +253,7 @@ class Player:
                 if is_free and self._playhead is not None:
                     self.guard(self.publish)
                 for pane in self._playhead.panes if self._playhead else ():
-                    observers, pane.observers = pane.observers, []
-                    for observer in observers:
-                        observer.end(reason)
+                    pane.end(reason)
             finally:
                 if is_free:
                     self._lock.release()
@@ -273,7 +267,7 @@ class Player:
         schedule = self._schedule
         schedule.update(woken, self.speed if self.playing else 0.0)
         self.advance(schedule.take_slice_ms())
-        self.guard(self._advance_fork)
+        self.guard(lambda: self._forks.advance(self._lock, self._add_fork))
         if schedule.take_frame() and not any(observer.is_behind for observer in self.playhead.main.observers):
             self.guard(self._publish_if_changed)
         beat = schedule.take_heartbeat()
@@ -287,43 +281,15 @@ class Player:
             if not self.playing or span_ms <= 0:
                 return
             try:
-                if self._known_violations[0] is not self.playhead.main.branch:
-                    self._accept_violations()
+                if self._known_violations.branch is not self.playhead.main.branch:
+                    self._known_violations.accept(self.playhead.moments[0])
                 if not self.playhead.advance(span_ms):
                     self.playing = False
-                self._stop_at_violation()
+                if violation := self._known_violations.accept(self.playhead.moments[0]):
+                    self.playing, self.notice = False, violation
             except Exception as error:  # noqa: BLE001  a custom rule may raise anything
                 self.playing = False
                 self._report_error(error)
-
-    def _stop_at_violation(self) -> None:
-        """Pause if there is a new violation."""
-        known, violations = self._known_violations[1], self._accept_violations()
-        if len(violations) > known:
-            self.playing = False
-            self.notice = violation_text(violations[known].violation)
-
-    def _accept_violations(self) -> tuple[ViolationReport, ...]:
-        """Return the violations of the selected run up to the moment shown. From now on they do not stop time."""
-        moment = self.playhead.moments[0]
-        violations = moment.branch.checker.violations_at(moment.position)
-        self._known_violations = moment.branch, len(violations)
-        return violations
-
-    def _advance_fork(self) -> None:
-        if (builder := self._forks.builder) is None:
-            return
-        try:
-            complete = builder.advance(FORK_SLICE_S)
-        except Exception:
-            with self._lock:
-                self._forks.finish(builder)
-            raise
-        if not complete:
-            return
-        with self._lock:
-            if self._forks.finish(builder):
-                self._add_fork(builder)  # with the lock, since nobody may delete its origin now
 
     def _add_fork(self, builder: ForkBuilder) -> None:
         branch = self.playhead.add_fork(builder)

@@ -11,7 +11,7 @@ from raftcore.vocabulary.errors import ControlError
 from widgets import Lab
 from widgets.play import schedule
 from widgets.play.branch import Branch
-from widgets.play.forks import ForkBuilder
+from widgets.play.forks import ForkBuilder, Forks
 from widgets.play.frame import Frame, LabState
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
@@ -220,7 +220,7 @@ def test_an_action_that_waits_for_a_fork_leaves_with_its_run(cluster: Cluster, i
 
 def test_undo_in_a_cell_is_refused_while_a_fork_is_made(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
     """It could remove the run that is being forked."""
-    monkeypatch.setattr(Player, "_advance_fork", lambda _: None)
+    monkeypatch.setattr(Forks, "advance", lambda *_: None)
     with Lab(cluster, playing=False) as lab:
         lab._player.fork()
         with pytest.raises(ControlError, match="a fork is being made"):

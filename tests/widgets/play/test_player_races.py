@@ -133,10 +133,10 @@ def test_moving_the_playhead_while_violations_are_read_is_no_error():
     try:
         for line in range(1, 60, 3):
             handle_command(player, {"type": "GoToTime", "at_ms": 0})
-            player._known_violations = player.playhead.main.branch, 0
+            player._known_violations.accept(player.playhead.moments[0])
             handle_command(player, {"type": "GoToEnd"})
             with at_line(line, lambda: player.playhead.go_to(0)):
-                player._stop_at_violation()
+                player._known_violations.accept(player.playhead.moments[0])
     finally:
         player.close()
 

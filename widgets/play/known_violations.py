@@ -1,0 +1,20 @@
+"""A violation stops time once: those that a person has seen do not stop it again."""
+
+from widgets.play.branch import Branch
+from widgets.play.pane import RunMoment
+from widgets.text.error_text import violation_text
+
+
+class KnownViolations:
+    """How many violations of one run, `branch`, are known."""
+
+    def __init__(self) -> None:
+        self.branch: Branch | None = None
+        self._count = 0
+
+    def accept(self, moment: RunMoment) -> str:
+        """Know the violations of this run up to this moment. Returns the first new one in words; "" if there is none."""
+        violations = moment.branch.checker.violations_at(moment.position)
+        new = violations[self._count :] if moment.branch is self.branch else ()
+        self.branch, self._count = moment.branch, len(violations)
+        return violation_text(new[0].violation) if new else ""

@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from widgets.boxes import Box, VBox
+from widgets.boxes import Box, VBox, close_widgets
 from widgets.play.frame import Frame
 from widgets.play.pane import FrameObserver
 from widgets.play.player import Player
@@ -33,6 +33,11 @@ class CompareLayout(FrameObserver):
         if two != (len(self.box.children) == 2):
             self.box.children = (self._first, self._compared_views()) if two else (self._first,)
             (self.box.add_class if two else self.box.remove_class)("rl-lab-comparing")
+
+    def end(self, _reason: str) -> None:
+        """Close the views of a comparison that is over: they are in no box, so nothing else would."""
+        if self._second is not None and self._second not in self.box.children:
+            close_widgets([self._second])
 
     def _compared_views(self) -> Box:
         if self._second is None:

@@ -21,8 +21,8 @@ from widgets.boxes import Box, VBox, close_children
 from widgets.compare_layout import CompareLayout, run_layout
 from widgets.dock_pane import dock_pane
 from widgets.play.opening import skip_to_first_election
-from widgets.play.player import Player
-from widgets.play.player_commands import show_run
+from widgets.play.player import LIFECYCLE_LOCK, Player
+from widgets.play.player_commands import open_run, show_run
 from widgets.timeline.outcome import probabilities
 from widgets.timeline_view import Timeline
 from widgets.unsendable import Unsendable
@@ -66,13 +66,14 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         self._cells: set[str | None] = set()  # that have displayed it
         self._docked_by: str | None = None  # the execution that has docked it
         self._is_watched = False  # it is open in a browser
+        self._is_hidden = False  # it was open in a browser, is so no longer, and has not been displayed since
         self._left_cell: str | None = None  # the cell that has another lab by now
         try:
-            with Uninterrupted():
+            with Uninterrupted(), LIFECYCLE_LOCK:
                 _replace_predecessors(self, run)
                 self._player = Player.of(run)
                 self._create_views(run)
-                self._player.open(playing)
+                open_run(self._player, run, playing=playing)
         except BaseException:  # nobody has this lab, so nobody could close it
             self.close()
             raise
@@ -132,7 +133,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         return self._player.notice
 
     def play(self) -> None:
-        """Let time pass. ControlError once the lab is closed."""
+        """Let time pass. Another lab that plays the same cluster pauses. ControlError once the lab is closed."""
         self._player.play()
 
     def pause(self) -> None:
@@ -158,9 +159,14 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         show_run(self._player, run, at_ms, playing=playing)
 
     @property
+    def is_closed(self) -> bool:
+        """Whether it has stopped for good."""
+        return self._closed or self._player.closed
+
+    @property
     def is_open(self) -> bool:
         """Whether a person can see it: it is not closed, and a browser may show it."""
-        return not self._closed and not self._player.closed and any(observer.watched for observer in self._player.playhead.observers)
+        return not self.is_closed and not self._is_hidden
 
     def has(self, run: Run | None) -> bool:
         """Whether this is one of its runs. ControlError once closed."""
@@ -184,10 +190,11 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         """Stop the lab, and release its run. The last frame stays. The cluster can continue in code, or in a new lab."""
         if getattr(self, "_closed", True):  # also if its __init__ raised, and it is being collected
             return
-        if hasattr(self, "_player"):
-            self._player.close(CLOSED_TEXT)
-        self._closed = True
-        cell_outputs.unregister_output(self)
+        with LIFECYCLE_LOCK:
+            if hasattr(self, "_player"):
+                self._player.close(CLOSED_TEXT)
+            self._closed = True
+            cell_outputs.unregister_output(self)
 
     def __enter__(self) -> Self:
         return self
@@ -204,21 +211,25 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         """
         view = self._player.playhead.view
         dock_pane.show(self)
+        self._is_hidden = False
         cell, self._docked_by = cell_outputs.current_execution()
         self._cells.add(cell)
         if cell_outputs.has_kernel():  # JupyterLab shows the first line of a collapsed output, so that is no markup
             display({"text/html": f'{DOCKED_TEXT}\n<span class="rl-docked"></span>', "text/plain": DOCKED_TEXT}, raw=True)
-            self._player.attach(StaticOutput(self._static_svg, "The lab", view))
+            self._display_picture(view)
             self._timeline.reserve_figure()
         return self
 
     def leave_cell(self, cell: str) -> None:
         """Stop the lab, since its cell runs again. Unless another cell shows it too, its widgets end in the kernel and in the browser."""
+        (self.remove if self._cells <= {cell} else self.close)()
+
+    def remove(self) -> None:
+        """Stop the lab, and end its widgets in the kernel and in the browser."""
         self.close()
-        if self._cells <= {cell}:
-            close_children(self)
-            self.layout.close()
-            super().close()
+        close_children(self)
+        self.layout.close()
+        super().close()
 
     def leave_other_page(self, cell: str) -> None:
         """Its cell ran in another page, which may show a copy of the notebook. So the lab stops only once it is open in no browser."""
@@ -229,7 +240,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
 
     def _watch(self, watched: bool) -> None:
         """Pause while the lab is open in no browser."""
-        self._is_watched = watched
+        self._is_watched, self._is_hidden = watched, not watched
         dock_pane.watch(self, watched)
         if not watched and self._left_cell:
             self.leave_cell(self._left_cell)
@@ -243,9 +254,28 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         self._cells.add(cell)
         display(super()._repr_mimebundle_() | {"text/plain": NO_KERNEL_TEXT}, raw=True)
         if not self._closed:
-            head = self._player.playhead
-            self._player.attach(StaticOutput(self._static_svg, "The lab", head.view))
+            self._is_hidden = False
+            self._display_picture(self._player.playhead.view)
         self._timeline.reserve_figure()
+
+    def _display_picture(self, view: ClusterView) -> None:
+        """Display a static picture, and update it until this cell runs again."""
+        picture = StaticOutput(self._static_svg, "The lab", view)
+        cell, execution = cell_outputs.current_execution()
+        with LIFECYCLE_LOCK:
+            self._player.attach(picture)
+            if cell is not None:
+                cell_outputs.register_output(_PictureInCell(self._player, picture), ("picture", cell), execution)
+
+
+class _PictureInCell:
+    """Ends the updates of a picture when its cell runs again (cell_outputs.py)."""
+
+    def __init__(self, player: Player, picture: StaticOutput) -> None:
+        self._player, self._picture = player, picture
+
+    def close(self) -> None:
+        self._player.detach(self._picture)
 
 
 class _LabInCell:
@@ -265,7 +295,7 @@ def _replace_predecessors(lab: Lab, run: Run) -> None:
     if cell is not None:
         cell_outputs.register_output(_LabInCell(lab, cell), ("lab", cell), execution)
     for other in cell_outputs.all_outputs():
-        if isinstance(other, Lab) and other.is_open and other.has(run):  # also as a fork
+        if isinstance(other, Lab) and not other.is_closed and other.has(run):  # also as a fork
             other.close()
     cell_outputs.register_output(lab, ("lab", id(run)), lab)
 

@@ -27,7 +27,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     if not rules:
         raise ConfigError("try_it was given no rule; write try_it(answer_request_vote=mine)")
     table = Rules(**rules)
-    lab = _open_lab() or Lab(Cluster(config=FIGURE_2), playing=False).dock()
+    lab = _open_lab()
     playing = lab.playing
     lab.pause()
     run = _fork_for_try(lab.cluster)
@@ -51,7 +51,9 @@ def _fork_for_try(cluster: Cluster) -> Cluster:
         return cluster.fork(first_try_ms, reference=Rules())
 
 
-def _open_lab() -> Lab | None:
-    """The latest lab that is open and shows a cluster."""
-    labs = (it for it in reversed(cell_outputs.all_outputs()) if isinstance(it, Lab) and it.is_open)
-    return next((lab for lab in labs if isinstance(lab.run, Cluster)), None)
+def _open_lab() -> Lab:
+    """The latest open lab that shows a cluster. Without one, dock the latest whose pane was closed, or else a new one."""
+    labs = [it for it in reversed(cell_outputs.all_outputs()) if isinstance(it, Lab) and not it.is_closed and isinstance(it.run, Cluster)]
+    if not labs:
+        return Lab(Cluster(config=FIGURE_2), playing=False).dock()
+    return next((lab for lab in labs if lab.is_open), None) or labs[0].dock()

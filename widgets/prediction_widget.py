@@ -16,6 +16,7 @@ from widgets.dock_pane import dock_pane
 from widgets.lab import Lab
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
+from widgets.play.player import LIFECYCLE_LOCK, players_showing
 from widgets.unsendable import Unsendable
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import moment_svg
@@ -38,9 +39,10 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         self._below: list[ipywidgets.DOMWidget] = []
         super().__init__()
         self.add_class("rl-predict")
-        self.ask(prediction)
-        if self._cell is not None:
-            cell_outputs.register_output(self, ("prediction", self._cell), execution)
+        with LIFECYCLE_LOCK:
+            self.ask(prediction)
+            if self._cell is not None:
+                cell_outputs.register_output(self, ("prediction", self._cell), execution)
 
     def ask(self, prediction: Prediction) -> None:
         """Show this prediction, with the answer that was given earlier, if there is one."""
@@ -53,9 +55,15 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         """Show these below the question, in place of what was there."""
         before, self._below = self._below, widgets
         self.children = [self._view, *widgets]
-        close_widgets(before)
+        for widget in before:
+            widget.remove() if isinstance(widget, Lab) else close_widgets([widget])
 
     def _handle(self, command: UiCommand) -> None:
+        with LIFECYCLE_LOCK:
+            if self.comm is not None:  # a cell may have closed it since the click
+                self._execute(command)
+
+    def _execute(self, command: UiCommand) -> None:
         self._view.notice = ""
         try:
             match command:
@@ -81,11 +89,13 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
 
     def close(self) -> None:
         """Stop the lab below the question, and remove all from the browser."""
-        if self._lab is not None:
-            self._lab.close()
-        close_widgets([self._view, *self._below])
-        self.layout.close()
-        super().close()
+        if self.comm is None:  # closed already; the garbage collector calls this in any thread, which must not wait for the lock
+            return
+        with LIFECYCLE_LOCK:
+            self._put_below([])
+            self._view.close()
+            self.layout.close()
+            super().close()
         for owner in (self, self._view):  # IPython keeps the results of all cells, and a prediction has two runs
             owner.__dict__.pop("prediction", None)
 
@@ -141,9 +151,8 @@ class Predict:
 
         Raises ConfigError for an unknown question, and ControlError if the cluster is in another situation than it needs.
         """
-        lab = _lab_with(cluster)
-        if lab is not None:
-            lab.pause()
+        for player in players_showing([cluster]):
+            player.pause()
         return PredictionWidget(Prediction(question, cluster, seed, student))
 
     def score(self) -> Score:

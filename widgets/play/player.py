@@ -6,17 +6,20 @@ States
     closed    For good. The views keep their last frame, and the player holds its run no longer.
 
 Rules
-    - A run has one player (`Player.of`), and only its pacer calls `tick`. Nothing else lets time pass here.
+    - The views of a run share a player (`Player.of`). Only its pacer calls `tick`, and nothing else lets time pass here.
+    - Other players may show the same cluster, but only one plays it: the one that was started last. A pause stops them all.
     - Commands and notebook cells act from any thread, between two slices. After `pause` has returned, no time passes.
-    - Locks are taken in this order: the playhead's, then the cluster's. The playhead's is held for a slice, for a frame, and by whatever
-      changes what is shown.
+    - Locks are taken in this order: LIFECYCLE_LOCK, the playhead's, the cluster's. The playhead's is held for a slice, for a frame, and by
+      whatever changes what is shown. Nobody holds those of two playheads.
 
 Misuse
     - A command that is refused or fails becomes the notice, and the lab continues. So does an error of a view.
     - A closed player ignores commands and raises ControlError for everything else.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from itertools import count
+from threading import RLock
 
 from raftcore import Cluster
 from raftcore.cluster.rule_thread import reentrant_in_rules
@@ -33,12 +36,22 @@ from widgets.play.playhead import Playhead
 from widgets.play.questions import OpenQuestion
 from widgets.play.schedule import Schedule
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
-from widgets.text.error_text import error_text, log_unexpected, violation_text
+from widgets.text.error_text import error_text, log_unexpected
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
 RECORDING_IS_READ_ONLY = "this is a recording, which takes no actions; fork it, and act on the fork"
+PLAYED_ELSEWHERE = "Paused, since another lab or view plays this run now."
+
+LIFECYCLE_LOCK = RLock()
+"""Held while a player, or what shows it, opens or closes. A cell and the messages of the browser may do so at the same time."""
 
 _players: "dict[Run, Player]" = {}
+_starts = count(1)
+
+
+def players_showing(runs: Sequence[Run | None]) -> "list[Player]":
+    """The players that show one of these clusters, selected or compared."""
+    return [player for player in list(_players.values()) if any(cluster is run for cluster in player.clusters for run in runs)]
 
 
 class Player:
@@ -51,6 +64,7 @@ class Player:
         self.playing, self.speed = False, DEFAULT_SPEED
         self.notice = self.confirmation = ""
         self.closed = self._resumes_when_shown = False
+        self._started = 0  # the later `play` was called, the higher
         self.clipboard = ClipboardText()
         self._forks = Forks()
         self._open_question: OpenQuestion | None = None
@@ -63,10 +77,10 @@ class Player:
     def of(run: Run) -> "Player":
         """The player of this run, which is started if there is none. Raises ConfigError."""
         require_run(run)
-        with Uninterrupted():  # else its pacer may run without an owner who could stop it
+        with Uninterrupted(), LIFECYCLE_LOCK:  # else its pacer may run without an owner who could stop it
             if run not in _players:
                 _players[run] = Player(run)
-        return _players[run]
+            return _players[run]
 
     @property
     def playhead(self) -> Playhead:
@@ -84,6 +98,12 @@ class Player:
         return cluster
 
     @property
+    def clusters(self) -> list[Cluster]:
+        """Those whose time passes while it plays."""
+        head = self._playhead
+        return head.clusters if head else []
+
+    @property
     def is_running(self) -> bool:
         """Whether its pacer still runs: until it is closed, and a moment longer."""
         return self._pacer.is_running
@@ -91,39 +111,42 @@ class Player:
     # ---- controls
 
     def play(self) -> None:
-        """Let time pass. The violations up to the moment shown do not stop it again."""
+        """Let time pass, and pause other players of its clusters. The violations up to the moment shown do not stop it again."""
+        for other in players_showing(self.clusters):
+            if other is not self:
+                other._stop(PLAYED_ELSEWHERE)  # noqa: SLF001  of the same class
         with self._lock:
             self._known_violations.accept(self.playhead.moments[0])
             self._forks.pending = None
-            self.playing, self._resumes_when_shown = True, False
+            self.notice = "" if self.notice == PLAYED_ELSEWHERE else self.notice
+            self._started, self.playing, self._resumes_when_shown = next(_starts), True, False
         self._pacer.wake()
 
-    def open(self, playing: bool) -> None:
-        """Say which invariant the run has violated: that should be looked at first. Without a violation, let time pass if `playing`."""
-        with self._lock:
-            shown = self.playhead.moments[0]
-            violations = shown.branch.checker.report_at(shown.position, paused=True).violations
-        if violations:
-            self.notice = violation_text(violations[0].violation)
-        elif playing:
-            self.play()
-
     def pause(self) -> None:
-        """Stop time. When this returns, no time passes any more; only a rule that never returns may still be executed."""
+        """Stop time, whichever player lets it pass. When this returns, only a rule that never returns may still be executed."""
+        for player in (self, *players_showing(self.clusters)):
+            player._stop()  # noqa: SLF001  of the same class
+
+    def _stop(self, notice: str = "") -> None:
+        """Pause this player only, and wait for its slice. The notice is shown if it was playing."""
+        if notice and self.playing:
+            self.notice = notice
         self.playing = self._resumes_when_shown = False
         self._pacer.wake()
         lock = reentrant_in_rules(self._lock)
         with Uninterrupted():
             if lock.acquire(timeout=STOP_TIMEOUT_S):
+                self.playing = self._resumes_when_shown = False  # `note_shown` may have had the lock
                 lock.release()
 
     def note_shown(self, shown: bool) -> None:
         """Pause while no browser shows the run. Time goes on afterwards, unless somebody has called `play` or `pause` since."""
-        if shown and self._resumes_when_shown:
-            self.play()
-        elif not shown and self.playing:
-            self.pause()
-            self._resumes_when_shown = True
+        if not (self._resumes_when_shown if shown else self.playing):  # as for each confirmed frame, which must not wait for a slice
+            return
+        with self._lock:
+            should_play = self.playing or self._resumes_when_shown
+            self.playing, self._resumes_when_shown = should_play and shown, should_play and not shown
+        self._pacer.wake()
 
     def set_speed(self, speed: float) -> None:
         """Change the speed, within its limits (speed.py). Raises ConfigError."""
@@ -156,7 +179,8 @@ class Player:
         self._forks.require_none()
         builder = take_back(self.playhead.moments[0])
         builder.advance()
-        self._add_fork(builder)
+        with self._lock:
+            self._add_fork(builder)
         self._pacer.wake()
 
     def delete_run(self, number: int) -> None:
@@ -219,15 +243,14 @@ class Player:
 
     def detach(self, observer: FrameObserver) -> None:
         """Send this observer no more frames. The player closes when there is no other."""
-        with self._lock:
-            head = self._playhead
-            if head is None:
+        with LIFECYCLE_LOCK:
+            if (head := self._playhead) is None:
                 return
-            for pane in head.panes:
-                pane.detach(observer)
-            unobserved = not head.observers
-        if unobserved:
-            self.close()
+            with self._lock:
+                for pane in head.panes:
+                    pane.detach(observer)
+            if not head.observers:
+                self.close()
 
     def close(self, reason: str = "") -> None:
         """Stop for good, and release the run. When this returns, the pacer has ended.
@@ -235,11 +258,12 @@ class Player:
         reason: shown by the views, over a last frame; "": they are shown nothing more, as when the kernel ends.
         """
         self.playing = self._resumes_when_shown = False
-        if reason:
-            self._end_views(reason)
-        if self._root is not None:
-            _players.pop(self._root, None)
-        self.closed = True
+        with LIFECYCLE_LOCK:
+            if reason:
+                self._end_views(reason)
+            if self._root is not None and _players.get(self._root) is self:  # after an interrupted call, the run may have a new one
+                del _players[self._root]
+            self.closed = True
         self._pacer.wake()
         self._pacer.join()
         self._known_violations, self._latest, self._forks = KnownViolations(), (), Forks()
@@ -268,7 +292,8 @@ class Player:
         schedule.update(woken, self.speed if self.playing else 0.0)
         self.advance(schedule.take_slice_ms())
         self.guard(lambda: self._forks.advance(self._lock, self._add_fork))
-        if schedule.take_frame() and not any(observer.is_behind for observer in self.playhead.main.observers):
+        head = self._playhead  # None if `close` could not wait for this tick
+        if head and schedule.take_frame() and not any(observer.is_behind for observer in head.main.observers):
             self.guard(self._publish_if_changed)
         beat = schedule.take_heartbeat()
         if beat is not None:
@@ -279,6 +304,9 @@ class Player:
         """Let so much simulated time pass, if the player plays. An error of a rule pauses it and becomes the notice."""
         with self._lock:
             if not self.playing or span_ms <= 0:
+                return
+            if any(other.playing and other._started > self._started for other in players_showing(self.clusters)):  # noqa: SLF001
+                self._stop(PLAYED_ELSEWHERE)  # one of the two has come to this cluster while it played
                 return
             try:
                 if self._known_violations.branch is not self.playhead.main.branch:
@@ -320,10 +348,10 @@ class Player:
         for pane, moment in reversed([*zip(self.playhead.panes, moments, strict=False)]):
             pane.publish(moment, lab, self.guard)
 
-    def _beat(self, count: int) -> None:
+    def _beat(self, number: int) -> None:
         with self._lock:
             for observer in self.playhead.observers:
-                observer.beat(count)
+                observer.beat(number)
 
     def lab_state(self, moments: tuple[RunMoment, ...]) -> LabState:
         """What the frames of all runs have in common."""

@@ -8,12 +8,13 @@ from typing import Any
 from raftcore import Cluster
 from raftcore.challenges import find_challenge
 from raftcore.recipes import RECIPES
-from raftcore.trace.run import Run
+from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.keywords import short_repr
 from widgets.play import commands, share
 from widgets.play.frame import ClipboardText
 from widgets.play.player import Player
+from widgets.text.error_text import violation_text
 
 
 def handle_command(player: Player, data: commands.UiCommand, *, compared: bool = False) -> None:
@@ -75,11 +76,25 @@ def show_from_start(player: Player, cluster: Cluster, name: str) -> None:
 
 def show_run(player: Player, run: Run, at_ms: float, *, playing: bool = True) -> None:
     """Select this run at this moment, and play it if `playing`. A fork that is being made is given up. Raises ConfigError."""
+    require_run(run)
+    run.trace.position_at(at_ms)  # refuses an invalid time and a cluster without a trace, before anything changes
     player.cancel_fork()
     player.dismiss()
     player.seek(lambda: player.playhead.show(run, at_ms))
-    if playing:
-        player.play()
+    (player.play if playing else player.pause)()
+
+
+def open_run(player: Player, run: Run, *, playing: bool) -> None:
+    """Begin a lab on this run. A violation should be looked at first; without one, let time pass if `playing`."""
+    head = player.playhead
+    with head.lock:
+        if head.main.branch.run is not run:  # a view that had this player before has selected another one
+            head.show(run, run.now_ms)
+        shown = head.moments[0]
+        violations = shown.branch.checker.report_at(shown.position, paused=True).violations
+    if violations:
+        player.notice = violation_text(violations[0].violation)
+    (player.play if playing and not violations else player.pause)()
 
 
 PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {

@@ -64,6 +64,12 @@ class Playhead:
         return [*self.main.observers, *self.compared.observers]
 
     @property
+    def clusters(self) -> list[Cluster]:
+        """Those of the runs shown that are clusters. Takes no lock, since other players ask."""
+        panes = self.panes if self.is_comparing else (self.main,)
+        return [cluster for pane in panes if (cluster := pane.branch.cluster) is not None]
+
+    @property
     def shown_ms(self) -> float:
         """The moment shown, in simulated milliseconds."""
         return self.moments[0].at_ms
@@ -191,8 +197,10 @@ class Playhead:
     # ---- forks
 
     def add_fork(self, fork: ForkBuilder) -> Branch:
-        """Select this complete fork, and compare it with its parent; one that takes something back is shown alone."""
+        """Select this complete fork, and compare it with its parent; one that takes something back is shown alone. Raises ControlError."""
         with self.lock:
+            if fork.origin not in self.branches:
+                raise ControlError(f"{fork.origin.name} was deleted while its fork was made")
             if fork.undone:
                 return self._add_undone(fork, fork.undone)
             branch = Branch(next(self._numbers), fork.cluster, fork.origin, fork.at_ms, inherited=len(fork.cluster.given_actions))
@@ -273,13 +281,13 @@ class Playhead:
     def compare(self, run: Run) -> None:
         """Show this run beside the selected one. Raises ConfigError."""
         require_run(run)
+        run.trace.subscribe()  # refuses a cluster without a trace
         with self.lock:
-            self.is_comparing = run is not self.main.branch.run
             self.compared.branch = self._branch_of(run)
+            self.is_comparing = run is not self.main.branch.run
 
     def show(self, run: Run, at_ms: float) -> None:
         """Select this run, shown alone at this moment. Raises ConfigError."""
-        require_run(run)
         with self.lock:
             self.main.branch, self.is_comparing = self._branch_of(run), False
             self.go_to(at_ms)

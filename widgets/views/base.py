@@ -22,7 +22,7 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.pane import FrameObserver
-from widgets.play.player import Player
+from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import handle_command
 from widgets.unsendable import Unsendable
 from widgets.views.shared_models import heartbeat, view_code
@@ -79,7 +79,7 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         if run is not None:
             self._run = _reference(run)
             try:
-                with Uninterrupted():
+                with Uninterrupted(), LIFECYCLE_LOCK:
                     self.follow(Player.of(run))
                     self._register_output()
             except BaseException:  # nobody has this view, so nobody could close it
@@ -117,10 +117,13 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
 
     def close(self) -> None:
         """Remove the view from the browser."""
-        if self._open_count:
-            self._count_open(-self._open_count)
-        self.release()
-        super().close()
+        if self.comm is None:  # closed already; the garbage collector calls this in any thread, which must not wait for the lock
+            return
+        with LIFECYCLE_LOCK:
+            if self._open_count:
+                self._count_open(-self._open_count)
+            self.release()
+            super().close()
 
     @abstractmethod
     def view_state(self, frame: Frame) -> ViewState:
@@ -190,7 +193,9 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         if not isinstance(content, dict) or not isinstance(content.get("type"), str):
             return
         if content["type"] in ("OpenView", "CloseView"):
-            self._count_open(1 if content["type"] == "OpenView" else -1)
+            with LIFECYCLE_LOCK:
+                if self.comm is not None:  # a cell may have closed it since the message came
+                    self._count_open(1 if content["type"] == "OpenView" else -1)
             return
         try:
             self._handle(content)

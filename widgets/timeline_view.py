@@ -1,7 +1,5 @@
 """The timeline of a run: who led in which term, what was committed, what was broken, and what clients asked for."""
 
-from functools import partial
-
 from IPython.display import DisplayHandle, display
 
 from raftcore.trace.run import Run
@@ -71,9 +69,9 @@ class Timeline(View):
         }
 
     def handle_locally(self, command: UiCommand) -> bool:
-        if command["type"] != "OpenFigure" or self._player is None:
+        if command["type"] != "OpenFigure" or (player := self._player) is None:
             return False
-        self._player.guard(partial(self._show_figure, self._player.playhead.main.branch.run))
+        player.guard(lambda: self._show_figure(player.playhead.main.branch.run))
         return True
 
     def reserve_figure(self) -> None:

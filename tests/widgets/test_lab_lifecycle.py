@@ -14,12 +14,14 @@ from raftcore.vocabulary.errors import ConfigError, ControlError
 from widgets import Lab, Ring, cell_outputs, predict, try_it
 from widgets.dock_pane import dock_pane
 from widgets.play.pacer import ThreadPacer
+from widgets.play.pane import FrameObserver
 from widgets.play.player import Player, _players
 from widgets.play.player_commands import handle_command
 from widgets.prediction_widget import PredictionWidget
 from widgets.views.base import View
 from widgets.views.shared_models import _models
 from widgets.views.static_output import StaticOutput
+from widgets.views.transport.transport_bar import TransportBar
 
 QUESTION = "Who can win the election?"
 
@@ -186,7 +188,35 @@ def test_a_run_that_is_refused_changes_nothing(cluster: Cluster, call: Callable[
     assert (lab.playing, head.is_comparing, [branch.run for branch in head.branches]) == (True, False, [cluster])
 
 
+def test_a_view_that_fails_at_the_end_does_not_keep_its_lab_from_closing(cluster: Cluster, caplog: pytest.LogCaptureFixture):
+    class Broken(FrameObserver):
+        def end(self, reason: str) -> None:
+            raise ZeroDivisionError("a mistake of ours")
+
+    lab = Lab(cluster)
+    lab._player.attach(Broken())
+    lab.close()
+    assert not lab._player.is_running
+    assert "a mistake of ours" in caplog.text
+
+
+def test_a_closed_lab_ignores_a_click_on_its_figure(cluster: Cluster):
+    lab = Lab(cluster)
+    lab.close()
+    lab._timeline._on_message(None, {"type": "OpenFigure"}, None)  # `send` would only log an error
+    assert lab.notice == ""
+
+
 # ---- a lab that nobody sees
+
+
+def test_time_stops_with_the_last_bar_since_no_other_view_can_pause_it(cluster: Cluster):
+    player, bars = Ring(cluster)._player, [TransportBar(cluster), TransportBar(cluster)]
+    send(bars[0], "PlayRun")
+    bars[0].close()
+    assert player.playing
+    bars[1].close()
+    assert not player.playing
 
 
 @pytest.fixture

@@ -89,11 +89,11 @@ class Pane:
         self.observers = [other for other in self.observers if other is not observer]
         self._unserved = [other for other in self._unserved if other is not observer]
 
-    def end(self, reason: str) -> None:
-        """Tell all observers why no frame will follow, and forget them."""
+    def end(self, reason: str, guard: Callable[[Callable[[], None]], None]) -> None:
+        """Tell all observers why no frame will follow, and forget them. `guard` calls each."""
         observers, self.observers = self.observers, []
         for observer in observers:
-            observer.end(reason)
+            guard(partial(observer.end, reason))
 
     def attach(self, observer: FrameObserver) -> None:
         """Send the latest frame to this observer, with all its recent events, and from now on every frame."""

@@ -277,7 +277,7 @@ class Player:
                 if is_free and self._playhead is not None:
                     self.guard(self.publish)
                 for pane in self._playhead.panes if self._playhead else ():
-                    pane.end(reason)
+                    pane.end(reason, self.guard)
             finally:
                 if is_free:
                     self._lock.release()

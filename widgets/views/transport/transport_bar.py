@@ -86,6 +86,13 @@ class TransportBar(View):
             self._confirmed = None
             player.note_shown(False)
 
+    def release(self) -> None:
+        """Leave the player, and pause it unless it has another bar: other views can't stop time, and don't notice a closed tab."""
+        player = self._player
+        super().release()
+        if player and not player.closed and not any(isinstance(other, TransportBar) for other in player.playhead.observers):
+            player.note_shown(False)
+
     @property
     def is_behind(self) -> bool:
         """Whether the browser still has to draw many frames. While a cell runs, the kernel may not learn of it."""

@@ -72,7 +72,8 @@ class Uninterrupted:
                 return self
             self._outer = _holding
         try:
-            for number in compress(SIGNALS, map(callable, map(_signal.getsignal, SIGNALS))):  # those with a handler in Python
+            # The signals with a handler in Python. With an `if` in the loop, IPython can't show an interrupt that comes at its end.
+            for number in compress(SIGNALS, map(callable, map(_signal.getsignal, SIGNALS))):
                 self._handlers[number] = _signal.getsignal(number)
                 _signal.signal(number, self._handle_signal)
             self._block, _holding = block, self

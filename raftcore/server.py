@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from itertools import groupby
 from math import inf
+from typing import final
 
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, ProposeConfChange, Ready, Saved, SnapshotReady, Stimulus
@@ -75,7 +76,7 @@ class Server:
         self.reports_applied = True
         """Whether there is an event for each applied entry. These take as long as applying the entries."""
 
-        self.inbox: deque[Stimulus] = deque(maxlen=MAX_INBOX)  # arrived during a sync or a pause
+        self._inbox: deque[Stimulus] = deque(maxlen=MAX_INBOX)
         self._unsaved = bool(disk.names())  # written data is not synced; recovery writes, unless the disk is new
         self._syncing = False
         self._held: list[Ready] = []  # wait for the next sync
@@ -98,7 +99,7 @@ class Server:
             return
         self.alive = False
         leader_state = self.node.state.leader_state
-        was_asked = (leader_state and leader_state.change) or any(isinstance(it, ProposeConfChange) for it in self.inbox)
+        was_asked = (leader_state and leader_state.change) or any(isinstance(it, ProposeConfChange) for it in self._inbox)
         if was_asked and self._emit:
             self._emit(MembershipChangeEnded(self._clock.now_ms, self.id, f"{self.id} has stopped; ask the next leader"))
 
@@ -111,15 +112,21 @@ class Server:
         self.paused = False
         self._go_on()
 
+    @property
+    def inbox(self) -> deque[Stimulus]:
+        """What waits for the disk or for the end of a pause. The network drops messages while it has its `maxlen`."""
+        return self._inbox
+
+    @final
     def is_full(self) -> bool:
         """Whether new messages are dropped, because too many wait."""
-        return len(self.inbox) == self.inbox.maxlen
+        return len(self._inbox) == self._inbox.maxlen
 
     def receive(self, stimulus: Stimulus) -> None:
         """Process a stimulus, or queue it while the disk syncs or the server is paused."""
         if self._syncing or self.paused:
             if not self.is_full():
-                self.inbox.append(stimulus)
+                self._inbox.append(stimulus)
             return
         node = self.node
         ready = node.step(stimulus, self._clock.now_ms)
@@ -132,7 +139,7 @@ class Server:
     def time_out(self) -> None:
         """Let the election timer run out now, before the messages that wait for the disk are processed."""
         if self._syncing:
-            self.inbox.appendleft(DeadlineReached())
+            self._inbox.appendleft(DeadlineReached())
         else:
             self.receive(DeadlineReached())
 
@@ -188,7 +195,7 @@ class Server:
         elif ready.apply or ready.reads:
             self._carry_out(ready)
         elif ready.send:
-            send = self._send
+            send = self._send  # Python calls a local variable faster than a field
             send(self.id, ready.send)
 
     def hold(self, ready: Ready) -> None:
@@ -283,7 +290,7 @@ class Server:
         if self._unsaved:
             self._unsaved, self._syncing = False, True
             self._wal.sync(self._disk_synced)
-        left_over = self.inbox and not self._syncing  # after an error in a rule
+        left_over = self._inbox and not self._syncing  # after an error in a rule
         wake_ms = self._clock.now_ms if left_over else self._deadline_ms
         if wake_ms < self._wake_ms:
             self._wake_at(wake_ms)
@@ -310,7 +317,7 @@ class Server:
     def _wake(self, at_ms: float) -> None:
         if at_ms != self._wake_ms:  # replaced by an earlier wake-up
             return
-        if at_ms < self._deadline_ms and not self.inbox:  # the deadline has moved
+        if at_ms < self._deadline_ms and not self._inbox:  # the deadline has moved
             self._wake_at(self._deadline_ms)
         else:
             self._wake_ms = inf
@@ -333,12 +340,12 @@ class Server:
             for ready in held:
                 self._carry_out(ready)
             self._process_ready(self.node.step(Saved(), now_ms))
-        if len(self.inbox) > 1:
-            batched = batch_requests(self.inbox)
-            self.inbox.clear()
-            self.inbox += batched
-        while self.inbox and self.alive:
-            self._process_ready(self.node.step(self.inbox.popleft(), now_ms))
+        if len(self._inbox) > 1:
+            batched = batch_requests(self._inbox)
+            self._inbox.clear()
+            self._inbox += batched
+        while self._inbox and self.alive:
+            self._process_ready(self.node.step(self._inbox.popleft(), now_ms))
         if self._deadline_ms <= now_ms and self.alive:
             self._process_ready(self.node.step(DeadlineReached(), now_ms))
 

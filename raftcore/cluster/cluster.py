@@ -387,7 +387,7 @@ class Cluster:
         not at `through`, which may be a deposed leader.
         """
         command = parse_command(command) if isinstance(command, str) else command
-        operation = self._simulation.act_now(actions.Submit(0.0, client, command, through))
+        operation = self.act_now(actions.Submit(0.0, client, command, through))
         assert operation is not None  # a Submit that is not refused always begins one
         return operation
 

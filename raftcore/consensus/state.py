@@ -329,7 +329,7 @@ class NodeState:
     def emit_progress(self, follower: ServerId) -> None:
         """Emit what this leader now knows of a follower."""
         progress = self.progress[follower]
-        self.events.append(ProgressChanged(self.now_ms, self.id, follower, progress.next_index, progress.match_index, progress.state))
+        self.emit(ProgressChanged(self.now_ms, self.id, follower, progress.next_index, progress.match_index, progress.state))
 
 
 def log_base(snapshot: Snapshot | None, bootstrap: Configuration) -> tuple[Index, Term, Configuration]:

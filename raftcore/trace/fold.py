@@ -141,14 +141,11 @@ def _with_new_transfer_deadline(server: ServerView, event: ev.ConfigChanged) -> 
 
 def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
     """A membership change goes to the leader of the highest term that is not paused."""
-    if type(event.action) is not ChangeMembership:
+    leaders = [it for it in view.leaders if not it.paused] if type(event.action) is ChangeMembership else []
+    if not leaders:
         return replace(view, at_ms=event.at_ms)
-    term = max((leader.current_term for leader in view.leaders if not leader.paused), default=None)
-    return replace(view, at_ms=event.at_ms, change_term=term)
-
-
-def _membership_change_ended(view: ClusterView, event: ev.MembershipChangeEnded) -> ClusterView:
-    return replace(view, at_ms=event.at_ms, change_term=None)
+    leader = max(leaders, key=lambda server: server.current_term)
+    return replace(view, at_ms=event.at_ms, servers={**view.servers, leader.id: replace(leader, changes_membership=True)})
 
 
 def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
@@ -173,7 +170,6 @@ FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
     ev.LinkChanged: _link_changed,
     ev.ConfigChanged: _config_changed,
     ev.Acted: _acted,
-    ev.MembershipChangeEnded: _membership_change_ended,
     ev.Invoked: _invoked,
     ev.Completed: _completed,
 }

@@ -28,7 +28,8 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
     )
     if server.role is not Role.LEADER:
         return begun
-    return replace(begun, progress=Map(), quorum_heard_ms=None, lease_until_ms=None, reads=Map(), answered=Map(), transfer=None)
+    begun = replace(begun, progress=Map(), quorum_heard_ms=None, lease_until_ms=None, reads=Map(), answered=Map())
+    return replace(begun, transfer=None, changes_membership=False)
 
 
 def _leader_recognized(server: ServerView, event: ev.LeaderRecognized) -> ServerView:
@@ -141,6 +142,10 @@ def _quorum_heard(server: ServerView, event: ev.QuorumHeard) -> ServerView:
     return replace(server, quorum_heard_ms=event.sent_ms, lease_until_ms=event.lease_until_ms)
 
 
+def _membership_change_ended(server: ServerView, _event: ev.MembershipChangeEnded) -> ServerView:
+    return replace(server, changes_membership=False)
+
+
 def _transfer_started(server: ServerView, event: ev.TransferStarted) -> ServerView:
     return replace(server, transfer=event)
 
@@ -238,6 +243,7 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.TimerSet: _timer_set,
     ev.QuorumHeard: _quorum_heard,
     ev.ConfigurationChanged: _configuration_changed,
+    ev.MembershipChangeEnded: _membership_change_ended,
     ev.TransferStarted: _transfer_started,
     ev.TransferEnded: _transfer_ended,
     ev.ReadStarted: _read_started,

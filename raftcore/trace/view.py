@@ -81,6 +81,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     reads: reads that wait for a heartbeat round, by client and sequence number.
     answered: while reads wait, the latest round that each follower has answered.
     transfer: the leadership transfer in progress, or None.
+    changes_membership: whether this leader was asked for a membership change that has not ended; known only in simulated runs.
     snapshots: the latest one, and earlier ones that a crash may restore.
     clock_rate: milliseconds that its clock counts for each simulated one.
     disk: None if it was never changed.
@@ -114,6 +115,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     reads: Map[tuple[ClientId, int], ReadStarted] = Map()
     answered: Map[ServerId, int] = Map()
     transfer: TransferStarted | None = None
+    changes_membership: bool = False
     clock_rate: float = 1.0
     disk: DiskState | None = None
     damage: str = ""
@@ -154,7 +156,6 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     pending: the command that each client waits for.
     completed: the latest results, oldest first.
     largest_snapshot_bytes: the size of the largest snapshot so far, which a leader may still be sending.
-    change_term: the term whose leader was asked for a membership change that has not ended; None without one.
 
     The order of a Map differs between processes: sort what is shown.
     """
@@ -169,7 +170,6 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     pending: Map[ClientId, OperationView] = Map()
     completed: tuple[Completed, ...] = ()
     largest_snapshot_bytes: int = 0
-    change_term: Term | None = None
 
     @property
     def leader(self) -> ServerId | None:

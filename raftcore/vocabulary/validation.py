@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from msgspec import UNSET
-from msgspec.structs import astuple, replace
+from msgspec.structs import astuple, fields, replace
 
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action
@@ -318,7 +318,7 @@ _CHECKS: Mapping[type, Callable[[Any], dict[str, Any]]] = {
 
 ACTION_TYPES = frozenset(Action.__args__)
 
-_NAME_FIELDS = {kind: {"server", "source", "target", "client", "through"}.intersection(kind.__struct_fields__) for kind in ACTION_TYPES}
+_NAME_FIELDS = {kind: [field.name for field in fields(kind) if field.type in (str, str | None)] for kind in ACTION_TYPES}
 
 
 # ---- paths

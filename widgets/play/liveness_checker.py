@@ -11,10 +11,13 @@ from raftcore.checks.liveness.overdue import PAST_SAMPLES, overdue
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Submit
-from raftcore.vocabulary.events import Acted, Event, Halted
+from raftcore.vocabulary.events import Acted, Crashed, Event, Halted, LinkChanged, Paused, Restarted, Resumed, TransferStarted
 
 MAX_VIEWS = 4 * PAST_SAMPLES
 """Earlier views that are cached for the next frames."""
+
+FAULTS = frozenset({Crashed, Halted, LinkChanged, Paused, Restarted, Resumed, TransferStarted})
+"""Events after which the time limits begin again. The trace of a live cluster has these, and no actions."""
 
 
 class LivenessChecker:
@@ -22,14 +25,14 @@ class LivenessChecker:
 
     def __init__(self, run: Run) -> None:
         self._run = run
-        self._done_ms: list[float] = []  # of actions other than a client's command, and of servers that halted
+        self._done_ms: list[float] = []  # of FAULTS, and of actions other than a client's command
         self._views: dict[float, ClusterView] = {}
 
     def absorb(self, events: Sequence[Event]) -> None:
         """Read the next events."""
         for event in events:
             kind = type(event)
-            if (kind is Acted and type(event.action) is not Submit) or kind is Halted:  # type: ignore[attr-defined]  # Acted has an action
+            if (kind is Acted and type(event.action) is not Submit) or kind in FAULTS:  # type: ignore[attr-defined]  # Acted has an action
                 self._done_ms.append(event.at_ms)
 
     def overdue_at(self, view: ClusterView) -> NotConverged | None:

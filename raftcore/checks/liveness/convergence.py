@@ -119,10 +119,15 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
             return NotConverged(
                 "behind", f"{server.id} has applied index {server.last_applied}, but the log of {name} ends at {last_index}"
             )
+    return unfinished_change(leader)
+
+
+def unfinished_change(leader: ServerView) -> NotConverged | None:
+    """The membership change that this leader has yet to end; None if there is none."""
     if leader.configuration.is_joint:
-        return NotConverged("joint configuration", f"{name} still needs two majorities: the joint configuration has not ended (§6)")
-    if view.change_term == leader.current_term:
-        return NotConverged("membership change", f"{name} has neither completed nor given up the membership change (thesis 4.2.1)")
+        return NotConverged("joint configuration", f"{leader.id} still needs two majorities: the joint configuration has not ended (§6)")
+    if leader.changes_membership:
+        return NotConverged("membership change", f"{leader.id} has neither completed nor given up the membership change (thesis 4.2.1)")
     return None
 
 

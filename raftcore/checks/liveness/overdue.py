@@ -3,6 +3,8 @@
 from collections.abc import Callable, Iterator
 from itertools import chain, pairwise, takewhile
 
+from msgspec.structs import replace
+
 from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
@@ -13,6 +15,7 @@ from raftcore.checks.liveness.convergence import (
     check_convergence,
     convergence_limit_ms,
     snapshot_ms,
+    unfinished_change,
     works_off_backlog,
 )
 from raftcore.checks.liveness.eligible_leaders import (
@@ -31,6 +34,9 @@ from raftcore.vocabulary.config import Config
 
 PAST_SAMPLES = 8
 """The number of earlier moments to look at: a condition that never held in them counts as missing all the time."""
+
+CATCH_UP_TIMEOUTS = 120
+"""Election timeouts for which a leader may wait for new servers: 10 rounds of up to 10 timeouts and a heartbeat each (thesis 4.2.1)."""
 
 ViewAt = Callable[[float], ClusterView]
 """Returns the view at a time in simulated milliseconds, or shortly before it."""
@@ -54,6 +60,7 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
     if all_healthy(now, config) and not has_disruptive_server(now, config):
         is_early = now.at_ms - since_ms < wait_ms + snapshot_ms(now, config)
         missing = _not_converged(now, before, wait_ms, view_at, is_early) or _no_stable_leader(now, wait_ms, view_at)
+        missing = missing or _no_step_of_change(now, since_ms, config, view_at)
         why = "there was no fault"
     else:
         eligible = eligible_leaders(now, config) if guarantees_leader(config) and eligible_leaders(before, config) else ()
@@ -106,6 +113,23 @@ def _no_stable_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotC
     return NotConverged("no stable leader", f"no leader has stayed: the term has risen from {risen[-1][1]} to {risen[0][0]}")
 
 
+def _no_step_of_change(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt) -> NotConverged | None:
+    """A membership change whose leader takes no step after its latest configuration was committed, also while clients send commands."""
+    leader = now.servers[now.leader] if now.leader else None
+    missing = unfinished_change(leader) if leader else None
+    if leader is None or missing is None:
+        return None
+    may_catch_up = leader.configuration.learners and not leader.configuration.is_joint
+    then_ms = now.at_ms - convergence_limit_ms(config) - (CATCH_UP_TIMEOUTS * config.election_timeout_ms[1] if may_catch_up else 0.0)
+    if then_ms < since_ms:
+        return None
+    before = view_at(then_ms)
+    then = before.servers.get(leader.id)
+    if then is None or (then.current_term, then.configuration_index) != (leader.current_term, leader.configuration_index):
+        return None
+    return missing if then.configuration_index <= then.commit_index and not works_off_backlog(before, now, config) else None
+
+
 def _no_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotConverged | None:
     if any(view.leader for view in chain([now], _past_views(now, wait_ms, view_at))):
         return None
@@ -129,16 +153,24 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
         if is_overdue and not works_off_backlog(view_at(counted_from_ms), now, config):
             what = f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command {operation.sequence_num}"
             return NotConverged("unanswered", f"{client} {what}", ANSWERED)
-    last = now.completed[-1] if now.completed else None
-    if last is None or last.ok is not None or last.latency_ms < config.client_limit_ms:
+    return _gave_up(now, since_ms, config, exactly_at)
+
+
+def _gave_up(now: ClusterView, since_ms: float, config: Config, exactly_at: ViewAt) -> NotConverged | None:
+    """The latest client that has given up, if it had time for an answer."""
+    last = next((it for it in reversed(now.completed) if it.ok is None and it.latency_ms >= config.client_limit_ms), None)
+    if last is None or not _reaches_all_servers(now, config, last.client):
         return None
-    began_ms = last.at_ms - last.latency_ms
-    settled_ms = since_ms + 2 * config.election_timeout_ms[1]  # a transfer, during which commands are refused, has ended by then
-    if began_ms < settled_ms or (began_ms < due_ms and not _has_led_since(exactly_at(began_ms), now)):
+    counted_from_ms = last.at_ms - last.latency_ms
+    if counted_from_ms < since_ms + convergence_limit_ms(config):  # no leader was guaranteed yet, so only the second half counts
+        counted_from_ms = max(last.at_ms - last.latency_ms / 2, since_ms + 2 * config.election_timeout_ms[1])  # after any transfer
+        left_ms = last.at_ms - counted_from_ms - config.client_retry_ms
+        if left_ms < 1 or not _has_led_since(exactly_at(counted_from_ms), now):
+            return None
+        config = replace(config, client_limit_ms=left_ms)
+    if not can_answer_in_time(config, len(now.servers)) or not _has_time_to_find_leader(now, config):
         return None
-    if not _reaches_all_servers(now, config, last.client) or not _has_time_to_find_leader(now, config):
-        return None
-    if works_off_backlog(exactly_at(began_ms), exactly_at(last.at_ms), config):
+    if works_off_backlog(exactly_at(counted_from_ms), exactly_at(last.at_ms), config):
         return None
     return NotConverged("unanswered", f"{last.client} gave up on its command {last.sequence_num} after {last.latency_ms:,.0f} ms", ANSWERED)
 

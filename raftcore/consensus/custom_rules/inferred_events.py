@@ -12,18 +12,24 @@ from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
 from raftcore.vocabulary.events import (
     Event,
     LeaderRecognized,
+    MembershipChangeEnded,
     ProgressChanged,
     RoleChanged,
     SnapshotInstalled,
     SnapshotTaken,
+    TransferEnded,
     VoteCounted,
     VoteGranted,
 )
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.persistent_state import Snapshot
 
 
 class ReportedState(NamedTuple):
-    """The part of the state that events describe. progress: next_index, match_index and state of each follower."""
+    """The part of the state that events describe. progress: next_index, match_index and state of each follower.
+
+    wanted, target: of a leader's membership change and transfer in progress.
+    """
 
     role: Role
     term: Term
@@ -33,13 +39,17 @@ class ReportedState(NamedTuple):
     leader_id: ServerId | None
     snapshot: Snapshot | None
     progress: list[tuple[ServerId, Index, Index, FollowerState]]
+    wanted: Configuration | None
+    target: ServerId | None
 
 
 def reported_state(me: NodeState) -> ReportedState:
     """The current values."""
     progress = [(follower, it.next_index, it.match_index, it.state) for follower, it in me.progress.items()]
     votes, pre_votes = frozenset(me.votes), frozenset(me.pre_votes)
-    return ReportedState(me.role, me.current_term, me.voted_for, votes, pre_votes, me.leader_id, me.snapshot, progress)
+    change, transfer = (me.leader_state.change, me.leader_state.transfer) if me.leader_state else (None, None)
+    wanted, target = change.wanted if change else None, transfer.target if transfer else None
+    return ReportedState(me.role, me.current_term, me.voted_for, votes, pre_votes, me.leader_id, me.snapshot, progress, wanted, target)
 
 
 def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> None:
@@ -62,6 +72,8 @@ def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> 
         if event not in known:
             me.emit(event)
     _emit_snapshot(me, before.snapshot, emitted)
+    if me.leader_state:  # the end of a leadership emits these itself
+        _emit_ends(me, before, now, emitted)
     me.emit_transfer_result()
 
 
@@ -82,6 +94,15 @@ def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None
         me.emit(SnapshotInstalled(me.now_ms, me.id, index, term, me.log.last_index > index, snapshot.data))
     else:
         me.emit(SnapshotTaken(me.now_ms, me.id, index, term, len(snapshot.data)))
+
+
+def _emit_ends(me: NodeState, before: ReportedState, now: ReportedState, emitted: int) -> None:
+    """Emit that the rule has ended a membership change or a transfer by assigning None, unless it has emitted that."""
+    kinds = set(map(type, me.events[emitted:]))
+    if before.wanted and not now.wanted and MembershipChangeEnded not in kinds:
+        me.emit(MembershipChangeEnded(me.now_ms, me.id, "" if me.configuration == before.wanted else "a custom rule has ended it"))
+    if before.target and not now.target and TransferEnded not in kinds:
+        me.emit(TransferEnded(me.now_ms, me.id, before.target, done=False))
 
 
 def _after_latest_role(events: list[Event], emitted: int) -> int:

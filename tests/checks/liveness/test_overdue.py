@@ -143,7 +143,8 @@ def test_waiting_client_is_overdue_after_its_time_limit(now: ClusterView, is_ove
     assert found(now) == (NotConverged("unanswered", sentence, ANSWERED) if is_overdue else None)
 
 
-SETTLED_MS = 2 * CONFIG.election_timeout_ms[1]
+TWO_ATTEMPTS_MS = 6 * 2 * CONFIG.delay_ms[1] + 8 * CONFIG.sync_ms
+EARLIEST_MS = 2 * CONFIG.election_timeout_ms[1] + CONFIG.client_retry_ms + TWO_ATTEMPTS_MS
 GAVE_UP = Completed(DUE_MS + CONFIG.client_limit_ms, "C1", 4, Set("x", "1"), None, None, 0, 9, CONFIG.client_limit_ms)
 
 
@@ -152,15 +153,15 @@ GAVE_UP = Completed(DUE_MS + CONFIG.client_limit_ms, "C1", 4, Set("x", "1"), Non
     [
         (GAVE_UP, {}, True),
         (replace(GAVE_UP, ok=True), {}, False),
-        (replace(GAVE_UP, at_ms=SETTLED_MS + GAVE_UP.latency_ms), {}, True),
-        (replace(GAVE_UP, at_ms=SETTLED_MS + GAVE_UP.latency_ms - 1), {}, False),
+        (replace(GAVE_UP, at_ms=EARLIEST_MS + 1), {}, True),
+        (replace(GAVE_UP, at_ms=EARLIEST_MS), {}, False),
         (replace(GAVE_UP, latency_ms=GAVE_UP.latency_ms - 1), {}, False),
         (GAVE_UP, {("C1", "S2"): CUT}, False),
     ],
-    ids=["gave up", "answered", "began early under this leader", "began too early", "ended early", "a cut link"],
+    ids=["gave up", "answered", "just had time under this leader", "had too little time", "ended early", "a cut link"],
 )
 def test_client_that_gave_up_is_overdue(last: Completed, links: dict[tuple[str, str], Link], is_overdue: bool) -> None:
-    missing = found(view(completed=(replace(GAVE_UP, client="C2", ok=True), last), links=links))
+    missing = found(view(completed=(last, replace(GAVE_UP, client="C2", ok=True)), links=links))
     sentence = f"for {WAIT_MS:,.0f} ms there was no fault, but C1 gave up on its command 4 after 10,000 ms"
     assert missing == (NotConverged("unanswered", sentence, ANSWERED) if is_overdue else None)
 
@@ -175,7 +176,7 @@ def test_command_of_a_cluster_that_had_not_converged_counts_only_after_the_time_
     then: ClusterView, early_ms: float, is_overdue: bool
 ) -> None:
     now = view(completed=(replace(GAVE_UP, at_ms=GAVE_UP.at_ms - early_ms),))
-    assert (found(now, lambda at_ms: then if at_ms <= DUE_MS else now) is not None) is is_overdue
+    assert (found(now, lambda at_ms: then if at_ms <= DUE_MS + CONFIG.client_limit_ms / 2 else now) is not None) is is_overdue
 
 
 @pytest.mark.parametrize(

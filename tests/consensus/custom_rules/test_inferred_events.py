@@ -23,7 +23,7 @@ from raftcore.modelcheck import Bounds, explore
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.events import MessageSent, TransferEnded, VoteGranted
+from raftcore.vocabulary.events import MembershipChangeEnded, MessageSent, TransferEnded, VoteGranted
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
 
@@ -254,3 +254,47 @@ def test_literal_step_5_of_append_entries_is_accepted(seed, monkeypatch):
 
 def test_commit_index_lowered_in_another_way_is_found():
     assert run_seed(0, Rules(answer_append_entries=step_5_that_lowers), wanted="Monotonic Commit").failure
+
+
+# ---- membership changes and transfers
+
+
+def end_change_by_assignment(me: NodeState) -> None:
+    leader_state = me.leader_state
+    if leader_state and leader_state.change and me.configuration == leader_state.change.wanted:
+        leader_state.change = None
+    else:
+        RAFT.advance_change(me)
+
+
+def drop_change(me: NodeState) -> None:
+    if me.leader_state:
+        me.leader_state.change = None
+
+
+@pytest.mark.parametrize(
+    "rule, why", [(end_change_by_assignment, ""), (drop_change, "a custom rule has ended it"), (partial(RAFT.advance_change), "")]
+)
+def test_change_that_is_assigned_none_ends_once(rule, why: str) -> None:
+    cluster = Cluster(3, rules=Rules(advance_change=rule))
+    cluster.run_for(1_000)
+    cluster.add_server()
+    cluster.run_for(1_000)
+    assert [event.why for event in cluster.trace if isinstance(event, MembershipChangeEnded)] == [why]
+    assert not any(server.changes_membership for server in cluster.view.servers.values())
+
+
+def drop_transfer(me: NodeState) -> None:
+    if me.leader_state:
+        me.leader_state.transfer = None
+
+
+@pytest.mark.parametrize("rule", [drop_transfer, partial(RAFT.advance_transfer)])
+def test_transfer_that_is_assigned_none_ends_once(rule) -> None:
+    cluster = Cluster(3, rules=Rules(advance_transfer=rule))
+    leader = cluster.run_until_elected()
+    target = next(name for name in cluster.server_ids if name != leader)
+    cluster.crash(target)
+    cluster.transfer_leadership(target)
+    cluster.run_for(1_000)
+    assert [(event.target, event.done) for event in cluster.trace if isinstance(event, TransferEnded)] == [(target, False)]

@@ -9,10 +9,13 @@ from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.bugs.availability import never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import answer_limit_ms, convergence_limit_ms
 from raftcore.consensus import election
+from raftcore.consensus.membership_change import advance_change
 from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.events import Acted
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
 from widgets.play.frame import Frame
+from widgets.play.liveness_checker import LivenessChecker
 from widgets.play.run_checker import RunChecker
 from widgets.views.checks.checks_panel import ChecksPanel
 
@@ -268,10 +271,12 @@ def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
     assert "but C1 has waited since 0 ms for an answer to its command 1." in sign(cluster)
 
 
-def test_a_command_that_is_refused_soon_after_the_start_is_overdue() -> None:
+@pytest.mark.parametrize("at_ms", [0, 500, 1_000])
+def test_a_command_that_is_refused_soon_after_the_start_is_overdue(at_ms: float) -> None:
     cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything))
-    cluster.run_for(1_000)
+    cluster.run_for(at_ms)
     assert cluster.client("C1").set("x", "1").ok is None
+    assert cluster.client("C1").get("x").ok
     assert "C1 gave up on its command 1" in sign(cluster)
 
 
@@ -279,10 +284,60 @@ def take_no_step(me: NodeState) -> None:
     pass
 
 
-@pytest.mark.parametrize("rules, is_overdue", [(Rules(advance_change=take_no_step), True), (Rules(), False)])
-def test_a_membership_change_that_never_ends_is_overdue(rules: Rules, is_overdue: bool) -> None:
-    cluster = Cluster(3, rules=rules)
+def stay_joint(me: NodeState) -> None:
+    if not me.configuration.is_joint:
+        advance_change(me)
+
+
+def promote_nobody(me: NodeState) -> None:
+    if not me.configuration.learners:
+        advance_change(me)
+
+
+@pytest.mark.parametrize("with_commands", [False, True])
+@pytest.mark.parametrize(
+    "rule, sentence, waits",
+    [
+        (take_no_step, "has neither completed nor given up the membership change", 2),
+        (promote_nobody, "has neither completed nor given up the membership change", 5),
+        (stay_joint, "the joint configuration has not ended", 2),
+        (advance_change, "", 2),
+    ],
+)
+def test_a_membership_change_that_never_ends_is_overdue(
+    rule: Callable[[NodeState], None], sentence: str, waits: int, with_commands: bool
+) -> None:
+    cluster = Cluster(3, rules=Rules(advance_change=rule))
     cluster.run_for(1_000)
+    cluster.change_membership(["S1", "S2", "S3", cluster.create_server(), cluster.create_server()])
+    while cluster.now_ms < waits * WAIT_MS:
+        if with_commands:
+            cluster.submit("C1", "SET x 1")
+        cluster.run_for(90)
+    assert sentence in sign(cluster) if sentence else not sign(cluster)
+    assert not sign(cluster, WAIT_MS)
+
+
+def test_an_old_leader_does_not_end_the_change_of_a_new_one() -> None:
+    cluster = Cluster(5, rules=Rules(advance_change=take_no_step))
+    old = cluster.run_until_elected()
+    cluster.run_for(500)
     cluster.add_server()
+    cluster.pause(old)
+    cluster.run_for(2_000)
+    cluster.change_membership(cluster.server_ids)
+    cluster.resume(old)
     cluster.run_for(2 * WAIT_MS)
-    assert ("has neither completed nor given up the membership change" in sign(cluster)) is is_overdue
+    assert "has neither completed nor given up" in sign(cluster)
+
+
+def test_faults_count_without_their_actions_as_in_a_live_cluster() -> None:
+    cluster = Cluster(3)
+    for name in cluster.server_ids:
+        cluster.crash(name)
+    cluster.run_for(2 * WAIT_MS)
+    for name in cluster.server_ids:
+        cluster.restart(name)
+    checker = LivenessChecker(cluster)
+    checker.absorb([event for event in cluster.trace if type(event) is not Acted])
+    assert checker.overdue_at(cluster.view) is None

@@ -42,6 +42,7 @@ _VERBS: dict[str, type[KeyCommand]] = {
 _TYPES = ("invoke", "ok", "fail", "info")
 _WITH_RESULT = ((Append, "ok"), (Cas, "fail"))
 """The outcomes whose `:result` is the key's value. In others, a Jepsen test may keep anything under this name."""
+_NEMESIS, _TIMED_OUT = Keyword("nemesis"), Keyword("timed-out")
 _MALFORMED = "is not a line of a history"
 MAX_SHOWN = 80
 """The number of characters of a line that an error shows."""
@@ -84,7 +85,7 @@ def read_kv(path: str | Path) -> tuple[Operation, ...]:
 
 
 def read_jepsen(path: str | Path, *, failed_cas_is_evidence: bool = False) -> tuple[Operation, ...]:
-    """Like `read_edn`, for the log of a Jepsen test, or for its `history.txt`. Lines of other loggers are ignored too."""
+    """Like `read_edn`, for the log of a Jepsen test, or for its `history.txt`. Other messages are ignored too."""
     history = _History(check_path(path), _LOG_FORM, failed_cas_is_evidence)
     history.absorb_log()
     return history.operations()
@@ -100,6 +101,7 @@ class _History:
         self._waiting: dict[str, int] = {}  # by process: the place of its unanswered call
         self._key_types: dict[str, type] = {}  # by text: the type that had this text
         self._value_types: dict[str, type] = {}
+        self._has_keys: bool | None = None  # None before the first call
         self._place = 0
 
     def operations(self) -> tuple[Operation, ...]:
@@ -155,7 +157,7 @@ class _History:
     def _absorb(self, op: Any) -> None:
         """Take in a call or an outcome. Operations of the nemesis are ignored."""
         fields = {key.name: value for key, value in op.items()} if isinstance(op, dict) else {}
-        if isinstance(fields.get("process"), Keyword):
+        if fields.get("process") == _NEMESIS:
             return
         self._place += 1
         self._apply(self._parse(fields))
@@ -185,7 +187,7 @@ class _History:
 
     def _parse(self, op: dict[str, Any]) -> _JepsenOp:
         process, kind, verb = op.get("process"), op.get("type"), op.get("f")
-        if type(process) is not int or not isinstance(kind, Keyword) or kind.name not in _TYPES or not isinstance(verb, Keyword):
+        if type(process) not in (int, Keyword) or not isinstance(kind, Keyword) or kind.name not in _TYPES or not isinstance(verb, Keyword):
             raise _MalformedError(_MALFORMED)
         if verb.name == "txn":
             raise _MalformedError("is a transaction; only operations on one key are supported")
@@ -193,7 +195,10 @@ class _History:
             raise _MalformedError(f"has the unknown operation {shortened(verb)}")
         command = _VERBS[verb.name]
         key, value = self._key_and_value(op, command)
-        if isinstance(value, Keyword) or (value is None and kind.name in ("fail", "info")):
+        if kind.name == "invoke":
+            self._check_keys(key is not None)
+        key = REGISTER_KEY if key is None else key
+        if value == _TIMED_OUT or (isinstance(value, Keyword | NoneType) and kind.name in ("fail", "info")):
             if kind.name == "ok":
                 raise _MalformedError(_MALFORMED)
             return _JepsenOp(str(process), kind.name, command)  # an outcome with a reason, such as :timed-out
@@ -205,14 +210,20 @@ class _History:
         has_result = (command, kind.name) in _WITH_RESULT and type(op.get("result", UNSET)) in (str, int, float, NoneType)
         return _JepsenOp(str(process), kind.name, asked, self._held(op["result"]) if has_result else UNSET)
 
-    def _key_and_value(self, op: dict[str, Any], command: type[KeyCommand]) -> tuple[str, Any]:
+    def _check_keys(self, has_key: bool) -> None:
+        """Either all calls have a key or none. Otherwise a key is where it is not looked for, and the verdict would be wrong."""
+        if self._has_keys not in (None, has_key):
+            raise _MalformedError(f"has {'a' if has_key else 'no'} key, unlike the calls before it")
+        self._has_keys = has_key
+
+    def _key_and_value(self, op: dict[str, Any], command: type[KeyCommand]) -> tuple[str | None, Any]:
         value = op.get("value")
         if "key" in op:
             return self._as_text(op["key"], self._key_types), value
         key, inner = _pair(value) or (None, None)
-        if key is not None and (command is not Cas or isinstance(inner, tuple | Keyword)):
+        if key is not None and (command is not Cas or isinstance(inner, tuple) or self._has_keys):
             return self._as_text(key, self._key_types), inner
-        return REGISTER_KEY, value
+        return None, value
 
     def _command(self, command: type[KeyCommand], key: str, value: Any) -> KeyCommand:
         if command is Get:
@@ -276,6 +287,9 @@ _HEADERS = (
 _BEGINS = [re.compile(rf"\s* {header} (?P<rest>.*)", re.VERBOSE | re.DOTALL) for header in _HEADERS]
 _OPERATION = re.compile(r"(\d+|:[\w-]+) \s+ :(invoke|ok|fail|info) \s", re.VERBOSE)
 _CLIENT_OPERATION = re.compile(r"(?<!\S) \d+ \s+ :(invoke|ok|fail|info) \s", re.VERBOSE)
+_OPERATION_LOGGERS = ("jepsen.util", "jepsen.print")
+_OTHER_MESSAGE = re.compile(r"[A-Za-z] (?! .* \s:(invoke|ok|fail|info)\b )", re.VERBOSE)
+"""What these loggers write besides operations, such as "Waiting for port 2379"."""
 _FIELDS = ("process", "type", "f", "value")
 
 
@@ -284,12 +298,13 @@ def _in_log(line: str, is_continuation: bool) -> _Op | None:
     match = next(filter(None, (begin.match(line) for begin in _BEGINS)), None)
     rest = match["rest"] if match else line  # history.txt has operations only
     if not _OPERATION.match(rest):
-        is_cut_off = match["logger"] == "jepsen.util" and match["level"] == "INFO" if match else _CLIENT_OPERATION.search(line)
+        has_operations = match and match["logger"] in _OPERATION_LOGGERS and match["level"] == "INFO"
+        is_cut_off = has_operations and not _OTHER_MESSAGE.match(rest) if match else _CLIENT_OPERATION.search(line)
         if is_cut_off or not (match or is_continuation):  # a continuation is a stack trace, for example
             raise _MalformedError(_MALFORMED)
         return None
-    if rest.startswith(":"):
-        return {Keyword("process"): Keyword("nemesis")}
+    if rest.split(maxsplit=1)[0] == str(_NEMESIS):  # its value need not be EDN
+        return {Keyword("process"): _NEMESIS}
     values = _first_values(rest)
     if len(values) != len(_FIELDS):
         raise _MalformedError(_MALFORMED)

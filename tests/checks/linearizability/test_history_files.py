@@ -107,7 +107,7 @@ def test_read_kv_reads_an_empty_value_as_an_absent_key(write: Write) -> None:
     "lines, why",
     [
         (("0 :invoke :write",), "line 1: .* is not a line of a history; a line is INFO jepsen.util - PROCESS"),
-        (("0 :invoke :write 1", "hello"), "line 2: .*hello' is not a line"),
+        (("0 :invoke :write 1", "zero :ok :write 1"), "line 2: .*zero.* is not a line"),
         (("0 :invoke :append nil",), "line 1: .*is not a line"),
         (("0 :invoke :cas 1",), "line 1: .*is not a line"),
         (("0 :invoke :read nil", "0 :ok :read :timed-out"), "line 2: .*is not a line"),

@@ -10,6 +10,7 @@ from pathlib import Path
 from secrets import token_hex
 
 _SUFFIX = ".saving"
+_RANDOM_BYTES = 8
 _ANY_WRITE = stat.S_IWUSR | stat.S_IWGRP | stat.S_IWOTH
 LEFT_AFTER_S = 3_600
 """Age after which a temporary file is considered left over by a killed process."""
@@ -23,7 +24,7 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
     it was.
     """
     target = file_to_replace(Path(path))
-    made = target.parent / f"{_beginning(target)}{token_hex(8)}{_SUFFIX}"
+    made = target.parent / f"{_beginning(target)}{token_hex(_RANDOM_BYTES)}{_SUFFIX}"
     try:
         try:
             _save(target, made, write)
@@ -39,14 +40,19 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
 
 def _save(target: Path, made: Path, write: Callable[[Path], object]) -> None:
     made.touch(exist_ok=False)
-    with suppress(OSError):  # there is no old file, or the file system has no permissions, as on a memory stick
-        made.chmod(stat.S_IMODE(target.stat().st_mode))  # before anybody else could read what is written
+    copy_permissions(target, made)
     _remove_left(target, made)
     write(made)
     with made.open("rb+") as file:
         os.fsync(file.fileno())
     made.replace(target)
     sync_directory(target.parent)
+
+
+def copy_permissions(target: Path, made: Path) -> None:
+    """Give a new file the permissions of the one that it will replace. Call it before anything is written that others could read."""
+    with suppress(OSError):  # there is no old file, or the file system has no permissions, as on a memory stick
+        made.chmod(stat.S_IMODE(target.stat().st_mode))
 
 
 def file_to_replace(path: Path) -> Path:
@@ -78,7 +84,7 @@ def _remove(made: Path) -> None:
 def _remove_left(target: Path, made: Path) -> None:
     """Remove left-over temporary files of this target. `made` provides the current time of that file system."""
     now_s = made.stat().st_mtime
-    for left in target.parent.glob(f"{escape(_beginning(target))}*{_SUFFIX}"):
+    for left in target.parent.glob(f"{escape(_beginning(target))}{'[0-9a-f]' * (2 * _RANDOM_BYTES)}{_SUFFIX}"):
         with suppress(OSError):  # another process has removed it, or owns it
             if now_s - left.stat().st_mtime > LEFT_AFTER_S:
                 left.unlink()

@@ -104,8 +104,8 @@ def test_directory_is_synced_after_the_rename(tmp_path: Path, monkeypatch):
 
 def test_left_over_temporary_files_are_removed(tmp_path: Path):
     path = tmp_path / "run[1].json"
-    left, fresh = tmp_path / f".{path.name}.a1b2c3d4.saving", tmp_path / f".{path.name}.fresh.saving"
-    other, users = tmp_path / ".run1.json.x.saving", tmp_path / f".{path.name}.old"
+    left, fresh = tmp_path / f".{path.name}.{'a1' * 8}.saving", tmp_path / f".{path.name}.{'b2' * 8}.saving"
+    other, users = tmp_path / f".run1.json.{'c3' * 8}.saving", tmp_path / f".{path.name}.notes.saving"
     for file in (left, fresh, other, users):
         file.write_text("half")
     for file in (left, other, users):

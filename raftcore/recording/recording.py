@@ -1,5 +1,6 @@
 """`Recording`, the data of a run as tables and files."""
 
+import os.path
 import warnings
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
@@ -261,23 +262,24 @@ class Recording:
     def load(cls, path: str | Path) -> "Recording":
         """Read a recording, or the events of an unfinished one. Raises FileError, ConfigError and OSError.
 
-        Warns if there is a later, unfinished recording to the same path.
+        Warns if there is a later, unfinished recording to the same path, and if a power loss has left a hole in an unfinished one.
         """
         place = check_path(path)
         name, part = str(path), part_path(place)
+        has_part = os.path.isfile(part)  # noqa: PTH113  # Path.is_file raises if the suffix makes the name too long
         try:
             data = place.read_bytes()
         except FileNotFoundError:
-            if not part.exists():
+            if not has_part:
                 raise
             raise FileNotFoundError(f"{name} was never finished; Recording.load({str(part)!r}) has its events") from None
-        if part.exists() and part.stat().st_mtime_ns >= place.stat().st_mtime_ns:
+        if has_part and part.stat().st_mtime_ns >= place.stat().st_mtime_ns:
             later = f"Recording.load({str(part)!r}) has its events; otherwise remove it"
             warnings.warn(f"{name} is an earlier run; there is a later, unfinished recording to this path. {later}", stacklevel=2)
         return _from_bytes(data, name)
 
     def stream_to(self, path: str | Path) -> RecordingStream:
-        """Write the run to a file while it goes on, until the stream is closed. A crash loses at most the last second.
+        """Write the run to a file while it goes on, until the stream is closed. A crash of the process loses at most the last second.
 
         Until then the events are in `path` + ".part", which `load` reads too. Raises FileError if that file exists, ConfigError if `path`
         is no path, and OSError.

@@ -24,7 +24,7 @@ from zlib import crc32
 import pyarrow as pa
 from msgspec.structs import replace
 
-from raftcore.atomic_files import file_to_replace
+from raftcore.atomic_files import copy_permissions, file_to_replace
 from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.parquet_file import Header, read_unchecked
@@ -44,6 +44,8 @@ PART = ".part"
 _HEAD = struct.Struct("<8sQII")
 """The header of a frame: MAGIC, the length and the checksum of the data, and a checksum of these three in all frames so far."""
 _CHECKED_BYTES = _HEAD.size - 4
+SECTOR_BYTES = 512
+"""The smallest unit that a disk writes completely or not at all."""
 
 
 def part_path(path: str | Path) -> Path:
@@ -76,6 +78,7 @@ class RecordingStream:
             with Uninterrupted():
                 self._file = self._create_part()
                 created = True
+                copy_permissions(self.path, self.part)
                 self.flush()
                 self._thread.start()
                 atexit.register(self._close_at_exit)
@@ -186,9 +189,12 @@ class RecordingStream:
 
 
 def _advice_for(part: Path) -> str:
-    with part.open("rb") as file:
-        head = file.read(_HEAD.size)
-    if len(head) < _HEAD.size and is_part_file(head, part.name):
+    """What to do with a `.part` file that is in the way."""
+    try:
+        frames, _ = _complete_frames(part.read_bytes(), part.name)
+    except FileError:
+        return "a damaged recording, or another kind of file. Remove it, or choose another path"
+    if not frames:
         return "an unfinished recording without any events. Remove it, unless it has just been started"
     save = f"Recording.load({str(part)!r}).save(…)"
     return f"an unfinished recording. Save its events with {save} and remove it, unless it is still being written"
@@ -202,29 +208,50 @@ class Chunk(NamedTuple):
 
 
 def is_part_file(data: bytes, name: str) -> bool:
-    """Whether a file consists of frames. It may be empty or incomplete if its name ends with .part."""
-    return data.startswith(MAGIC) or (name.endswith(PART) and MAGIC.startswith(data))
+    """Whether a file consists of frames. If its name ends with .part, its beginning may be missing or zeros."""
+    return data.startswith(MAGIC) or (name.endswith(PART) and MAGIC.startswith(data[: len(MAGIC)].rstrip(b"\0")))
 
 
-def from_part_file(data: bytes, name: str) -> tuple[pa.Table, Header]:
-    """The columns of all complete frames, and the latest header. Raises FileError."""
+def _complete_frames(data: bytes, name: str) -> tuple[list[bytes], bool]:
+    """The data of each frame before the first incomplete one, and whether that one has a hole. Raises FileError."""
     data = data.rstrip(b"\0")  # a power failure can leave these instead of the last frame, whose own end is no zero
-    tables, header, start, checksum_before = [], None, 0, 0
-    while len(data) - start >= _HEAD.size:
+    frames: list[bytes] = []
+    start, checksum_before = 0, 0
+    while (body := start + _HEAD.size) <= len(data):
         mark, length, checksum, head_checksum = _HEAD.unpack_from(data, start)
         if mark != MAGIC or crc32(data[start : start + _CHECKED_BYTES], checksum_before) != head_checksum:
+            if _has_hole(data, start, body):
+                return frames, True
             raise FileError(f"{name} is damaged: there is no frame at byte {start:,}, or not the one that was written there")
-        start, checksum_before = start + _HEAD.size, head_checksum
-        frame = data[start : start + length]
+        frame = data[body : body + length]
         if len(frame) < length:
             break  # the process ended while it wrote this frame
         if crc32(frame) != checksum:
-            raise FileError(f"{name} is damaged: the frame at byte {start:,} has a wrong checksum")
+            if _has_hole(data, start, body + length):
+                return frames, True
+            raise FileError(f"{name} is damaged: the frame at byte {body:,} has a wrong checksum")
+        frames.append(frame)
+        start, checksum_before = body + length, head_checksum
+    return frames, False
+
+
+def _has_hole(data: bytes, start: int, end: int) -> bool:
+    """Whether a sector of this frame did not reach the disk before a power loss. The first may have the end of the frame before."""
+    sectors = range(start - start % SECTOR_BYTES, end, SECTOR_BYTES)
+    return any(not data[max(sector, start) : sector + SECTOR_BYTES].strip(b"\0") for sector in sectors)
+
+
+def from_part_file(data: bytes, name: str) -> tuple[pa.Table, Header]:
+    """The columns of all complete frames, and the latest header. Raises FileError. Warns if the frames end at a hole."""
+    frames, has_hole = _complete_frames(data, name)
+    tables, header = [], None
+    for frame in frames:
         table, header = read_unchecked(frame, name, is_part=True)
         tables.append(table)
-        start += length
     if header is None:
         raise FileError(f"{name} is an unfinished recording without any events; it can be removed")
+    if has_hole:
+        warnings.warn(f"{name} has a hole of zeros, as after a power loss; it is loaded only up to {header.now_ms:,g} ms", stacklevel=4)
     table = pa.concat_tables(tables).unify_dictionaries().combine_chunks()
     check_columns(table, header.now_ms, name)
     with damage_as_file_error(name):

@@ -1,7 +1,9 @@
 """The file of an unfinished recording: which frames it has, that it is loaded only with these, and what happens if it is removed."""
 
+import stat
 import subprocess
 import sys
+from itertools import accumulate
 from pathlib import Path
 
 import pytest
@@ -78,3 +80,47 @@ Cluster(seed=2).recording.stream_to(sys.argv[1])
 def test_a_stream_that_was_given_up_does_not_replace_a_later_run_at_exit(tmp_path):
     subprocess.run([sys.executable, "-c", CELL_RUN_AGAIN, tmp_path / "run.parquet"], cwd=ROOT, check=True)
     assert Recording.load(tmp_path / "run.parquet").scenario.seed == 2
+
+
+def test_a_part_file_has_the_permissions_of_the_file_that_it_will_replace(tmp_path):
+    path = tmp_path / "run.parquet"
+    path.touch(0o600)
+    with Cluster().recording.stream_to(path) as stream:
+        assert stat.S_IMODE(stream.part.stat().st_mode) == stat.S_IMODE(path.stat().st_mode)
+
+
+def test_a_recording_whose_name_leaves_no_room_for_the_suffix_is_loaded(tmp_path):
+    path = tmp_path / ("a" * 255)
+    with pytest.raises(FileNotFoundError):
+        Recording.load(path)
+    Cluster(seed=3).recording.save(path)
+    assert Recording.load(path).scenario.seed == 3
+
+
+@pytest.mark.parametrize("whole_frames", [1, 3])
+@pytest.mark.parametrize("sector", [0, 1, 5])
+def test_the_frames_before_a_hole_are_loaded_with_a_warning(tmp_path, whole_frames, sector):
+    frames = frames_of(tmp_path, 1)
+    data, start = b"".join(frames), list(accumulate(map(len, frames)))[whole_frames - 1]
+    end = (start // streaming_file.SECTOR_BYTES + sector + 1) * streaming_file.SECTOR_BYTES
+    begin = max(start, end - streaming_file.SECTOR_BYTES)
+    path = tmp_path / "left.part"
+    path.write_bytes(data[:begin] + bytes(end - begin) + data[end:])
+    with pytest.warns(UserWarning, match=r"left\.part has a hole of zeros, .* only up to 0 ms"):
+        assert len(Recording.load(path).scenario.actions) == whole_frames - 1
+
+
+@pytest.mark.parametrize("kept, zeros", [(500, 0), (500, 9_000), (0, 9_000)])
+def test_nobody_is_told_to_save_the_events_of_an_incomplete_first_frame(tmp_path, kept, zeros):
+    part = tmp_path / "left.part"
+    part.write_bytes(frames_of(tmp_path, 1)[0][:kept] + bytes(zeros))
+    with pytest.raises(FileError, match="an unfinished recording without any events"):
+        Recording.load(part)
+    with pytest.raises(FileError, match="an unfinished recording without any events"):
+        Cluster().recording.stream_to(tmp_path / "left")
+
+
+def test_nobody_is_told_to_save_the_events_of_another_kind_of_file(tmp_path):
+    (tmp_path / "run.parquet.part").write_bytes(b"PAR1, as a browser leaves it after half a download")
+    with pytest.raises(FileError, match="already exists: a damaged recording, or another kind of file"):
+        Cluster().recording.stream_to(tmp_path / "run.parquet")

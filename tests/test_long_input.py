@@ -1,5 +1,6 @@
-"""An error names what was wrong with an input, and does not repeat all of it."""
+"""Long inputs take little memory. An error names what was wrong with one, and does not repeat all of it."""
 
+import tracemalloc
 from collections.abc import Callable
 from pathlib import Path
 
@@ -8,7 +9,8 @@ import pytest
 from raftcore import Cluster, Config, Scenario
 from raftcore.checks.linearizability.history_files import read_edn
 from raftcore.vocabulary.custom_rule import CustomRule
-from raftcore.vocabulary.errors import RaftLabError
+from raftcore.vocabulary.errors import FileError, RaftLabError
+from raftcore.vocabulary.initial_logs import LONGEST_LOG
 
 LONG = "x" * 100_000
 CALL = "{:process 0, :type :invoke, :f :write, :value 1}"
@@ -50,3 +52,19 @@ def test_so_does_that_of_a_history(name: str, tmp_path: Path) -> None:
     with pytest.raises(RaftLabError, match="line") as caught:
         read_edn(path)
     assert len(str(caught.value)) < 1_500
+
+
+def test_an_initial_log_of_many_terms_takes_little_memory() -> None:
+    text = changed('"logs": {}', f'"logs": {{"S1": "{" ".join(map(str, range(1, 5_000)))}"}}')
+    tracemalloc.start()
+    try:
+        Scenario.from_json(text)
+        assert tracemalloc.get_traced_memory()[1] < 200 * len(text)
+    finally:
+        tracemalloc.stop()
+
+
+def test_an_initial_log_has_a_limit() -> None:
+    Scenario(size=3, seed=1, logs={"S1": "1 " * LONGEST_LOG})
+    with pytest.raises(FileError, match=r"the log of S1 is too long: .* at most 10,000 entries"):
+        Scenario.from_json(changed('"logs": {}', f'"logs": {{"S1": "{"1 " * (LONGEST_LOG + 1)}"}}'))

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from itertools import pairwise
 
-from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
+from raftcore.vocabulary.basic_types import Index, ServerId, Term, is_server_name
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import MAX_COUNT
 from raftcore.vocabulary.errors import ConfigError
@@ -12,6 +12,9 @@ from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.scalars import as_int
 
 EXAMPLE = '{"S1": "1 1 4", "S2": "1 1"}'
+
+LONGEST_LOG = 10_000
+"""In entries. Each takes two bytes in a file, which may come from anybody, and hundreds in memory."""
 
 FIGURE_7: Mapping[ServerId, str] = {
     "S1": "1 1 1 4 4 5 5 6 6 6",
@@ -62,7 +65,9 @@ def _terms_of(name: object, log: object, size: int) -> list[Term]:
     if not is_server_name(name) or int(str(name)[1:]) > size:
         servers = "S1" if size == 1 else f"S1 to S{size}"
         raise ConfigError(f"logs has a log of {short_repr(name)}, and the cluster has {servers}; a larger size gives it more servers")
-    words = log.split() if isinstance(log, str) else [""]
+    words = log.split(maxsplit=LONGEST_LOG) if isinstance(log, str) else [""]
+    if len(words) > LONGEST_LOG:
+        raise ConfigError(f"the log of {name} is too long: a run can start with at most {LONGEST_LOG:,} entries in each log")
     if not all(word.isascii() and word.isdecimal() and len(word) <= 13 and 0 < int(word) <= MAX_COUNT for word in words):
         raise ConfigError(f'the log of {name}, {short_repr(log)}, must be the terms of its entries, from 1 on, for example "1 1 4"')
     terms = list(map(int, words))
@@ -75,16 +80,21 @@ def _terms_of(name: object, log: object, size: int) -> list[Term]:
 
 
 def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:
-    """Raise ConfigError if two leaders must have appended the entries of one term."""
-    first: dict[Term, tuple[ServerId, list[Term]]] = {}  # by term: a server with entries of this term, and the log before them
+    """Raise ConfigError if two leaders must have appended the entries of one term.
+
+    It is enough to compare the index and the term of the entry before a term's first one, since earlier terms were checked before.
+    """
+    first: dict[Term, tuple[ServerId, Index, Term]] = {}  # by term: a server with entries of this term, and the entry before them
     for name, log in logs.items():
-        for term in dict.fromkeys(log):
-            before = log[: log.index(term)]
-            other, other_before = first.setdefault(term, (name, before))
-            if before != other_before:
+        for prev_index, (prev_term, term) in enumerate(pairwise([0, *log])):
+            if term == prev_term:
+                continue
+            other, other_index, other_term = first.setdefault(term, (name, prev_index, prev_term))
+            if (prev_index, prev_term) != (other_index, other_term):
                 raise ConfigError(
-                    f"{other} and {name} have different logs before their first entry of term {term}: {_describe(other_before)} and "
-                    f"{_describe(before)}. One leader appends all entries of a term, after its own log (§5.2, §5.3)"
+                    f"{other} and {name} have different logs before their first entry of term {term}: "
+                    f"{_describe(logs[other][:other_index])} and {_describe(log[:prev_index])}. "
+                    "One leader appends all entries of a term, after its own log (§5.2, §5.3)"
                 )
 
 

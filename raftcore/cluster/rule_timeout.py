@@ -199,6 +199,10 @@ class Watchdog:
         if call.has_timer:
             self.stop_timer()
 
+    def is_in_rule(self) -> bool:
+        """Whether this thread executes a custom rule."""
+        return get_ident() in self._calls
+
     def interrupt(self) -> None:
         """Raise RuleTimeout if the rule in this thread has timed out; for signal handlers."""
         call = self._calls.get(get_ident())

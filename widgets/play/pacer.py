@@ -18,9 +18,6 @@ Tick: TypeAlias = Callable[[bool], float | None]
 LOCK_RELEASE_S = 0.0002
 """Pause after each call: a lock that is taken again at once is never free for another thread."""
 
-STOP_TIMEOUT_S = 5.0
-"""How long `join` waits at most: a rule of a student may never return."""
-
 
 class Pacer(Protocol):
     """Runs one Tick until that returns None."""
@@ -32,7 +29,7 @@ class Pacer(Protocol):
         """Call the function as soon as possible. May be called from any thread."""
 
     def join(self) -> None:
-        """Wait until the last call has ended, at most STOP_TIMEOUT_S."""
+        """Wait until the last call has ended."""
 
 
 def start_pacer(tick: Tick) -> Pacer:
@@ -61,7 +58,7 @@ class ThreadPacer:
     def join(self) -> None:
         """Wait for the thread, unless this is called from it."""
         if current_thread() is not self._thread:
-            self._thread.join(STOP_TIMEOUT_S)
+            self._thread.join()
 
     def _run(self) -> None:
         woken = False

@@ -10,19 +10,19 @@ Rules
     - Other players may show the same cluster, but only one plays it: the one that was started last. A pause stops them all.
     - Commands and notebook cells act from any thread, between two slices. After `pause` has returned, no time passes.
     - Locks are taken in this order: LIFECYCLE_LOCK, the playhead's, the cluster's. The playhead's is held for a slice, for a frame, and by
-      whatever changes what is shown. Nobody holds those of two playheads.
+      whatever changes what is shown. Nobody holds those of two playheads. Every slice ends, since custom rules have a timeout.
 
 Misuse
     - A command that is refused or fails becomes the notice, and the lab continues. So does an error of a view.
     - A closed player ignores commands and raises ControlError for everything else.
 """
 
+from _thread import RLock
 from collections.abc import Callable, Sequence
 from itertools import count
-from threading import RLock
 
 from raftcore import Cluster
-from raftcore.cluster.rule_thread import reentrant_in_rules
+from raftcore.cluster.rule_timeout import WATCHDOG
 from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
@@ -30,7 +30,7 @@ from widgets.play.commands import ClusterCommand, Question
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, take_back
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
 from widgets.play.known_violations import KnownViolations
-from widgets.play.pacer import STOP_TIMEOUT_S, start_pacer
+from widgets.play.pacer import start_pacer
 from widgets.play.pane import FrameObserver, Pane, RunMoment
 from widgets.play.playhead import Playhead
 from widgets.play.questions import OpenQuestion
@@ -60,7 +60,6 @@ class Player:
     def __init__(self, run: Run) -> None:
         self._root: Run | None = run
         self._playhead: Playhead | None = Playhead(run)
-        self._lock = self._playhead.lock
         self.playing, self.speed = False, DEFAULT_SPEED
         self.notice = self.confirmation = ""
         self.closed = self._resumes_when_shown = False
@@ -88,6 +87,11 @@ class Player:
         if self._playhead is None:
             raise ControlError(CLOSED)
         return self._playhead
+
+    @property
+    def _lock(self) -> RLock:
+        head = self._playhead
+        return head.lock if head else RLock()
 
     @property
     def cluster(self) -> Cluster:
@@ -133,11 +137,8 @@ class Player:
             self.notice = notice
         self.playing = self._resumes_when_shown = False
         self._pacer.wake()
-        lock = reentrant_in_rules(self._lock)
-        with Uninterrupted():
-            if lock.acquire(timeout=STOP_TIMEOUT_S):
-                self.playing = self._resumes_when_shown = False  # `note_shown` may have had the lock
-                lock.release()
+        with self._lock:
+            self.playing = self._resumes_when_shown = False  # `note_shown` may have had the lock
 
     def note_shown(self, shown: bool) -> None:
         """Pause while no browser shows the run. Time goes on afterwards, unless somebody has called `play` or `pause` since."""
@@ -253,7 +254,7 @@ class Player:
                 self.close()
 
     def close(self, reason: str = "") -> None:
-        """Stop for good, and release the run. When this returns, the pacer has ended.
+        """Stop for good, and release the run. When this returns, the pacer has ended, unless a custom rule calls this.
 
         reason: shown by the views, over a last frame; "": they are shown nothing more, as when the kernel ends.
         """
@@ -265,22 +266,18 @@ class Player:
                 del _players[self._root]
             self.closed = True
         self._pacer.wake()
-        self._pacer.join()
+        if not WATCHDOG.is_in_rule():  # the pacer may wait for that rule
+            self._pacer.join()
         self._known_violations, self._latest, self._forks = KnownViolations(), (), Forks()
         self._playhead = self._root = self._open_question = None
 
     def _end_views(self, reason: str) -> None:
-        """Send the last frame, except while a rule does not return, and the reason. No frame follows, also if a fork is being made."""
-        with Uninterrupted():
-            is_free = self._lock.acquire(timeout=STOP_TIMEOUT_S)
-            try:
-                if is_free and self._playhead is not None:
-                    self.guard(self.publish)
-                for pane in self._playhead.panes if self._playhead else ():
+        """Send the last frame and the reason. No frame follows, also if a fork is being made."""
+        with self._lock, Uninterrupted():
+            if (head := self._playhead) is not None:
+                self.guard(self.publish)
+                for pane in head.panes:
                     pane.end(reason, self.guard)
-            finally:
-                if is_free:
-                    self._lock.release()
 
     # ---- the pacer's thread
 
@@ -292,7 +289,7 @@ class Player:
         schedule.update(woken, self.speed if self.playing else 0.0)
         self.advance(schedule.take_slice_ms())
         self.guard(lambda: self._forks.advance(self._lock, self._add_fork))
-        head = self._playhead  # None if `close` could not wait for this tick
+        head = self._playhead  # None if a rule has closed the player
         if head and schedule.take_frame() and not any(observer.is_behind for observer in head.main.observers):
             self.guard(self._publish_if_changed)
         beat = schedule.take_heartbeat()

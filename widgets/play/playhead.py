@@ -8,7 +8,7 @@ from contextlib import suppress
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.cluster.rule_thread import reentrant_in_rules
+from raftcore.cluster.rule_timeout import WATCHDOG
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
@@ -50,8 +50,11 @@ class Playhead:
 
     @property
     def lock(self) -> RLock:
-        """Held by each method that reads or changes several fields; a player holds it for longer. A rule may call these methods, too."""
-        return reentrant_in_rules(self._lock)
+        """Held by each method that reads or changes several fields; a player holds it for longer.
+
+        A custom rule gets a free one, since the player may hold this one and wait for the rule, or for the rule's cluster.
+        """
+        return RLock() if WATCHDOG.is_in_rule() else self._lock
 
     @property
     def panes(self) -> tuple[Pane, Pane]:

@@ -1,5 +1,6 @@
 """Closes the widgets of a notebook cell when the cell runs again."""
 
+from collections.abc import Callable
 from typing import Any, Protocol
 
 from IPython.core.getipython import get_ipython
@@ -38,6 +39,13 @@ def unregister_output(output: Closable) -> None:
 def all_outputs() -> list[Closable]:
     """All registered outputs."""
     return [output for _, outputs in list(_outputs.values()) for output in outputs]
+
+
+def call_after_cells(callback: Callable[[object], None]) -> None:
+    """Call this with the result of each cell from now on; once, however often it is given."""
+    shell = get_ipython()
+    if shell is not None and callback not in shell.events.callbacks["post_run_cell"]:
+        shell.events.register("post_run_cell", callback)
 
 
 def has_kernel() -> bool:

@@ -90,6 +90,8 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         runs = CompareLayout(player, run_layout(RunTitle().follow(player), ring, VBox([logs, stores])))
         self._player.attach(runs)
         drawer = make_drawer(player)
+        self._picture = StaticOutput(self._static_svg, "The lab")
+        player.attach(self._picture)
         rows = [
             Box([bar, ForkTree().follow(player)]),
             Box([narration, status], "rl-lab-narration"),
@@ -216,7 +218,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         self._cells.add(cell)
         if cell_outputs.has_kernel():  # JupyterLab shows the first line of a collapsed output, so that is no markup
             display({"text/html": f'{DOCKED_TEXT}\n<span class="rl-docked"></span>', "text/plain": DOCKED_TEXT}, raw=True)
-            self._display_picture(view)
+            self._picture.display(view)
             self._timeline.reserve_figure()
         return self
 
@@ -255,27 +257,8 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         display(super()._repr_mimebundle_() | {"text/plain": NO_KERNEL_TEXT}, raw=True)
         if not self._closed:
             self._is_hidden = False
-            self._display_picture(self._player.playhead.view)
+            self._picture.display(self._player.playhead.view)
         self._timeline.reserve_figure()
-
-    def _display_picture(self, view: ClusterView) -> None:
-        """Display a static picture, and update it until this cell runs again."""
-        picture = StaticOutput(self._static_svg, "The lab", view)
-        cell, execution = cell_outputs.current_execution()
-        with LIFECYCLE_LOCK:
-            self._player.attach(picture)
-            if cell is not None:
-                cell_outputs.register_output(_PictureInCell(self._player, picture), ("picture", cell), execution)
-
-
-class _PictureInCell:
-    """Ends the updates of a picture when its cell runs again (cell_outputs.py)."""
-
-    def __init__(self, player: Player, picture: StaticOutput) -> None:
-        self._player, self._picture = player, picture
-
-    def close(self) -> None:
-        self._player.detach(self._picture)
 
 
 class _LabInCell:

@@ -36,7 +36,7 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
         self._choices = Choices(model_path)
         self._views = (Ring(available_commands=(*SERVER_CHOICES, *MESSAGE_CHOICES)), LogGrid(), self._choices)
         self._frame_number = 0
-        self._static_output: StaticOutput | None = None
+        self._static_output = StaticOutput(lab_svg, "The model")
         ring, logs, _ = self._views
         KernelHeartbeat(*self._views)
         ring.on_command(self._handle)
@@ -71,9 +71,8 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
         )
         for view in self._views:
             view.show(frame)
-        if self._static_output:
-            self._static_output.show(frame)
-            self._static_output.end("")
+        self._static_output.show(frame)
+        self._static_output.end("")
 
     def close(self) -> None:
         """Remove it from the browser."""
@@ -84,4 +83,4 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
     def _ipython_display_(self) -> None:
         """Display the views and then a static picture, which their style hides while a kernel runs."""
         display(super()._repr_mimebundle_() | {"text/plain": NO_KERNEL_TEXT}, raw=True)
-        self._static_output = StaticOutput(lab_svg, "The model", self.model_path.view)
+        self._static_output.display(self.model_path.view)

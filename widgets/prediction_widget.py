@@ -103,7 +103,7 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         """Display the question and then a static picture, which the question's style hides while a kernel runs."""
         display(super()._repr_mimebundle_() | {"text/plain": repr(self.prediction)}, raw=True)
         if not self.prediction.question.in_words:
-            StaticOutput(moment_svg, "The situation", self.prediction.view)
+            StaticOutput(moment_svg, "The situation").display(self.prediction.view)
 
 
 def situation(prediction: Prediction) -> VBox:

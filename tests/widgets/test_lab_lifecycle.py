@@ -169,7 +169,7 @@ def test_a_cell_that_shows_a_lab_again_and_again_has_one_picture_to_update(clust
     for execution, cell in enumerate("ababa"):
         monkeypatch.setattr(cell_outputs, "current_execution", lambda ids=(cell, str(execution)): ids)
         show(lab)
-    assert sum(isinstance(observer, StaticOutput) for observer in lab._player.playhead.observers) == 2
+    assert sum(isinstance(observer, StaticOutput) for observer in lab._player.playhead.observers) == 1
 
 
 @pytest.mark.parametrize(

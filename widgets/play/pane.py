@@ -36,6 +36,9 @@ class FrameObserver:
     def beat(self, count: int) -> None:
         """Learn once a second that the kernel is alive."""
 
+    def flush(self) -> None:
+        """Finish what it has put off until the next heartbeat."""
+
     def end(self, reason: str) -> None:
         """Learn that no frame will follow, and why."""
 

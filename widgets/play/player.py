@@ -54,6 +54,11 @@ def players_showing(runs: Sequence[Run | None]) -> "list[Player]":
     return [player for player in list(_players.values()) if any(cluster is run for cluster in player.clusters for run in runs)]
 
 
+def paused_players() -> "list[Player]":
+    """Those that let no time pass."""
+    return [player for player in list(_players.values()) if not player.playing]
+
+
 class Player:
     """Plays one run and its forks. speed: simulated milliseconds in a real one. notice: the latest error. confirmation: what was done."""
 
@@ -248,6 +253,7 @@ class Player:
             if (head := self._playhead) is None:
                 return
             with self._lock:
+                self.guard(self._publish_if_changed)  # it keeps its last frame
                 for pane in head.panes:
                     pane.detach(observer)
             if not head.observers:
@@ -331,6 +337,13 @@ class Player:
         with self._lock:
             moments = self.playhead.moments
             self._send(moments, self.lab_state(moments))
+
+    def flush(self) -> None:
+        """Bring all views and their static pictures up to date now."""
+        with self._lock, Uninterrupted():
+            self._publish_if_changed()
+            for observer in self.playhead.observers:
+                observer.flush()
 
     def _publish_if_changed(self) -> None:
         with self._lock:

@@ -68,7 +68,7 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         super().__init__(code=code, heartbeat=shared)
         self._lock = RLock()  # a command of the browser and the player may show frames at once, and views keep data from frame to frame
         self._latest_frame: Frame | None = None
-        self._static_output: StaticOutput | None = None
+        self._static_output = StaticOutput(self.static_svg, type(self).__name__)
         self._callbacks: list[Callable[[UiCommand], None]] = []
         self._watchers: list[Callable[[bool], None]] = []
         self._inputs: object = None  # those of the latest state
@@ -110,8 +110,7 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
 
     def release_trace(self) -> None:
         """Keep no events of the run, which may take much memory, but keep what this view draws."""
-        if self._static_output:
-            self._static_output.end("")
+        self._static_output.end("")
         if self._latest_frame is not None:
             self._latest_frame = replace(self._latest_frame, trace=Trace(()), notable_events=NotableEvents(Trace(())))
 
@@ -147,8 +146,7 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
             if inputs is None or inputs != self._inputs:
                 self.state = dict(self.view_state(frame))
                 self._inputs = inputs
-            if self._static_output:
-                self._static_output.show(frame)
+            self._static_output.show(frame)
 
     def is_due(self, frame: Frame, frames_per_update: int, turn: int = 0) -> bool:
         """Whether to show this frame, for a view that is updated more slowly while the run plays.
@@ -160,8 +158,11 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
     def beat(self, count: int) -> None:
         """Let the browser know that the kernel is alive."""
         self.heartbeat.beat()
-        if self._static_output:
-            self._static_output.beat(count)
+        self._static_output.beat(count)
+
+    def flush(self) -> None:
+        """Update the static picture."""
+        self._static_output.flush()
 
     def end(self, reason: str) -> None:
         """Show this over the last frame."""
@@ -239,7 +240,7 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         assert bundle  # an anywidget always has one
         display(bundle[0] | {"text/plain": NO_KERNEL_TEXT}, metadata=bundle[1], raw=True)
         if self._latest_frame is not None and self.static_svg(self._latest_frame.view):
-            self._static_output = StaticOutput(self.static_svg, type(self).__name__, self._latest_frame.view)
+            self._static_output.display(self._latest_frame.view)
 
 
 class _StandaloneView:

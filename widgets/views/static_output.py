@@ -6,11 +6,13 @@ line of a collapsed output, and that of an SVG is markup.
 
 from collections.abc import Callable
 
-from IPython.display import display
+from IPython.display import DisplayHandle, display
 
 from raftcore.trace.view import ClusterView
+from widgets import cell_outputs
 from widgets.play.frame import Frame
 from widgets.play.pane import FrameObserver
+from widgets.play.player import paused_players
 from widgets.views.svg import output_data
 
 UPDATE_INTERVAL_S = 10
@@ -21,15 +23,23 @@ NO_KERNEL_TEXT = "A live view of a Raft run. It needs a kernel; the picture belo
 
 
 class StaticOutput(FrameObserver):
-    """Displays an SVG, and updates it from the latest frame. `name` is for its text form."""
+    """An SVG that is updated from the latest frame, wherever it was displayed. `name` is for its text form."""
 
-    def __init__(self, draw: Callable[[ClusterView], str], name: str, view: ClusterView) -> None:
+    def __init__(self, draw: Callable[[ClusterView], str], name: str) -> None:
         self._draw = draw
         self._name = name
-        self._handle = display(self._bundle(view), raw=True, display_id=True)
+        self._handle: DisplayHandle | None = None
         self._latest: Frame | None = None
         self._drawn: Frame | None = None
         self._drawn_at = 0
+
+    def display(self, view: ClusterView) -> None:
+        """Display it in the cell that runs. All its outputs have one display id, so one message updates them."""
+        if self._handle is None:
+            self._handle = display(self._bundle(view), raw=True, display_id=True)
+        else:
+            self._handle.display(self._bundle(view), raw=True)
+        cell_outputs.call_after_cells(_flush_paused_players)
 
     def _bundle(self, view: ClusterView) -> dict[str, str]:
         return output_data(self._draw(view), f"{self._name} at {view.at_ms:,.0f} ms")
@@ -41,16 +51,23 @@ class StaticOutput(FrameObserver):
     def beat(self, count: int) -> None:
         """Draw the latest frame: at once if the run is paused, otherwise every UPDATE_INTERVAL_S."""
         if self._latest and (not self._latest.lab.playing or count - self._drawn_at >= UPDATE_INTERVAL_S):
-            self._update()
+            self.flush()
             self._drawn_at = count
 
     def end(self, _reason: str) -> None:
         """Draw the last frame, and keep none."""
-        self._update()
+        self.flush()
         self._latest = self._drawn = None
 
-    def _update(self) -> None:
+    def flush(self) -> None:
+        """Draw the latest frame, unless it is drawn."""
         frame = self._latest
         if self._handle is not None and frame is not None and frame is not self._drawn:
             self._drawn = frame
             self._handle.update(self._bundle(frame.view), raw=True)
+
+
+def _flush_paused_players(_result: object) -> None:
+    """Let the views show what a cell has done. nbconvert ends the kernel after the last cell, before another frame is due."""
+    for player in paused_players():
+        player.guard(player.flush)

@@ -38,7 +38,9 @@ def frame_at(at_ms: float, playing: bool = False, run: int = 1) -> Frame:
 
 
 def static_output() -> StaticOutput:
-    return StaticOutput(lambda view: f"<svg>{view.at_ms}</svg>", "The lab", frame_at(0).view)
+    output = StaticOutput(lambda view: f"<svg>{view.at_ms}</svg>", "The lab")
+    output.display(frame_at(0).view)
+    return output
 
 
 def test_while_a_lab_plays_its_static_picture_is_updated_every_few_seconds(shown: Shown) -> None:

@@ -41,19 +41,22 @@ def test_a_rule_may_use_the_lab_that_plays_it(use: Callable[[Lab], object]):
 @USES
 def test_a_rule_that_a_cell_executes_may_use_a_lab_that_waits_for_the_cluster(use: Callable[[Lab], object]):
     waiting: list[Callable[[], object]] = []
-    cluster, is_locked = cluster_that_calls(waiting), threading.Event()
+    cluster = cluster_that_calls(waiting)
     lab = Lab(cluster, playing=False)
     head = lab._player.playhead
 
     def make_frame() -> None:
-        with head.lock:
-            is_locked.set()
-            with cluster._lock:
-                pass
+        with head.lock, cluster._lock:
+            pass
+
+    def is_locked() -> bool:
+        if is_free := head._lock.acquire(blocking=False):
+            head._lock.release()
+        return not is_free
 
     def use_during_frame() -> None:
         framing.start()
-        assert is_locked.wait(1) or not head._lock.acquire(blocking=False)  # or the player's own frame has the lock
+        wait_until(is_locked)
         use(lab)
 
     framing = threading.Thread(target=make_frame)

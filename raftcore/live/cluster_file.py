@@ -29,6 +29,7 @@ from raftcore.vocabulary.events import Crashed, Halted
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.validation import check_path
 
 FILE_NAME = "cluster.json"
 VERSION = 2
@@ -201,7 +202,7 @@ def create_cluster(
 
     Raises ConfigError or OSError.
     """
-    folder = Path(path).absolute()
+    folder = check_path(path).absolute()
     size = Scenario(size=size, seed=0, config=config).size  # raises ConfigError
     members = size if voters is None else as_int(voters)
     if members is None or not 1 <= members <= size:
@@ -266,7 +267,7 @@ def _make_certificates(folder: Path, names: Sequence[ServerId]) -> None:
 
 def open_cluster(path: str | Path) -> DataDirectory:
     """Read the cluster file of a data directory. Raises ConfigError if there is none, FileError if it is invalid, and OSError."""
-    folder = Path(path).absolute()
+    folder = check_path(path).absolute()
     try:
         text = (folder / FILE_NAME).read_bytes()
     except FileNotFoundError:

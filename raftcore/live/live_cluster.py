@@ -34,7 +34,7 @@ from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.validation import check_action, names_in_action, sorted_names
+from raftcore.vocabulary.validation import check_action, check_path, names_in_action, sorted_names
 
 START_LIMIT_S = 30.0
 STOP_LIMIT_S = 10.0
@@ -71,7 +71,7 @@ class LiveCluster(LiveRun):
             temporary = TemporaryFolder()
             data = temporary.path
         self._remove = finalize(self, _remove_all, self._processes, temporary)  # also if nobody closes it, and at the end of this process
-        self._data = open_or_create(Path(data), size, config, trace, voters)
+        self._data = open_or_create(check_path(data), size, config, trace, voters)
         super().__init__(self._data)
         self._paused: set[ServerId] = set()
         self._started: dict[ServerId, subprocess.Popen[bytes]] = {}  # those that were ready, until their end is seen

@@ -147,3 +147,12 @@ def test_impossible_clusters_are_refused(tmp_path: Path):
         create_cluster(tmp_path / "data", 2, addresses=["127.0.0.1:1", "127.0.0.1:1"])
     with pytest.raises(ConfigError, match="can't have 0 servers"):
         LiveCluster(size=0, data=tmp_path / "data")
+
+
+def test_a_tilde_is_the_home_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    create_cluster("~/one", 1, Config())
+    open_cluster("~/one")
+    LiveCluster(1, data="~/two").close()
+    assert sorted(path.relative_to(tmp_path).as_posix() for path in tmp_path.glob("*/*")) == ["home/one", "home/two"]

@@ -102,6 +102,15 @@ def test_an_operation_of_two_actions_is_interrupted_before_or_after_both(act: Ca
         assert len(cluster.scenario.actions) in (0, 2), f"interrupted at line {line}"
 
 
+def test_an_action_for_later_is_scheduled_in_the_run_and_its_forks_or_in_neither():
+    for line in range(1, lines_of(partial(Cluster(1).act, Crash(5.0, "S1"))) + 1):
+        cluster = Cluster(1)
+        with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
+            cluster.act(Crash(5.0, "S1"))
+        cluster.run_for(10)
+        assert cluster.fork().scenario == cluster.scenario, f"interrupted at line {line}"
+
+
 # ---- a lab
 
 

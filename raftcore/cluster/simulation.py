@@ -260,7 +260,8 @@ class Simulation:
             if action.at_ms < world.now_ms:
                 raise ControlError(f"it is {world.now_ms:g} ms, so nothing can be done at {action.at_ms:g} ms any more")
             if action.at_ms > world.now_ms:
-                return self._give(GivenAction(world.now_ms, action), self._next_order())
+                with Uninterrupted():  # else a fork could take an action that this run never scheduled
+                    return self._give(GivenAction(world.now_ms, action), self._next_order())
             return self._take(action)
 
     def act_now(self, action: Action) -> SubmittedCommand | None:

@@ -1,5 +1,6 @@
 """The transport bar stops time when no browser confirms the frames any more."""
 
+import weakref
 from collections.abc import Iterator
 
 import pytest
@@ -81,3 +82,9 @@ def test_time_passes_without_any_browser():
         (bar,) = (one for one in lab._player.playhead.observers if isinstance(one, TransportBar))
         pass_seconds(bar, 10 * MAX_SILENCE_S)
         assert lab.playing
+
+
+def test_the_end_of_a_run_calls_no_code_in_which_an_interrupt_would_be_lost(shown: Screen):
+    lab, _ = shown
+    lab._player.publish()
+    assert not any(reference.__callback__ for reference in weakref.getweakrefs(lab.run.trace))

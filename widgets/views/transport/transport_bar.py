@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 from typing import cast
-from weakref import WeakKeyDictionary
+from weakref import ref
 
 import traitlets
 
@@ -53,7 +53,8 @@ class TransportBar(View):
 
     def __init__(self, run: Run | None = None) -> None:
         """With a run, a cluster or a recording, the bar controls it; without one it shows what it is given."""
-        self._overviews: WeakKeyDictionary[Trace, Overview] = WeakKeyDictionary()  # of the runs that it has shown
+        # Of the runs that it has shown. A WeakKeyDictionary would run code when a run ends, and lose interrupts there.
+        self._overviews: dict[ref[Trace], Overview] = {}
         self._latest: Overview | None = None  # the one that was sent last
         self._next_number = 0
         self._confirmed: int | None = None  # the latest frame that the browser has confirmed; None while there is no browser
@@ -67,7 +68,8 @@ class TransportBar(View):
             super().show(frame)
 
     def _send_overview(self, frame: Frame) -> None:
-        overview = self._overviews.setdefault(frame.trace, Overview())
+        self._overviews = {trace: known for trace, known in self._overviews.items() if trace() is not None}
+        overview = self._overviews.setdefault(ref(frame.trace), Overview())
         overview.follow(frame.trace, frame.end_ms)
         if frame.lab.playing and overview is self._latest and frame.number < self._next_number:
             return

@@ -279,6 +279,7 @@ class Worker(Generic[Result]):
 
 def _serve(packed: bytes, connection: Connection, cells: dict[str, str]) -> None:
     signal.signal(signal.SIGINT, _interrupt_rule)  # Ctrl-C reaches all processes of a terminal; the parent ends its workers
+    _let_system_exit_with_parent()
     PARENT_CELLS.update(cells)
     sending, working = Lock(), Event()
     load = cache(partial(unpack, packed))
@@ -296,6 +297,20 @@ def _serve(packed: bytes, connection: Connection, cells: dict[str, str]) -> None
 
 def _interrupt_rule(_signal: int, _frame: FrameType | None) -> None:
     WATCHDOG.interrupt()
+
+
+def _let_system_exit_with_parent() -> None:
+    """Let Linux end this process with its parent. No thread can do that while a rule holds the interpreter lock.
+
+    The end of the parent closes a pipe, which then sends SIGIO. PR_SET_PDEATHSIG would already fire when the starting thread ends.
+    """
+    if sys.platform == "linux":
+        import fcntl  # noqa: PLC0415  Windows has no such module
+
+        parent = parent_process()
+        assert parent
+        fcntl.fcntl(parent.sentinel, fcntl.F_SETOWN, os.getpid())
+        fcntl.fcntl(parent.sentinel, fcntl.F_SETFL, os.O_ASYNC)
 
 
 def _exit_with_parent(connection: Connection, sending: Lock, working: Event) -> None:

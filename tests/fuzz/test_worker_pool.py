@@ -3,12 +3,18 @@
 import multiprocessing
 import os
 import re
+import select
+import signal
+import subprocess
+import sys
 from collections.abc import Callable, Generator, Iterator
 from itertools import count
+from pathlib import Path
 from random import Random
 
 import pytest
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from helpers.paths import ROOT
 
 from raftcore.fuzz import worker_pool as worker_pool_module
 from raftcore.fuzz.worker_pool import SEEDS_PER_BATCH, map_seeds
@@ -109,3 +115,27 @@ def test_worker_without_heartbeat_is_killed_and_reported(monkeypatch: pytest.Mon
     with pytest.raises(RuntimeError, match="seed 1: a worker process was killed after 1 s without a heartbeat"):
         next(results)
     assert multiprocessing.active_children() == []
+
+
+PARENT = """
+import ctypes, itertools, os
+from raftcore.fuzz.worker_pool import map_seeds
+def hold(seed):  # it has the interpreter lock from its message on
+    max(itertools.chain(map(ctypes.PyDLL(None).write, [1], [b"%9d" % os.getpid()], [9]), itertools.count()))
+if __name__ == "__main__":
+    list(map_seeds(hold, [0], 2))
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere only a thread watches the parent")
+def test_a_worker_that_holds_the_interpreter_lock_ends_when_its_parent_is_killed(tmp_path: Path) -> None:
+    (tmp_path / "script.py").write_text(PARENT)
+    where = {**os.environ, "PYTHONPATH": str(ROOT)}
+    with subprocess.Popen([sys.executable, "script.py"], cwd=tmp_path, stdout=subprocess.PIPE, env=where) as parent:
+        assert parent.stdout
+        worker = int(parent.stdout.read(9))
+        parent.kill()
+        is_closed, _, _ = select.select([parent.stdout], [], [], 20)  # by the last process that could write to it
+        if not is_closed:
+            os.kill(worker, signal.SIGKILL)
+    assert is_closed

@@ -12,6 +12,8 @@ from itertools import groupby
 from math import inf
 from typing import final
 
+from raftcore.consensus.custom_rules.errors import rule_error
+from raftcore.consensus.custom_rules.state_writes import is_snapshot_data
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, ProposeConfChange, Ready, Saved, SnapshotReady, Stimulus
 from raftcore.consensus.rule_table import Rules
@@ -284,7 +286,7 @@ class Server:
         """
         if self._snapshot_due and self.alive and not self._syncing and not self.paused:
             self._snapshot_due = False
-            self._process_ready(self.node.step(SnapshotReady(self.applied_index, self._machine.snapshot_data()), self._clock.now_ms))
+            self._process_ready(self.node.step(SnapshotReady(self.applied_index, self._snapshot_data()), self._clock.now_ms))
         if not self.alive:
             return
         if self._unsaved:
@@ -294,6 +296,15 @@ class Server:
         wake_ms = self._clock.now_ms if left_over else self._deadline_ms
         if wake_ms < self._wake_ms:
             self._wake_at(wake_ms)
+
+    def _snapshot_data(self) -> bytes:
+        """The state machine's snapshot. Raises RuleError if views and checks could not read that of a custom one."""
+        machine = self._machine
+        data = machine.snapshot_data()
+        if self._emit and type(machine) is not StateMachine and not is_snapshot_data(data):
+            sentence = f"the state machine {type(machine).__name__} made a snapshot that views and checks can't read"
+            raise rule_error(f"{sentence}; return a SnapshotData as MessagePack, as super().snapshot_data() does", machine.snapshot_data)
+        return data
 
     def _wake_at(self, at_ms: float) -> None:
         self._wake_ms = at_ms

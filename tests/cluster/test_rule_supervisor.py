@@ -120,7 +120,7 @@ def test_a_snapshot_that_cannot_be_restored_ends_the_run_and_names_the_state_mac
     class Mine(Server):
         machine_type = Machine
 
-    cluster = Cluster(3, config=Config(snapshot_every=2), rules=Rulebook(server=Mine))
+    cluster = Cluster(3, config=Config(snapshot_every=2), rules=Rulebook(server=Mine), trace=False)
     cluster.crash("S1")
     for _ in range(3):
         cluster.client("C1").set("x", "1")
@@ -130,6 +130,20 @@ def test_a_snapshot_that_cannot_be_restored_ends_the_run_and_names_the_state_mac
     assert str(caught.value).endswith(f"(defined in line {Machine.snapshot_data.__code__.co_firstlineno} of {__file__})")
     with pytest.raises(IncompleteStepError):
         cluster.run_for(1)
+
+
+@pytest.mark.parametrize("data", [b'{"x": "1"}', "text", None])
+def test_a_snapshot_that_views_cannot_read_ends_the_run_and_names_the_state_machine(data: bytes) -> None:
+    class Machine(StateMachine):
+        def snapshot_data(self) -> bytes:
+            return data
+
+    cluster = Cluster(3, rules=Rulebook(server=type("Mine", (Server,), {"machine_type": Machine})))
+    cluster.client("C1").set("x", "1")
+    with pytest.raises(RuleError, match=r"^the state machine Machine made a snapshot that views and checks can't read") as caught:
+        cluster.take_snapshot(cluster.leader)
+    assert str(caught.value).endswith(f"(defined in line {Machine.snapshot_data.__code__.co_firstlineno} of {__file__})")
+    assert not any(server.snapshots for server in cluster.view.servers.values())
 
 
 def test_the_constructor_of_a_server_class_has_a_timeout() -> None:

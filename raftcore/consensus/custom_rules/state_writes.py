@@ -100,11 +100,18 @@ def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
         return f"wrote me.{name}, a snapshot up to {snapshot.last_included_index}; me.log ends at {last_index} and must reach it"
     if not snapshot.configuration.voters:
         return f"wrote me.{name}, a snapshot whose configuration has no voters; give it that of the log: me.log.configuration_at(index)"
-    try:
-        _SNAPSHOTS.decode(snapshot.data)
-    except (msgspec.MsgspecError, UnicodeError, RecursionError):
+    if not is_snapshot_data(snapshot.data):
         return f"wrote me.{name}, a snapshot whose data is not from the state machine; use the data that the server or a leader sent"
     return ""
+
+
+def is_snapshot_data(data: bytes) -> bool:
+    """Whether what custom code gives as the data of a snapshot is a SnapshotData as MessagePack."""
+    try:
+        _SNAPSHOTS.decode(data)
+    except (msgspec.MsgspecError, UnicodeError, RecursionError, TypeError):
+        return False
+    return True
 
 
 _SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)

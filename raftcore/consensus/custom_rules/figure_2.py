@@ -2,7 +2,8 @@
 
 - The figure's box "State" says that commitIndex and matchIndex increase monotonically, and the steps rely on that without repeating it.
   With late or reordered messages, step 5 of AppendEntries and the updates of nextIndex and matchIndex would lower them. Only a value that
-  is exactly the result of those steps is corrected. Any other decrease stays, and the checks report it.
+  is exactly the result of those steps is corrected. Any other decrease stays, and the checks report it. A late refusal that would take
+  nextIndex below 1 does not reach the rule.
 - The figure's messages have few fields. Here they also say which request, heartbeat round or attempt they belong to, so that a late one
   does no harm. Fields that a rule leaves out are filled in.
 - The figure's leader sends one message at a time. Here it pipelines, and counts which entries and heartbeats are answered.
@@ -155,6 +156,12 @@ def _keep_match(me: NodeState, reply: AppendEntriesReply, before: ReportedState)
         progress.next_index = max(next_index, reply.match_index + 1)
 
 
+def is_late_refusal(me: NodeState, reply: AppendEntriesReply) -> bool:
+    """Whether a refusal finds nextIndex at 1. No log is inconsistent there, and "decrement nextIndex and retry" has nothing to send."""
+    progress = me.progress.get(reply.follower_id)
+    return progress is not None and progress.next_index == 1 and not reply.success
+
+
 def keep_next(me: NodeState, reply: AppendEntriesReply, before: ReportedState) -> None:
     """Leaders: "If AppendEntries fails because of log inconsistency: decrement nextIndex and retry".
 
@@ -179,7 +186,10 @@ def _progress_before(before: ReportedState, follower: ServerId) -> tuple[Index, 
 def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedState) -> None:
     """Count what is no longer in flight, and the heartbeat round that the follower has answered."""
     progress, leader_state = me.progress.get(reply.follower_id), me.leader_state
-    if progress is None or leader_state is None or reply.term != me.current_term or reply.reason is STALE_TERM:
+    if progress is None or leader_state is None or reply.term != me.current_term:
+        return
+    if reply.reason is STALE_TERM:
+        progress.forget_arrived()  # a retry may have sent what the follower has
         return
     leader_state.answered[reply.follower_id] = max(reply.round, leader_state.answered.get(reply.follower_id, 0))
     if progress.next_index < _progress_before(before, reply.follower_id)[0]:

@@ -12,7 +12,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore.consensus.custom_rules.errors import raised_error, rule_error, rule_title, rule_wrapper, safe_repr
-from raftcore.consensus.custom_rules.figure_2 import complete, complete_requests, keep_next
+from raftcore.consensus.custom_rules.figure_2 import complete, complete_requests, is_late_refusal, keep_next
 from raftcore.consensus.custom_rules.inferred_events import emit_inferred_events, emit_lost_votes, reported_state
 from raftcore.consensus.custom_rules.state_writes import StateWrites
 from raftcore.consensus.custom_rules.type_checks import type_check
@@ -65,7 +65,7 @@ def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
 
 def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
     """Wrap a rule that changes the state: validate its result, its writes, its events and its messages."""
-    check_result = _return_type_check(name, rule)
+    check_result, handles_reply = _return_type_check(name, rule), name == "handle_append_entries_reply"
 
     @rule_wrapper
     @wraps(rule)
@@ -75,7 +75,7 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         events, votes = me.events, me.votes
         writes, committed = StateWrites(me), me.commit_index
         try:
-            answer = rule(me, *arguments)
+            answer = None if handles_reply and is_late_refusal(me, arguments[0]) else rule(me, *arguments)
         except KeyboardInterrupt:
             raise
         except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit
@@ -85,7 +85,7 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         if failure:
             raise failure
         check_result(answer)
-        if name == "handle_append_entries_reply":
+        if handles_reply:
             keep_next(me, arguments[0], before)
         known = arguments[0].entries if name == "answer_append_entries" else ()
         flaw = writes.flaw(me, known) or _flaw_of_role_change(me, applied)

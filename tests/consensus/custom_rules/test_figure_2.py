@@ -7,6 +7,7 @@ import pytest
 from helpers.figure_2_rules import start_election
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
+from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.runner import run_seed
 from raftcore.trace.view import ClusterView
@@ -356,6 +357,23 @@ def test_a_refusal_from_an_earlier_term_says_nothing_about_the_log() -> None:
     cluster.release_message(late)
     cluster.run_for(100)
     assert cluster.client("C1").set("x", "1").ok
+
+
+def decrement_and_retry(send: Callable[[NodeState, str], None]) -> Rules:
+    def retry(me: NodeState, reply: AppendEntriesReply) -> None:
+        handle_append_entries_reply(me, reply)
+        if not reply.success and reply.term == me.current_term and reply.follower_id in me.progress:
+            send(me, reply.follower_id)
+
+    return Rules(handle_append_entries_reply=retry)
+
+
+def test_a_rule_may_retry_at_once_although_refusals_are_late() -> None:
+    assert run_seed(101, decrement_and_retry(start_append_entries), config=FIGURE_2).failure is None
+
+
+def test_a_retry_after_a_refusal_from_an_earlier_term_leaves_nothing_old_in_flight() -> None:
+    assert run_seed(32, decrement_and_retry(replication.start_append_entries)).failure is None
 
 
 def test_a_refused_vote_has_its_reason() -> None:

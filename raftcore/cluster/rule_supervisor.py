@@ -1,6 +1,6 @@
 """Reports custom rules that leave an invalid state behind, or that never let simulated time pass."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from types import TracebackType
 from typing import Any
 
@@ -16,6 +16,12 @@ MAX_PER_INSTANT = 100_000
 
 MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
+
+SCHEDULED_AT_FIRST, SCHEDULED_PER_ACTION = 20_000, 20
+"""The lower limit of a run with few actions. It takes a minute to reach MAX_SCHEDULED, and only many commands need that much."""
+
+RUNAWAY = "Endless messages"
+"""The name of this problem in hunts."""
 
 
 def needs_blame(error: BaseException) -> bool:
@@ -61,8 +67,8 @@ class RuleSupervisor:
         elif error is not None and self._rules and needs_blame(error):
             raise blame(self._rules, error) from None
 
-    def check_runaway(self, clock: VirtualClock, limit: int) -> None:
-        """Check after up to `limit` calls of the clock that time still passes. Raises RuleError."""
+    def check_runaway(self, clock: VirtualClock, limit: int, actions: int) -> None:
+        """Check after up to `limit` calls of the clock that time still passes. actions: how many the run has taken. Raises RuleError."""
         if not self._rules:
             return
         if clock.now_ms != self._instant_ms:
@@ -70,12 +76,17 @@ class RuleSupervisor:
         self._happened += limit
         if self._happened > MAX_PER_INSTANT:
             raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
-        if len(clock.queue) > MAX_SCHEDULED:
-            raise self._runaway_error(f"{MAX_SCHEDULED:,} messages and timers are pending")
+        most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_ACTION * actions, MAX_SCHEDULED)
+        if len(clock.queue) > most:
+            raise self._runaway_error(f"{most:,} messages and timers are pending")
 
     def _runaway_error(self, fact: str) -> RuleError:
-        cause = "cause" if len(self._rules) > 1 else "causes"
-        rules = " and ".join(self._rules)
-        failure = RuleError(f"{rules} {cause} an endless run: {fact}; send each message once, and set deadlines in the future")
-        failure.finding = "Endless messages"
+        failure = RuleError(runaway_sentence(self._rules, fact))
+        failure.finding = RUNAWAY
         return failure
+
+
+def runaway_sentence(rules: Collection[str], fact: str) -> str:
+    """Says that the rules with these titles cause an endless run, which the fact shows."""
+    cause = "cause" if len(rules) > 1 else "causes"
+    return f"{' and '.join(rules)} {cause} an endless run: {fact}; send each message once, and set deadlines in the future"

@@ -8,6 +8,7 @@ from msgspec import Struct
 
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.rule_supervisor import RUNAWAY
 from raftcore.cluster.rule_timeout import NEVER_RETURNS
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import TimeOut
@@ -39,8 +40,13 @@ class Failure(Struct, frozen=True):
 
     @property
     def is_timeout(self) -> bool:
-        """Whether a custom rule did not return, so that each such run takes its whole timeout."""
-        return isinstance(self.violation, RuleFailure) and self.violation.property.endswith(NEVER_RETURNS)
+        """Whether a custom rule did not return or caused an endless run, so that each such run takes until it reaches a limit."""
+        return isinstance(self.violation, RuleFailure) and is_endless(self.violation.property)
+
+
+def is_endless(finding: str) -> bool:
+    """Whether this finding of a RuleError says that only a limit has ended the run."""
+    return finding.endswith((NEVER_RETURNS, RUNAWAY))
 
 
 def expired_timers(trace: Trace) -> Iterator[TimeOut]:

@@ -118,7 +118,8 @@ def hunt(
         extensions, no seed draws membership changes, leadership transfers or snapshots. Without client sessions, correct servers violate
         Client Integrity and Linearizability too, so these are checked only if they are `wanted`
 
-    An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while another property is wanted.
+    An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while another property is wanted, or if
+    servers go on answering each other in an idle cluster.
     """
     book, mix, numbers, count = Rulebook.of(rules), FaultMix.of(faults), check_seeds(seeds), count_cores(cores)
     _check_property(wanted)
@@ -163,8 +164,8 @@ def _verdict(result: RunResult, wanted: str | None) -> str:
 def minimize(seed: int, failure: Failure, rules: Rulebook, on_progress: Callable[[str], object] = silent) -> Counterexample:
     """Shrink a failure to a Counterexample.
 
-    A rule that does not return takes its whole time budget in each replay, so only one shorter scenario is tried. A nondeterministic rule
-    fails differently in each replay, so its scenario stays as it is.
+    A rule that does not return or causes an endless run takes its whole budget in each replay, so only one shorter scenario is tried. A
+    nondeterministic rule fails differently in each replay, so its scenario stays as it is.
     """
     actions = len(failure.full_scenario.actions)
     if failure.is_timeout:

@@ -16,13 +16,13 @@ from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
-from raftcore.cluster.rule_timeout import NEVER_RETURNS
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.custom_rules.errors import rule_frames
 from raftcore.fuzz.availability import check_while_connected
-from raftcore.fuzz.failure import Failure, expired_timers, violation_of_exception
+from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.liveness_after_heal import check_after_heal
+from raftcore.fuzz.message_storm import check_message_storm
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, ServerNotFound
@@ -80,15 +80,18 @@ def run_seed(
 
     wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted` needs.
 
-    Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict meaningless, or fails in a run in which
-    another property is wanted.
+    Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict meaningless, causes a message storm, or
+    fails in a run in which another property is wanted.
     """
     run = RandomRun(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
     try:
-        return _run_and_check(run.cluster, run.run, wanted)
+        result = _run_and_check(run.cluster, run.run, wanted)
+        if result.failure is None and CONVERGENCE in result.properties:
+            check_message_storm(run.cluster, Rulebook.of(rules).custom_code())
     except RuleError as error:
         mistake = RuleError(f"seed {seed}: {error}")
         raise mistake.with_traceback(rule_frames(error.__traceback__)) from None
+    return result
 
 
 def with_long_timeout(rules: AnyRules) -> Rulebook:
@@ -159,13 +162,13 @@ def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> 
     """Whether the error must be raised, because the result of the run would not show it.
 
     A mistake in a rule's signature or result is no violation. While another property is wanted, a failed rule would count as "no
-    violation". It is ignored only if it may follow from an earlier violation, and did not take the whole timeout.
+    violation". It is ignored only if it may follow from an earlier violation, and did not take until a limit.
     """
     if not error.finding:
         return True
     if wanted in (None, error.finding) or any(it.property == wanted for it in cluster.violations):
         return False
-    return error.finding.endswith(NEVER_RETURNS) or not cluster.violations
+    return is_endless(error.finding) or not cluster.violations
 
 
 def _counts(found: str, wanted: str | None, cluster: Cluster) -> bool:

@@ -1,0 +1,47 @@
+"""A rule that answers each message with another one ends a search at once, and is named."""
+
+import pytest
+
+from raftcore import FIGURE_2, Cluster, Rules
+from raftcore.cluster import rule_supervisor
+from raftcore.consensus import replication
+from raftcore.consensus.state import NodeState
+from raftcore.fuzz import hunt, message_storm, silent, swarm
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.messages import AppendEntriesReply
+
+
+def answering(times: int) -> Rules:
+    def again(me: NodeState, reply: AppendEntriesReply) -> None:
+        replication.handle_append_entries_reply(me, reply)
+        for _ in range(times if reply.follower_id in me.progress else 0):
+            replication.start_heartbeat(me, reply.follower_id)
+
+    return Rules(handle_append_entries_reply=again)
+
+
+def test_a_storm_ends_a_hunt() -> None:
+    with pytest.raises(RuleError, match=r"^seed \d: the rule \w+ \(again\) causes an endless run: an idle cluster sent"):
+        hunt(answering(1), seeds=3, cores=1, on_progress=silent, size=5, config=FIGURE_2)
+
+
+def test_heartbeats_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(message_storm, "USUAL_MESSAGES", 0)
+    assert not swarm(answering(0), seeds=5, cores=1, on_progress=silent).failed
+
+
+def test_a_storm_that_grows_ends_a_swarm(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_supervisor, "MAX_SCHEDULED", 500)
+    result = swarm(answering(2), seeds=3, cores=1, on_progress=silent)
+    assert result.runs == 1
+    assert "(again) causes an endless run: 500 messages and timers are pending" in str(result)
+
+
+def test_only_a_run_with_many_actions_may_have_many_pending_messages(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_supervisor, "SCHEDULED_AT_FIRST", 100)
+    with pytest.raises(RuleError, match=": 100 messages and timers are pending"):
+        Cluster(3, rules=answering(2)).run_for(1_000)
+    busy = Cluster(3, rules=answering(0))
+    for number in range(1, 301):
+        busy.submit(f"C{number}", "SET x 1")
+    busy.run_for(1_000)

@@ -17,8 +17,8 @@ MAX_PER_INSTANT = 100_000
 MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
 
-SCHEDULED_AT_FIRST, SCHEDULED_PER_ACTION = 20_000, 20
-"""The lower limit of a run with few actions. It takes a minute to reach MAX_SCHEDULED, and only many commands need that much."""
+SCHEDULED_AT_FIRST, SCHEDULED_PER_CAUSE = 20_000, 20
+"""The lower limit of a small run. It takes a minute to reach MAX_SCHEDULED, and only many commands or servers need that much."""
 
 RUNAWAY = "Endless messages"
 """The name of this problem in hunts."""
@@ -67,8 +67,8 @@ class RuleSupervisor:
         elif error is not None and self._rules and needs_blame(error):
             raise blame(self._rules, error) from None
 
-    def check_runaway(self, clock: VirtualClock, limit: int, actions: int) -> None:
-        """Check after up to `limit` calls of the clock that time still passes. actions: how many the run has taken. Raises RuleError."""
+    def check_runaway(self, clock: VirtualClock, limit: int, causes: int) -> None:
+        """Check after up to `limit` calls of the clock that time still passes. causes: the run's actions and links. Raises RuleError."""
         if not self._rules:
             return
         if clock.now_ms != self._instant_ms:
@@ -76,7 +76,7 @@ class RuleSupervisor:
         self._happened += limit
         if self._happened > MAX_PER_INSTANT:
             raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
-        most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_ACTION * actions, MAX_SCHEDULED)
+        most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
         if len(clock.queue) > most:
             raise self._runaway_error(f"{most:,} messages and timers are pending")
 

@@ -39,7 +39,7 @@ def test_a_storm_that_grows_ends_a_swarm(monkeypatch: pytest.MonkeyPatch) -> Non
 
 def test_only_a_run_with_many_actions_may_have_many_pending_messages(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(rule_supervisor, "SCHEDULED_AT_FIRST", 100)
-    with pytest.raises(RuleError, match=": 100 messages and timers are pending"):
+    with pytest.raises(RuleError, match=": 280 messages and timers are pending"):
         Cluster(3, rules=answering(2)).run_for(1_000)
     busy = Cluster(3, rules=answering(0))
     for number in range(1, 301):

@@ -137,7 +137,7 @@ class _History:
                 raise self._refusal(number, line, f"{_MALFORMED}: {error}") from None
             except _MalformedError as error:
                 raise self._refusal(number, line, str(error)) from None
-            is_continuation = found is None
+            is_continuation = found is None or bool(_REASON.search(line))
 
     def _read(self) -> str:
         data = self._path.read_bytes().removeprefix(BOM_UTF8)
@@ -290,11 +290,13 @@ _CLIENT_OPERATION = re.compile(r"(?<!\S) \d+ \s+ :(invoke|ok|fail|info) \s", re.
 _OPERATION_LOGGERS = ("jepsen.util", "jepsen.print")
 _OTHER_MESSAGE = re.compile(r"[A-Za-z] (?! .* \s:(invoke|ok|fail|info)\b )", re.VERBOSE)
 """What these loggers write besides operations, such as "Waiting for port 2379"."""
+_REASON = re.compile(r"\t:(fail|info) \t[^\t]++ \t[^\t]++ \t", re.VERBOSE)
+"""An outcome with a reason after its value. Jepsen writes that unquoted, so the message of an exception may continue in the next lines."""
 _FIELDS = ("process", "type", "f", "value")
 
 
 def _in_log(line: str, is_continuation: bool) -> _Op | None:
-    """The operation in a line of a log; None for other messages. is_continuation: the previous line was another message."""
+    """The operation in a line of a log; None for other messages. is_continuation: the text of the previous line may go on."""
     match = next(filter(None, (begin.match(line) for begin in _BEGINS)), None)
     rest = match["rest"] if match else line  # history.txt has operations only
     if not _OPERATION.match(rest):

@@ -58,3 +58,14 @@ def test_a_logger_of_operations_may_write_other_messages_but_no_half_operation(t
     assert [operation.command for operation in history_of(read_jepsen, tmp_path, *lines)] == [Set("register", "1")]
     with pytest.raises(FileError, match=r"line 3: .* is not a line of a history"):
         history_of(read_jepsen, tmp_path, *lines[:2], logger + "0 :o")
+
+
+@pytest.mark.parametrize("logger", [*LOGGERS, ""])
+@pytest.mark.parametrize("process", ["0", ":nemesis"])
+def test_the_reason_of_an_outcome_may_have_several_lines_but_a_value_may_not(tmp_path, logger, process):
+    call, outcome = (f"{logger}{process}\t:{kind}\t:write\t1" for kind in ("invoke", "info"))
+    more, reading = ("  Hint: retry", "", "STDERR:"), [logger + line for line in done("read", "1", "1")]
+    expected = history_of(read_jepsen, tmp_path, call, outcome, *reading)
+    assert history_of(read_jepsen, tmp_path, call, f"{outcome}\tindeterminate: ERROR", *more, *reading) == expected
+    with pytest.raises(FileError, match=r"line 3: .* is not a line of a history"):
+        history_of(read_jepsen, tmp_path, call, outcome, *more, *reading)

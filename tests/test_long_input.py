@@ -8,9 +8,10 @@ import pytest
 
 from raftcore import Cluster, Config, Scenario
 from raftcore.checks.linearizability.history_files import read_edn
+from raftcore.recording import Recording
 from raftcore.vocabulary.custom_rule import CustomRule
-from raftcore.vocabulary.errors import FileError, RaftLabError
-from raftcore.vocabulary.initial_logs import LONGEST_LOG
+from raftcore.vocabulary.errors import ConfigError, FileError, RaftLabError
+from raftcore.vocabulary.initial_logs import LATEST_TERM, LONGEST_LOG
 
 LONG = "x" * 100_000
 CALL = "{:process 0, :type :invoke, :f :write, :value 1}"
@@ -68,3 +69,13 @@ def test_an_initial_log_has_a_limit() -> None:
     Scenario(size=3, seed=1, logs={"S1": "1 " * LONGEST_LOG})
     with pytest.raises(FileError, match=r"the log of S1 is too long: .* at most 10,000 entries"):
         Scenario.from_json(changed('"logs": {}', f'"logs": {{"S1": "{"1 " * (LONGEST_LOG + 1)}"}}'))
+
+
+def test_the_recording_of_a_run_from_the_latest_initial_term_can_be_loaded(tmp_path: Path) -> None:
+    cluster = Cluster(size=1, logs={"S1": str(LATEST_TERM)}, term=LATEST_TERM)
+    cluster.run_for(500)
+    cluster.recording.save(tmp_path / "run.parquet")
+    assert Recording.load(tmp_path / "run.parquet").elections["term"].tolist() == [LATEST_TERM + 1]
+    for start in ({"term": LATEST_TERM + 1}, {"logs": {"S1": str(LATEST_TERM + 1)}}):
+        with pytest.raises(ConfigError, match=f"{LATEST_TERM:,}"):
+            Cluster(**start)

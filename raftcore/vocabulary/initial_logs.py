@@ -5,7 +5,6 @@ from itertools import pairwise
 
 from raftcore.vocabulary.basic_types import Index, ServerId, Term, is_server_name
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.config import MAX_COUNT
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import Entry
@@ -15,6 +14,9 @@ EXAMPLE = '{"S1": "1 1 4", "S2": "1 1"}'
 
 LONGEST_LOG = 10_000
 """In entries. Each takes two bytes in a file, which may come from anybody, and hundreds in memory."""
+
+LATEST_TERM = 1_000_000_000
+"""Far below the largest number in a recording, since elections add to it."""
 
 FIGURE_7: Mapping[ServerId, str] = {
     "S1": "1 1 1 4 4 5 5 6 6 6",
@@ -51,8 +53,8 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
         raise ConfigError(f"logs={short_repr(logs)} must be the terms of each server's entries, for example {EXAMPLE}")
     terms = {str(name): _terms_of(name, log, size) for name, log in logs.items()}
     reached, latest = as_int(term), max((log[-1] for log in terms.values() if log), default=0)
-    if reached is None or not 0 <= reached <= MAX_COUNT:
-        raise ConfigError(f"term={short_repr(term)} must be the latest term of all servers: a whole number, at most {MAX_COUNT:,}")
+    if reached is None or not 0 <= reached <= LATEST_TERM:
+        raise ConfigError(f"term={short_repr(term)} must be the latest term of all servers: a whole number, at most {LATEST_TERM:,}")
     if 0 < reached < latest:
         name = next(name for name, log in terms.items() if latest in log)
         raise ConfigError(f"term={reached} is earlier than term {latest} in the log of {name}; no server can be behind its log (§5.1)")
@@ -68,8 +70,9 @@ def _terms_of(name: object, log: object, size: int) -> list[Term]:
     words = log.split(maxsplit=LONGEST_LOG) if isinstance(log, str) else [""]
     if len(words) > LONGEST_LOG:
         raise ConfigError(f"the log of {name} is too long: a run can start with at most {LONGEST_LOG:,} entries in each log")
-    if not all(word.isascii() and word.isdecimal() and len(word) <= 13 and 0 < int(word) <= MAX_COUNT for word in words):
-        raise ConfigError(f'the log of {name}, {short_repr(log)}, must be the terms of its entries, from 1 on, for example "1 1 4"')
+    if not all(word.isascii() and word.isdecimal() and len(word) <= 13 and 0 < int(word) <= LATEST_TERM for word in words):
+        right = f'the terms of its entries, from 1 to {LATEST_TERM:,}, for example "1 1 4"'
+        raise ConfigError(f"the log of {name}, {short_repr(log)}, must be {right}")
     terms = list(map(int, words))
     for index, (before, term) in enumerate(pairwise(terms), 2):
         if term < before:

@@ -251,7 +251,7 @@ def from_part_file(data: bytes, name: str) -> tuple[pa.Table, Header]:
     if header is None:
         raise FileError(f"{name} is an unfinished recording without any events; it can be removed")
     if has_hole:
-        warnings.warn(f"{name} has a hole of zeros, as after a power loss; it is loaded only up to {header.now_ms:,g} ms", stacklevel=4)
+        warnings.warn(f"{name} has a hole of zeros, as after a power loss; it is loaded only up to {header.now_ms:,.0f} ms", stacklevel=4)
     table = pa.concat_tables(tables).unify_dictionaries().combine_chunks()
     check_columns(table, header.now_ms, name)
     with damage_as_file_error(name):

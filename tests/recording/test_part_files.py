@@ -124,3 +124,14 @@ def test_nobody_is_told_to_save_the_events_of_another_kind_of_file(tmp_path):
     (tmp_path / "run.parquet.part").write_bytes(b"PAR1, as a browser leaves it after half a download")
     with pytest.raises(FileError, match="already exists: a damaged recording, or another kind of file"):
         Cluster().recording.stream_to(tmp_path / "run.parquet")
+
+
+def test_the_warning_about_a_hole_has_no_exponent_in_a_long_run(tmp_path):
+    cluster = Cluster(size=1)
+    cluster.crash("S1")
+    cluster.run_to(1_234_567)
+    with cluster.recording.stream_to(tmp_path / "run.parquet") as stream:
+        frame = stream.part.read_bytes()
+    (tmp_path / "left.part").write_bytes(frame + bytes(2 * streaming_file.SECTOR_BYTES) + b"later")
+    with pytest.warns(UserWarning, match="only up to 1,234,567 ms"):
+        Recording.load(tmp_path / "left.part")

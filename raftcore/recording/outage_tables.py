@@ -5,6 +5,7 @@ a sync or a message that takes as long as an election timeout is too slow, altho
 """
 
 from collections.abc import Mapping
+from statistics import median
 from typing import Any
 
 import pandas as pd
@@ -88,6 +89,7 @@ class _Cluster:
 
     def __init__(self, config: Config) -> None:
         self.config = config
+        self._median_share = median(config.delay_quantiles or (0.0, 1.0))  # of the way from a link's shortest delay to its longest
         self.servers: dict[ServerId, _Server] = {}
         self.links: dict[tuple[Address, Address], Link] = {}
 
@@ -156,5 +158,7 @@ class _Cluster:
         return self.servers.setdefault(name, _Server())
 
     def _carries(self, source: Address, target: Address) -> bool:
+        """Whether most messages arrive in time. The shortest delay says little, since a message waits for those before it."""
         link = self.links.get((source, target), self.config.healthy_link)
-        return link.carries and link.delay_ms[0] < self.config.election_timeout_ms[1]
+        shortest_ms, longest_ms = link.delay_ms
+        return link.carries and shortest_ms + (longest_ms - shortest_ms) * self._median_share < self.config.election_timeout_ms[1]

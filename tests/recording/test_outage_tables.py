@@ -37,7 +37,7 @@ def can_commit(cluster: Cluster, at_ms: float) -> bool:
 
     def carries(source: str, target: str) -> bool:
         link = view.links.get((source, target))
-        return link is None or (link.up and link.loss < 1 and link.delay_ms[0] < config.election_timeout_ms[1])
+        return link is None or (link.up and link.loss < 1 and sum(link.delay_ms) / 2 < config.election_timeout_ms[1])
 
     def answers(server: ServerView) -> bool:
         works = server.disk is None or (server.disk.sync_ms < patience_ms and not server.disk.sync_fails)
@@ -233,3 +233,14 @@ def test_links_that_lose_every_message_count_as_cut():
     cluster = led_by()
     cluster.set_config(loss=1.0)
     assert cluster.recording.outages["cause"].iloc[-1] == "links cut"
+
+
+@pytest.mark.parametrize("quantiles, stuck_ms", [((), 3_000), ((0.0,) * 999 + (1.0,), 0)], ids=["mostly slow", "rarely slow"])
+def test_a_link_is_too_slow_if_most_of_its_messages_are(quantiles: tuple[float, ...], stuck_ms: float) -> None:
+    cluster = led_by(size=2, config=Config(check_quorum=False, delay_quantiles=quantiles))
+    began_ms, (follower,) = cluster.now_ms, {"S1", "S2"} - {cluster.leader}
+    cluster.link(follower, cluster.leader, delay_ms=(10, 50_000))
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(3_000)
+    assert bool(cluster.view.pending) == bool(stuck_ms)
+    assert outage_ms(cluster, began_ms) == pytest.approx(stuck_ms)

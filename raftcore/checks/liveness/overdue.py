@@ -15,6 +15,7 @@ from raftcore.checks.liveness.convergence import (
     check_convergence,
     convergence_limit_ms,
     snapshot_ms,
+    still_catches_up,
     unfinished_change,
     works_off_backlog,
 )
@@ -54,6 +55,7 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
     if not has_reliable_network(with_actual_delays(now, config)):
         return None
     wait_ms = convergence_limit_ms(config)
+    since_ms += _slow_clock_ms(now, config)
     if now.at_ms - since_ms < wait_ms:
         return None
     before = view_at(now.at_ms - wait_ms)
@@ -67,8 +69,14 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
         if not eligible:
             return None
         missing, why = _no_leader(now, wait_ms, view_at), f"{eligible[0]} could have led a connected quorum"
-    missing = missing or _not_answered(now, since_ms, config, view_at, exactly_at or view_at)
+    missing = missing or _not_answered(now, since_ms + snapshot_ms(now, config), config, view_at, exactly_at or view_at)
     return NotConverged(missing.kind, f"for {wait_ms:,.0f} ms {why}, but {missing.sentence}", missing.property) if missing else None
+
+
+def _slow_clock_ms(now: ClusterView, config: Config) -> float:
+    """How much later a leader with a slow clock may step down or cancel a transfer. Until then it may block all commands."""
+    slowest_rate = min([1.0, *(server.clock_rate for server in now.servers.values() if server.alive)])
+    return 2 * config.election_timeout_ms[1] * (1 / slowest_rate - 1)
 
 
 def _not_converged(now: ClusterView, before: ClusterView, wait_ms: float, view_at: ViewAt, is_early: bool) -> NotConverged | None:
@@ -150,7 +158,7 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
     for operation in now.waiting:
         client, counted_from_ms = operation.client, max(operation.invoked_at_ms, due_ms)
         is_overdue = now.at_ms - counted_from_ms > limit_ms and _reaches_all_servers(now, config, client)
-        if is_overdue and not works_off_backlog(view_at(counted_from_ms), now, config):
+        if is_overdue and not _is_busy(view_at(counted_from_ms), now, config):
             what = f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command {operation.sequence_num}"
             return NotConverged("unanswered", f"{client} {what}", ANSWERED)
     return _gave_up(now, since_ms, config, exactly_at)
@@ -170,14 +178,23 @@ def _gave_up(now: ClusterView, since_ms: float, config: Config, exactly_at: View
         config = replace(config, client_limit_ms=left_ms)
     if not can_answer_in_time(config, len(now.servers)) or not _has_time_to_find_leader(now, config):
         return None
-    if works_off_backlog(exactly_at(counted_from_ms), exactly_at(last.at_ms), config):
+    if _is_busy(exactly_at(counted_from_ms), exactly_at(last.at_ms), config):
         return None
     return NotConverged("unanswered", f"{last.client} gave up on its command {last.sequence_num} after {last.latency_ms:,.0f} ms", ANSWERED)
 
 
+def _is_busy(before: ClusterView, now: ClusterView, config: Config) -> bool:
+    """Whether a command may wait behind many others, or for a follower that the quorum needs and that catches up."""
+    return works_off_backlog(before, now, config) or still_catches_up(before, now, config)
+
+
 def _has_led_since(then: ClusterView, now: ClusterView) -> bool:
-    """Whether the cluster had converged then under the leader of now, so that a command needed no time for an election."""
-    if now.leader is None or now.leader != then.leader or check_convergence(then):
+    """Whether the servers followed the leader of now then, so that a command needed no time for an election.
+
+    A server may be slightly behind while clients send commands.
+    """
+    missing = check_convergence(then)
+    if now.leader is None or now.leader != then.leader or (missing and missing.kind != "behind"):
         return False
     return now.servers[now.leader].current_term == then.servers[now.leader].current_term
 

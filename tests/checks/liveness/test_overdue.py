@@ -168,8 +168,8 @@ def test_client_that_gave_up_is_overdue(last: Completed, links: dict[tuple[str, 
 
 @pytest.mark.parametrize(
     "then",
-    [leaderless(), view(member("S2", entries=0)), view(*(member(name, term=0) for name in ("S1", "S2", "S3")))],
-    ids=["no leader", "a server behind", "another term"],
+    [leaderless(), view(member("S2", leader=None)), view(*(member(name, term=0) for name in ("S1", "S2", "S3")))],
+    ids=["no leader", "a server without a leader", "another term"],
 )
 @pytest.mark.parametrize("early_ms, is_overdue", [(0, True), (1, False)])
 def test_command_of_a_cluster_that_had_not_converged_counts_only_after_the_time_limit(
@@ -200,6 +200,14 @@ def test_clients_wait_while_a_leader_works_off_a_backlog(waiting_entries: int, i
     config = Config(max_entries_per_message=1, max_messages_in_flight=2)
     then = view(*(member(name, 5, applied=5 - waiting_entries) for name in ("S1", "S2", "S3")))
     missing = found(view(completed=(GAVE_UP,)), lambda at_ms: then if at_ms <= DUE_MS else view(entries=5), config=config)
+    assert (missing is not None) is is_overdue
+
+
+@pytest.mark.parametrize("entries, is_overdue", [(2, False), (3, True)])
+def test_clients_wait_while_a_follower_catches_up(entries: int, is_overdue: bool) -> None:
+    config = Config(max_entries_per_message=1, max_messages_in_flight=2)
+    then, at_end = (view(member("S2", count), entries=5) for count in (1, entries))
+    missing = found(view(entries=5, completed=(GAVE_UP,)), lambda at_ms: then if at_ms <= DUE_MS else at_end, config=config)
     assert (missing is not None) is is_overdue
 
 

@@ -1,0 +1,86 @@
+"""What the lab says of clients that give up: correct servers are not accused where they must be slow, and wrong ones are under load."""
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from raftcore import Cluster, Config, Rules
+from raftcore.consensus.replication import answer_client_request
+from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.commands import Delete
+from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.messages import ClientReply, ClientRequest
+from widgets.play.liveness_checker import LivenessChecker
+
+
+def sentences(cluster: Cluster) -> Iterator[str]:
+    """What the lab says at every quarter of a second of the run."""
+    checker = LivenessChecker(cluster)
+    checker.absorb(list(cluster.trace))
+    for at_ms in range(0, int(cluster.now_ms), 250):
+        if missing := checker.overdue_at(replace(cluster.trace.view_at(at_ms), at_ms=at_ms)):
+            yield missing.sentence
+
+
+def with_leader(cluster: Cluster) -> tuple[str, list[str]]:
+    """Run until the servers follow a leader. Returns it and the followers."""
+    leader = cluster.run_until_elected()
+    cluster.run_for(1_000)
+    return leader, [name for name in cluster.server_ids if name != leader]
+
+
+def keep_asking(cluster: Cluster, span_ms: int, command: str = "SET x 1", clients: int = 1) -> None:
+    for turn in range(span_ms // 50):
+        if (client := f"C{turn % clients + 1}") not in cluster.view.pending:
+            cluster.submit(client, command)
+        cluster.run_for(50)
+
+
+def assert_not_accused_of_giving_up(cluster: Cluster) -> None:
+    assert any(isinstance(event, Completed) and event.ok is None for event in cluster.trace)
+    assert not list(sentences(cluster))
+
+
+def test_quorum_may_wait_for_a_follower_that_receives_a_snapshot() -> None:
+    cluster = Cluster(3, seed=2, config=Config(snapshot_every=5, snapshot_chunk_bytes=16))
+    _, (late, other) = with_leader(cluster)
+    cluster.crash(late)
+    for number in range(20):
+        cluster.client("C1").set(f"k{number}", "v" * 700)
+    cluster.restart(late)
+    cluster.crash(other)
+    keep_asking(cluster, 45_000)
+    assert_not_accused_of_giving_up(cluster)
+
+
+def test_leader_with_a_slow_clock_may_step_down_late() -> None:
+    cluster = Cluster(3, seed=1)
+    leader, followers = with_leader(cluster)
+    cluster.set_clock_rate(leader, 0.01)
+    for name in followers:
+        cluster.link(name, leader, up=False)
+    keep_asking(cluster, 25_000, "GET x", clients=20)
+    assert_not_accused_of_giving_up(cluster)
+
+
+def test_leader_with_a_slow_clock_may_cancel_a_transfer_late() -> None:
+    cluster = Cluster(5, seed=1, config=Config(election_timeout_ms=(1_000, 1_300)))
+    leader, (target, *_) = with_leader(cluster)
+    cluster.crash(target)
+    cluster.set_clock_rate(leader, 0.1)
+    cluster.transfer_leadership(target)
+    cluster.client("C1").set("x", "1")
+    cluster.run_for(35_000)
+    assert_not_accused_of_giving_up(cluster)
+
+
+def drop_deletes(me: NodeState, request: ClientRequest) -> ClientReply | None:
+    return None if isinstance(request.command, Delete) else answer_client_request(me, request)
+
+
+def test_dropped_command_is_reported_while_another_client_writes() -> None:
+    cluster = Cluster(3, seed=3, rules=Rules(answer_client_request=drop_deletes))
+    with_leader(cluster)
+    cluster.submit("C2", "DELETE x")
+    keep_asking(cluster, 13_000)
+    assert any("C2 gave up on its command 1" in sentence for sentence in sentences(cluster))

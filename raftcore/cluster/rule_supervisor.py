@@ -18,7 +18,7 @@ MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
 
 SCHEDULED_AT_FIRST, SCHEDULED_PER_CAUSE = 20_000, 20
-"""The lower limit of a small run. It takes a minute to reach MAX_SCHEDULED, and only many commands or servers need that much."""
+"""The lower limit of a small run. It takes a minute to reach MAX_SCHEDULED, and correct rules need that much only with many causes."""
 
 RUNAWAY = "Endless messages"
 """The name of this problem in hunts."""
@@ -67,8 +67,11 @@ class RuleSupervisor:
         elif error is not None and self._rules and needs_blame(error):
             raise blame(self._rules, error) from None
 
-    def check_runaway(self, clock: VirtualClock, limit: int, causes: int) -> None:
-        """Check after up to `limit` calls of the clock that time still passes. causes: the run's actions and links. Raises RuleError."""
+    def check_runaway(self, clock: VirtualClock, limit: int, causes: int, heartbeat_ms: float) -> None:
+        """Check after up to `limit` calls of the clock that time still passes. Raises RuleError.
+
+        causes: the run's actions and links. Each heartbeat round so far is one more, since a slow link may still hold it.
+        """
         if not self._rules:
             return
         if clock.now_ms != self._instant_ms:
@@ -76,7 +79,8 @@ class RuleSupervisor:
         self._happened += limit
         if self._happened > MAX_PER_INSTANT:
             raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
-        most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
+        rounds = int(clock.now_ms / heartbeat_ms)
+        most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * (causes + rounds), MAX_SCHEDULED)
         if len(clock.queue) > most:
             raise self._runaway_error(f"{most:,} messages and timers are pending")
 

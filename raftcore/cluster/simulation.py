@@ -229,7 +229,8 @@ class Simulation:
         while True:
             action_ms = self.scheduled[0][0] if self.scheduled else math.inf
             if not self._run_clock(clock, min(until_ms, action_ms), limit):
-                self._supervisor.check_runaway(clock, limit, len(self.actions) + len(self.world.servers) ** 2)
+                causes = len(self.actions) + len(self.world.servers) ** 2
+                self._supervisor.check_runaway(clock, limit, causes, self.world.config.heartbeat_ms)
                 return False
             clock.now_ms = max(clock.now_ms, min(until_ms, action_ms))
             if action_ms > until_ms:

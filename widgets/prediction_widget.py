@@ -55,8 +55,7 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         """Show these below the question, in place of what was there."""
         before, self._below = self._below, widgets
         self.children = [self._view, *widgets]
-        for widget in before:
-            widget.remove() if isinstance(widget, Lab) else close_widgets([widget])
+        _remove(before)
 
     def _handle(self, command: UiCommand) -> None:
         with LIFECYCLE_LOCK:
@@ -92,7 +91,9 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         if self.comm is None:  # closed already; the garbage collector calls this in any thread, which must not wait for the lock
             return
         with LIFECYCLE_LOCK:
-            self._put_below([])
+            self.children = []  # when Python ends, it may have closed them before this
+            _remove(self._below)
+            self._below = []
             self._view.close()
             self.layout.close()
             super().close()
@@ -104,6 +105,11 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         display(super()._repr_mimebundle_() | {"text/plain": repr(self.prediction)}, raw=True)
         if not self.prediction.question.in_words:
             StaticOutput(moment_svg, "The situation").display(self.prediction.view)
+
+
+def _remove(widgets: list[ipywidgets.DOMWidget]) -> None:
+    for widget in widgets:
+        widget.remove() if isinstance(widget, Lab) else close_widgets([widget])
 
 
 def situation(prediction: Prediction) -> VBox:

@@ -251,3 +251,12 @@ def test_a_question_pauses_each_player_of_its_cluster(cluster: Cluster):
     Ring(cluster)._player.play()
     predict(QUESTION, cluster)
     assert not Player.of(cluster).playing
+
+
+def test_a_question_closes_after_its_view_as_when_python_ends() -> None:
+    cluster = Cluster()
+    cluster.crash(cluster.run_until_elected())
+    question = predict("Who can win the election?", cluster)
+    question.children[0].close()
+    question.close()
+    assert question.comm is None

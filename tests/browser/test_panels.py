@@ -5,7 +5,7 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from browser.lab_page import LAB, button, leader, open_tab, opened, step_until
+from browser.lab_page import LAB, button, leader, open_tab, opened, wait_until
 from browser.notebook_page import put
 
 LIMIT_MS = 30_000
@@ -76,14 +76,24 @@ def test_links_are_cut_healed_and_changed_in_the_matrix(lab: Page):
     expect(timing).to_contain_text("Elections may fail again and again", timeout=LIMIT_MS)
 
 
+def hold_or_step(lab: Page) -> bool:
+    """Whether a message is held. If not, hold all, or go on by one event while none is in flight.
+
+    The page may lag behind the steps, so a message that it shows may have arrived already.
+    """
+    if " held" in lab.get_by_role("tab", name="Messages").inner_text():
+        return True
+    hold = button(lab, "hold-all")
+    (hold if hold.is_enabled() else button(lab, "step")).dispatch_event("click")
+    return False
+
+
 def test_a_message_is_held_selected_and_dropped_and_an_event_opens_its_moment(lab: Page):
     leader(lab)
     button(lab, "pause").click()
     expect(button(lab, "play")).to_be_visible()
     open_tab(lab, "Messages")
-    step_until(lab, lab.locator(".rl-messages li"))
-    button(lab, "hold-all").click()
-    expect(lab.get_by_role("tab", name="Messages")).to_contain_text(" held", timeout=LIMIT_MS)
+    wait_until(lab, lambda: hold_or_step(lab))
     message = lab.locator(".rl-messages .rl-message").first
     number = message.get_attribute("data-message")
     message.click()

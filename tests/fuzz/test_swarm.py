@@ -182,3 +182,8 @@ def test_command_line_in_a_process() -> None:
 def test_invalid_seeds_are_refused(seeds: Any) -> None:
     with pytest.raises(ConfigError, match="must be a number of seeds"):
         swarm(seeds=seeds)
+
+
+def test_a_leadership_that_a_sole_voter_lost_before_its_sync_does_not_count() -> None:
+    """S1 leads term 30 in memory only, restarts in term 13, and commits in term 14."""
+    assert run_seed(496_296).failure is None

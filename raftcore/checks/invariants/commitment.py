@@ -133,6 +133,15 @@ class LeaderCompleteness(Invariant):
         commitment = state.commitments[missing.index]
         return self._lacks(position, event, event.server, event.term, missing, commitment.term, commitment.at)
 
+    @on(ev.Restarted)
+    def restarted(self, position: int, event: ev.Restarted) -> None:
+        """A sole voter leads before its term is synced. If a power failure loses that term, nobody has seen the leadership."""
+        server = self.servers[event.server]
+        if server.configuration.all_voters != (event.server,):
+            return
+        while self.leaders and self.leaders[-1][2] == event.server and self.leaders[-1][0] > event.current_term >= server.synced_term:
+            self.leaders.pop()
+
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         """A deposed leader may commit an entry after the election of a later leader, which must have had the entry by then."""

@@ -154,6 +154,8 @@ class RunState:
         server.term, server.role, server.role_at = event.term, event.role, position
         if event.role is LEADER:
             self.latest_leader_term = max(self.latest_leader_term, event.term)
+            if server.votes.keys() == {event.server}:
+                server.won_alone.append(event.term)
         else:
             server.votes = {}
 

@@ -1,5 +1,8 @@
 """The state of one server, as its events in the trace show it."""
 
+from collections.abc import Iterator
+from itertools import takewhile
+
 from raftcore.checks.entry_tree import NO_POSITION, EntryNode
 from raftcore.vocabulary.basic_types import FOLLOWER, Index, Role, ServerId, Term
 from raftcore.vocabulary.membership import Configuration
@@ -9,7 +12,8 @@ class TracedServer:
     """One server. Its log consists of a snapshot up to `base` and the `entries` after it, up to `last`.
 
     initial_configuration: used until the log contains one. configuration: the one in use. synced_term, synced_vote, synced_index: what its
-    disk has. votes: the voters whose vote it has counted, with positions. Names that end in `_at` are positions in the trace.
+    disk has. votes: the voters whose vote it has counted, with positions. won_alone: the terms that it has won as the sole voter since it
+    started. Names that end in `_at` are positions in the trace.
     """
 
     def __init__(self, server_id: ServerId, root: EntryNode, initial_configuration: Configuration) -> None:
@@ -33,6 +37,16 @@ class TracedServer:
         self.commit_at = NO_POSITION
         self.last_applied: Index = 0
         self.votes: dict[ServerId, int] = {}
+        self.won_alone: list[Term] = []
+
+    @property
+    def unsynced_leaderships(self) -> Iterator[Term]:
+        """The terms that it has won as the sole voter and not synced yet.
+
+        Nothing is sent or committed before the sync. If the server stops first, these leaderships had no effect, and the terms may be used
+        again.
+        """
+        return takewhile(lambda term: term > self.synced_term, reversed(self.won_alone))
 
     @property
     def log_configuration(self) -> Configuration:

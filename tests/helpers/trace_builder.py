@@ -72,6 +72,13 @@ class TraceBuilder:
             self.vote(voter, server, term)
         return self.emit(ev.RoleChanged, server, LEADER, term)
 
+    def win_unsynced(self, server: str, term: int, by: str = "") -> None:
+        """Let a server count its own vote and those of these others, and become leader, before it syncs its term."""
+        self.emit(ev.RoleChanged, server, CANDIDATE, term)
+        for voter in (server, *by.split()):
+            self.emit(ev.VoteCounted, server, voter, term)
+        self.emit(ev.RoleChanged, server, LEADER, term)
+
     # ---- logs
 
     def append(self, server: str, *entries: Entry, behind: int | None = None) -> int:

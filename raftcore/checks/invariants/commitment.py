@@ -118,14 +118,14 @@ class LeaderCompleteness(Invariant):
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
-        self.leaders: list[tuple[Term, int, ServerId, EntryNode]] = []  # with the position and the last entry at its election
+        self.leaders: dict[tuple[Term, ServerId], tuple[int, EntryNode]] = {}  # the position and the last entry at its election
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
         if event.role is not LEADER:
             return None
         state, server = self.state, self.servers[event.server]
-        self.leaders.append((event.term, position, event.server, server.last))
+        self.leaders.setdefault((event.term, event.server), (position, server.last))
         last_committed = state.committed_before(event.term)
         if state.contains(server, state.committed[last_committed]):
             return None
@@ -133,14 +133,11 @@ class LeaderCompleteness(Invariant):
         commitment = state.commitments[missing.index]
         return self._lacks(position, event, event.server, event.term, missing, commitment.term, commitment.at)
 
-    @on(ev.Restarted)
-    def restarted(self, position: int, event: ev.Restarted) -> None:
-        """A sole voter leads before its term is synced. If a power failure loses that term, nobody has seen the leadership."""
-        server = self.servers[event.server]
-        if server.configuration.all_voters != (event.server,):
-            return
-        while self.leaders and self.leaders[-1][2] == event.server and self.leaders[-1][0] > event.current_term >= server.synced_term:
-            self.leaders.pop()
+    @on(ev.Crashed, ev.Halted)
+    def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
+        """Forget the leaderships that had no effect."""
+        for term in self.servers[event.server].unsynced_leaderships:
+            self.leaders.pop((term, event.server), None)
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -150,7 +147,7 @@ class LeaderCompleteness(Invariant):
         is_late = event.index > self.state.committed_index and server.term < self.state.latest_leader_term
         if not is_late or node is None:
             return None
-        for term, elected_at, leader, last in self.leaders:
+        for (term, leader), (elected_at, last) in self.leaders.items():
             if term > server.term and not last.may_contain(node):
                 return self._lacks(position, event, leader, term, node, server.term, elected_at)
         return None

@@ -39,11 +39,10 @@ class ElectionSafety(Invariant):
 
     @on(ev.Crashed, ev.Halted)
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
-        """Forget the leadership of a sole voter that crashed before it synced its term: no other server knew of it."""
-        server = self.servers[event.server]
-        is_sole_voter = server.votes.keys() == {event.server}
-        if is_sole_voter and server.synced_term < server.term and self.leader_of.get(server.term, ("",))[0] == event.server:
-            del self.leader_of[server.term]
+        """Forget the leaderships that had no effect."""
+        for term in self.servers[event.server].unsynced_leaderships:
+            if self.leader_of.get(term, ("",))[0] == event.server:
+                del self.leader_of[term]
 
 
 class ElectedByMajority(Invariant):

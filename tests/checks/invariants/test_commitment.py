@@ -238,6 +238,29 @@ def test_an_entry_that_is_committed_late_must_be_in_the_log_of_a_later_leader() 
     assert violation.sentence.startswith("S5, the leader of term 2, lacks the no-op of term 1 at index 1")
 
 
+@pytest.mark.parametrize("is_synced, violations", [(False, 0), (True, 1)])
+def test_a_leadership_of_a_sole_voter_counts_after_a_crash_only_if_its_term_was_synced(is_synced: bool, violations: int) -> None:
+    trace = TraceBuilder(3)
+    trace.win_unsynced("S1", 30)
+    if is_synced:
+        trace.save("S1", vote="S1")
+    trace.elect("S2", 14, by="S3")  # the lost leadership is not the latest one
+    trace.crash("S1")
+    trace.append_and_save("S2 S3", no_op(14))
+    trace.commit("S2", 1)
+    assert len(trace.found("Leader Completeness")) == violations
+
+
+def test_an_elected_leader_must_be_complete_even_if_it_crashes_before_it_syncs_its_term() -> None:
+    trace = TraceBuilder(5)
+    trace.elect("S1", 1, by="S2 S3")
+    trace.append_and_save("S1 S2 S3", no_op(1))
+    trace.win_unsynced("S5", 2, by="S3 S4")
+    trace.crash("S5")
+    trace.commit("S1", 1)
+    assert len(trace.found("Leader Completeness")) == 1
+
+
 def test_a_deposed_leader_may_commit_entries_that_its_successor_has() -> None:
     trace = TraceBuilder(5)
     trace.elect("S1", 1, by="S2 S3")

@@ -32,22 +32,28 @@ def test_leaders_of_different_terms_may_overlap() -> None:
 def test_a_term_that_a_sole_voter_lost_before_it_was_synced_may_have_another_leader() -> None:
     trace = TraceBuilder(2)
     for _ in range(2):
-        trace.emit(ev.RoleChanged, "S1", CANDIDATE, 1)
-        trace.emit(ev.VoteCounted, "S1", "S1", 1)
-        trace.emit(ev.RoleChanged, "S1", LEADER, 1)
+        trace.win_unsynced("S1", 1)
         trace.emit(ev.Crashed, "S1")
         trace.emit(ev.Restarted, "S1", 0, None, 0, ())
     trace.elect("S2", 1, by="S1")
     assert trace.found("Election Safety") == []
 
 
+def test_a_sole_voter_may_lose_several_leaderships_and_may_have_stepped_down_before() -> None:
+    trace = TraceBuilder(2)
+    for term in (1, 2):
+        trace.win_unsynced("S1", term)
+        trace.follow(term, "S1")
+    trace.crash("S1")
+    trace.elect("S2", 1, by="S1")
+    trace.elect("S2", 2, by="S1")
+    assert trace.found("Election Safety") == []
+
+
 @pytest.mark.parametrize("stop", [ev.Crashed, ev.Halted])
 def test_an_elected_leader_counts_even_if_it_crashes_before_it_syncs_its_term(stop: type[ev.Event]) -> None:
     trace = TraceBuilder(5)
-    trace.emit(ev.RoleChanged, "S1", CANDIDATE, 1)
-    for voter in ("S1", "S2", "S3"):
-        trace.emit(ev.VoteCounted, "S1", voter, 1)
-    trace.emit(ev.RoleChanged, "S1", LEADER, 1)
+    trace.win_unsynced("S1", 1, by="S2 S3")
     trace.emit(stop, "S1", *["its disk is damaged"] * (stop is ev.Halted))
     trace.elect("S4", 1, by="S5")
     assert "S1 and S4 both became leader in term 1" in [violation.sentence for violation in trace.found("Election Safety")]

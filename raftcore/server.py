@@ -30,6 +30,8 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Envelope
 from raftcore.vocabulary.persistent_state import Checkpoint, Snapshot
 
+_SAVED, _DEADLINE_REACHED = Saved(), DeadlineReached()
+
 
 class Server:
     """A server, started from the contents of its disk.
@@ -127,7 +129,7 @@ class Server:
     def receive(self, stimulus: Stimulus) -> None:
         """Process a stimulus, or queue it while the disk syncs or the server is paused."""
         if self._syncing or self.paused:
-            if not self.is_full():
+            if len(self._inbox) != self._inbox.maxlen:  # is_full, without a call for each message
                 self._inbox.append(stimulus)
             return
         node = self.node
@@ -141,9 +143,9 @@ class Server:
     def time_out(self) -> None:
         """Let the election timer run out now, before the messages that wait for the disk are processed."""
         if self._syncing:
-            self._inbox.appendleft(DeadlineReached())
+            self._inbox.appendleft(_DEADLINE_REACHED)
         else:
-            self.receive(DeadlineReached())
+            self.receive(_DEADLINE_REACHED)
 
     def compact(self) -> None:
         """Take a snapshot of what is applied and compact the log, as soon as the disk is idle (§7)."""
@@ -295,7 +297,8 @@ class Server:
         left_over = self._inbox and not self._syncing  # after an error in a rule
         wake_ms = self._clock.now_ms if left_over else self._deadline_ms
         if wake_ms < self._wake_ms:
-            self._wake_at(wake_ms)
+            self._wake_ms = wake_ms
+            self._clock.call_at(wake_ms, self._wake, wake_ms)
 
     def _snapshot_data(self) -> bytes:
         """The state machine's snapshot. Raises RuleError if views and checks could not read that of a custom one."""
@@ -305,10 +308,6 @@ class Server:
             sentence = f"the state machine {type(machine).__name__} made a snapshot that views and checks can't read"
             raise rule_error(f"{sentence}; return a SnapshotData as MessagePack, as super().snapshot_data() does", machine.snapshot_data)
         return data
-
-    def _wake_at(self, at_ms: float) -> None:
-        self._wake_ms = at_ms
-        self._clock.call_at(at_ms, self._wake, at_ms)
 
     def _disk_synced(self, kept: bool) -> None:
         if not self.alive:
@@ -329,7 +328,8 @@ class Server:
         if at_ms != self._wake_ms:  # replaced by an earlier wake-up
             return
         if at_ms < self._deadline_ms and not self._inbox:  # the deadline has moved
-            self._wake_at(self._deadline_ms)
+            self._wake_ms = wake_ms = self._deadline_ms
+            self._clock.call_at(wake_ms, self._wake, wake_ms)
         else:
             self._wake_ms = inf
             self._go_on()
@@ -350,7 +350,7 @@ class Server:
             held, self._held = self._held, []
             for ready in held:
                 self._carry_out(ready)
-            self._process_ready(self.node.step(Saved(), now_ms))
+            self._process_ready(self.node.step(_SAVED, now_ms))
         if len(self._inbox) > 1:
             batched = batch_requests(self._inbox)
             self._inbox.clear()
@@ -358,7 +358,7 @@ class Server:
         while self._inbox and self.alive:
             self._process_ready(self.node.step(self._inbox.popleft(), now_ms))
         if self._deadline_ms <= now_ms and self.alive:
-            self._process_ready(self.node.step(DeadlineReached(), now_ms))
+            self._process_ready(self.node.step(_DEADLINE_REACHED, now_ms))
 
 
 MAX_INBOX = 10_000

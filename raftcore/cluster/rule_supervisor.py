@@ -1,7 +1,6 @@
 """Reports custom rules that leave an invalid state behind, or that never let simulated time pass."""
 
 from collections.abc import Callable, Collection, Mapping
-from types import TracebackType
 from typing import Any
 
 from raftcore.cluster.clock import VirtualClock
@@ -50,7 +49,7 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
 
 
 class RuleSupervisor:
-    """`with supervisor:` encloses calls of rules, within a step (step_guard.py). Raises RuleError for what custom rules do wrong.
+    """Reports what custom rules do wrong as a RuleError.
 
     rules: all custom rules of the run, by title; more may be added.
     """
@@ -59,13 +58,11 @@ class RuleSupervisor:
         self._rules = rules
         self._instant_ms, self._happened = -1.0, 0
 
-    def __enter__(self) -> None: ...
-
-    def __exit__(self, _kind: type[BaseException] | None, error: BaseException | None, _trace: TracebackType | None) -> None:
+    def explain(self, error: BaseException) -> BaseException:
+        """What to raise for an exception of a step: the same one, or a RuleError that names the custom code."""
         if isinstance(error, RuleError):
             hide_wrapper_frames(error)
-        elif error is not None and self._rules and needs_blame(error):
-            raise blame(self._rules, error) from None
+        return blame(self._rules, error) if self._rules and needs_blame(error) else error
 
     def check_runaway(self, clock: VirtualClock, limit: int, causes: int, heartbeat_ms: float) -> None:
         """Check after up to `limit` calls of the clock that time still passes. Raises RuleError.

@@ -88,13 +88,13 @@ class Simulation:
         self._trace = trace
         self.checks = ClusterChecks(checks, scenario.config, trace, rules.supervised_reference())
         create_world = rules.with_server_limits(lambda: SimWorld(scenario, rules, self.checks.emit, self.checks.comparison, trace))
-        with RuleSupervisor(rules.custom_code()):
+        with StepGuard(VirtualClock(), RuleSupervisor(rules.custom_code()).explain):  # a server class runs while it starts
             self.world: SimWorld = create_world()
         self.checks.observe(self.world.servers, self.world.disks)
-        self.step_guard = StepGuard(self.world.clock)
+        self._supervisor = RuleSupervisor(self.world.custom_rules)
+        self.step_guard = StepGuard(self.world.clock, self._supervisor.explain)
         self._run_clock: RunClock = self.checks.run if rules.server is Server else one_by_one(rules.with_server_limits(self.checks.run))
         self._apply_action: Handler = rules.with_server_limits(apply_action)
-        self._supervisor = RuleSupervisor(self.world.custom_rules)
         self.run_lock = RLock()
         self.actions: list[Action] = []
         self.given: list[GivenAction] = []
@@ -112,7 +112,7 @@ class Simulation:
         """Execute everything up to and including `until_ms`."""
         while True:
             with self.lock, Uninterrupted(self.world.clock.stop):
-                with self.step_guard, self._supervisor:
+                with self.step_guard:
                     done = self._execute(self._advance_time, until_ms, SLICE)
                 if done or self.checks.is_due:
                     self.checks.check()
@@ -126,12 +126,12 @@ class Simulation:
 
     def step(self) -> bool:
         """Execute the next thing that leaves an event, or without a trace the next thing; False when nothing is left to happen."""
-        with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard, self._supervisor:
+        with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
             return self._execute(self._step)
 
     def step_to(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
         """Step once, or until there is an event of these kinds, but no more than SLICE times; False when nothing happens until then."""
-        with Uninterrupted(self.world.clock.stop), self.step_guard, self._supervisor:
+        with Uninterrupted(self.world.clock.stop), self.step_guard:
             return self._execute(self._step_until, kinds, until_ms)
 
     def _step_until(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
@@ -161,7 +161,7 @@ class Simulation:
         until_ms, servers, leader = self.world.now_ms + limit_ms, self.world.servers, None
         latest = max((server.node.state.current_term for server in servers.values() if server.node.state.role is LEADER), default=0)
         while leader is None:
-            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard, self._supervisor:
+            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
                 leader = self._execute(self._elect, latest, until_ms)
                 if leader is None and self._next_ms > until_ms:
                     raise self._not_reached("nobody won an election", limit_ms)
@@ -187,7 +187,7 @@ class Simulation:
     def finish(self, operation: SubmittedCommand) -> Completed:
         """Let time pass until the client knows the outcome, or has given up. ControlError if the run ends before."""
         while operation.answer is None:
-            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard, self._supervisor:
+            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
                 self._execute(self._await_answer, operation)
         return operation.answer
 
@@ -273,7 +273,7 @@ class Simulation:
             return self._take(action)
 
     def _take(self, action: Action) -> SubmittedCommand | None:
-        with Uninterrupted(), self.step_guard, self._supervisor:
+        with Uninterrupted(), self.step_guard:
             return self._execute(self._act_last, action)
 
     def _act_last(self, action: Action) -> SubmittedCommand | None:

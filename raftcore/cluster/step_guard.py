@@ -4,6 +4,7 @@ States: idle → `with step_guard:` → running → idle, or broken if anything 
 Used only under the cluster's lock.
 """
 
+from collections.abc import Callable
 from math import ceil
 from types import TracebackType
 
@@ -24,10 +25,14 @@ FAILURES = (RuleError, IncompleteStepError, CorruptLogError, CorruptSnapshotErro
 
 
 class StepGuard:
-    """`with step_guard:` encloses everything that changes the simulation. Raises IncompleteStepError after an interrupted step."""
+    """`with step_guard:` encloses everything that changes the simulation. Raises IncompleteStepError after an interrupted step.
 
-    def __init__(self, clock: VirtualClock) -> None:
+    explain: returns the exception to raise for one that interrupts a step.
+    """
+
+    def __init__(self, clock: VirtualClock, explain: Callable[[BaseException], BaseException]) -> None:
         self._clock = clock
+        self._explain = explain
         self._is_running = False
         self._cause = "a step is still running, and a rule can't act on its own run"
 
@@ -39,8 +44,11 @@ class StepGuard:
     def __exit__(self, _kind: type[BaseException] | None, error: BaseException | None, _trace: TracebackType | None) -> None:
         if error is None or is_refusal(error):
             self._is_running = False
-        else:
-            self._cause = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
+            return
+        cause = self._explain(error)
+        self._cause = f"{type(cause).__name__}: {cause}" if str(cause) else type(cause).__name__
+        if cause is not error:
+            raise cause from None
 
     def _message(self) -> str:
         now_ms = self._clock.now_ms

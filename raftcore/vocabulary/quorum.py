@@ -10,6 +10,8 @@ from math import inf
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.membership import Configuration
 
+_ZEROS = repeat(0)
+
 
 def majority(size: int) -> int:
     """How many of `size` servers are a majority.
@@ -52,7 +54,7 @@ def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Inde
     """
     if not voters:
         return inf
-    return sorted(map(reached.get, voters, repeat(0)))[(len(voters) - 1) // 2]
+    return sorted(map(reached.get, voters, _ZEROS))[(len(voters) - 1) // 2]
 
 
 def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]) -> Index:
@@ -61,7 +63,8 @@ def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]
     >>> quorum_index(Configuration(), {"S1": 7}), quorum_index(Configuration((), ("S1",)), {"S1": 7})
     (0, 7)
     """
-    index = majority_index(configuration.voters, reached)
-    if configuration.next_voters:
-        index = min(index, majority_index(configuration.next_voters, reached))
+    voters, next_voters = configuration.voters, configuration.next_voters
+    if voters and not next_voters:  # majority_index, without a call for each reply
+        return sorted(map(reached.get, voters, _ZEROS))[(len(voters) - 1) // 2]
+    index = min(majority_index(voters, reached), majority_index(next_voters, reached))
     return 0 if index == inf else int(index)

@@ -100,6 +100,8 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
 
     at_ms: a valid time in place of the action's own.
     """
+    if type(action) is act.Submit and at_ms is not None and type(action.client) is str and action.through is None:  # most actions
+        return act.Submit(at_ms, action.client, check_command(action.command))
     if type(action) not in ACTION_TYPES:
         raise ConfigError(f"{short_repr(action)} is not an action; give one of raftcore.vocabulary.actions, for example Crash(at_ms, 'S1')")
     changes = _CHECKS.get(type(action), _nothing)(action)

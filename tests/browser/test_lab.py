@@ -165,8 +165,10 @@ def test_two_leaders_at_once_are_reported(notebook: Page):
     expect(status).to_contain_text("Two servers believe they lead:", timeout=LIMIT_MS)
     expect(status).to_contain_text(f"{second} (term")
     expect(lab.locator(".rl-split-brain")).to_contain_text("2 leaders at once")
+    expect(lab.locator(".rl-log h4")).to_contain_text(f"match and next are {second}'s")
     button(lab, "heal").click()
     expect(status).not_to_contain_text("Two servers", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-log h4")).not_to_contain_text("match and next")
 
 
 def test_keys_act_or_say_why_not(lab: Page):

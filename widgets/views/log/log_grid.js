@@ -38,7 +38,8 @@ class LogGrid {
     this.later = button("", { "data-do": "later", "aria-label": "later entries", onclick: () => this.turn(1) }, icon("on"));
     this.follow = button("", { "data-do": "follow", onclick: () => this.followCommit() }, icon("end"), " Follow");
     this.range = html("span", { class: "rl-soft rl-range" });
-    const legend = ["Logs · colour = term · dashed = uncommitted · ", html("i", { class: "rl-dot" }), " = applied"];
+    this.whose = html("b");
+    const legend = ["Logs · colour = term · dashed = uncommitted · ", html("i", { class: "rl-dot" }), " = applied", this.whose];
     this.window = html("span", { class: "rl-row rl-look" }, this.range, this.earlier, this.later, this.follow);
     this.refreshWindow = shareTabStop(this.window, "button");
     const title = [html("h4", { title: LOG.boxShapes }, ...legend), html("span", { class: "rl-grow" }), this.window];
@@ -135,6 +136,7 @@ class LogGrid {
   update(state) {
     this.state = state;
     const { first, last, begin, end, commit, servers } = state;
+    setAttributes(this.whose, { text: whoseProgress(servers) });
     const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
     reconcile(
       this.heads,
@@ -161,6 +163,12 @@ class LogGrid {
   stop() {
     this.observer.disconnect();
   }
+}
+
+/** With several leaders, says whose matchIndex and nextIndex the rows show. @param {LogRowState[]} servers */
+function whoseProgress(servers) {
+  const leaders = servers.filter((server) => server.alive && server.role === "leader").sort((a, b) => b.term - a.term);
+  return leaders.length > 1 ? ` · match and next are ${leaders[0].id}'s` : "";
 }
 
 /** @param {string | number} index */

@@ -118,5 +118,6 @@ FUZZ_CONFIGS: Mapping[str, FuzzConfig] = {
     "39": FuzzConfig(20, only_faults(reads=1), 3, Config(), "Monotonic Rounds"),
     "40": FuzzConfig(150),
     "41": FuzzConfig(100, only_faults(commands=2, crashes=3, disks=2), 1, replace(SHORT_DELAYS, sync_ms=30.0)),
+    "42": FuzzConfig(60, only_faults(membership=3, leader_faults=2, timeouts=2), 5, Config()),
 }
 """By the number of the bug. The bugs that are missing need more than a random run of this length; their triggers expose them."""

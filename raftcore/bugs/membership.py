@@ -58,6 +58,12 @@ def never_removed(me: NodeState) -> bool:
     return False  # wrong: it must, once a configuration without it is committed (thesis 4.2.2)
 
 
+def advance_own_change_only(me: NodeState) -> None:
+    """Take the next step of a membership change that this leader was asked for."""
+    if me.leader_state and me.leader_state.change:  # wrong: a new leader must also complete a joint configuration in its log (§6)
+        membership_change.advance_change(me)
+
+
 def count_itself(me: NodeState) -> None:
     """Commit what enough voters, and this leader, have."""
     _commit_by_count(me, {*me.configuration.voters, me.id})  # wrong: a leader without a vote must not count itself (thesis 4.2.2)
@@ -150,6 +156,20 @@ def partition_joint_configuration(cluster: Cluster) -> None:
     cluster.time_out("S2")
     cluster.time_out("S4")
     settle(cluster)
+
+
+def crash_during_joint_configuration(cluster: Cluster) -> None:
+    """S1, S2, S3 change to S2, S4, S5. S1 crashes while all servers have the joint configuration, and S2 takes over."""
+    elect(cluster, "S1")
+    settle(cluster)
+    create_s4_and_s5(cluster)
+    cluster.change_membership(("S1", "S2", "S3"), learners=("S4", "S5"))
+    cluster.run_for(1_000)
+    cluster.change_membership(("S2", "S4", "S5"))
+    cluster.run_for(15)
+    cluster.crash("S1")
+    elect(cluster, "S2")
+    cluster.run_for(25_000)
 
 
 def create_s4_and_s5(cluster: Cluster) -> None:
@@ -263,5 +283,14 @@ MEMBERSHIP = (
         rules=Rules(is_removed=never_removed),
         trigger=remove_leader,
         size=4,
+    ),
+    PlantedBug(
+        number="42",
+        name="Joint configuration never left",
+        description="A new leader does not complete the joint configuration that an earlier leader began.",
+        property="Convergence",
+        seen_in="etcd#12136",
+        rules=Rules(advance_change=advance_own_change_only),
+        trigger=crash_during_joint_configuration,
     ),
 )

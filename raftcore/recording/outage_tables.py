@@ -2,6 +2,7 @@
 
 A leader can commit while a majority of its configuration can append, sync and answer in time. By the paper's timing requirement (§5.6),
 a sync or a message that takes as long as an election timeout is too slow, although entries may still be committed late.
+On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the leader, that begins an outage.
 """
 
 from collections.abc import Mapping
@@ -23,7 +24,7 @@ from raftcore.vocabulary.quorum import is_quorum
 
 _RELEVANT = (
     ev.RoleChanged, ev.ConfigurationChanged, ev.Crashed, ev.Halted, ev.Restarted, ev.Paused, ev.Resumed, ev.LinkChanged, ev.Created,
-    ev.DiskChanged, ev.ConfigChanged,
+    ev.DiskChanged, ev.ConfigChanged, ev.ClockRateChanged,
 )  # fmt: skip
 
 _OF_THE_LEADER: Mapping[type, str] = {
@@ -66,7 +67,9 @@ def outages_frame(rows: EventRows, config: Config) -> pd.DataFrame:
 
 
 def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
-    if type(event) is ev.ConfigChanged:
+    if type(event) is ev.ConfigChanged and not event.config.healthy_link.carries:
+        return "links cut"
+    if type(event) in (ev.ConfigChanged, ev.ClockRateChanged):
         return cluster.what_is_too_slow(leader)
     if type(event) is ev.LinkChanged and event.link.carries:
         return "links too slow"
@@ -74,11 +77,12 @@ def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
 
 
 class _Server(Struct):
-    """A server. disk: None if it was never changed."""
+    """A server. disk: None if it was never changed. clock_rate: at most 1."""
 
     alive: bool = True
     paused: bool = False
     disk: DiskState | None = None
+    clock_rate: float = 1.0
     role: Role = Role.FOLLOWER
     term: Term = 0
     configuration: Configuration = Configuration()
@@ -90,18 +94,21 @@ class _Cluster:
     def __init__(self, config: Config) -> None:
         self.config = config
         self._median_share = median(config.delay_quantiles or (0.0, 1.0))  # of the way from a link's shortest delay to its longest
+        self._median_reply_ms = median(config.reply_delays_ms or (0.0,))
+        self._lateness_ms = min(config.late_replies_ms, default=0.0)  # a later reply overtakes a late one, and confirms its entries too
         self.servers: dict[ServerId, _Server] = {}
         self.links: dict[tuple[Address, Address], Link] = {}
 
-    def _is_slow(self, disk: DiskState | None) -> bool:
-        """Whether a sync of this disk is too slow."""
+    def _has_slow_disk(self, server: _Server) -> bool:
+        """Whether a sync of this server's disk is too slow."""
         shortest_ms, longest_ms = self.config.election_timeout_ms
         limit_ms = shortest_ms if self.config.check_quorum else longest_ms
-        return self.config.sync_ms >= limit_ms if disk is None else disk.sync_fails or disk.sync_ms >= limit_ms
+        disk = server.disk or DiskState(self.config.sync_ms)
+        return disk.sync_fails or disk.sync_ms * server.clock_rate >= limit_ms
 
     def _answers(self, server: _Server) -> bool:
         """Whether a server stores entries and answers in time."""
-        return server.alive and not (server.paused or self._is_slow(server.disk))
+        return server.alive and not (server.paused or self._has_slow_disk(server))
 
     def absorb(self, event: Any) -> None:
         if type(event) is ev.LinkChanged:
@@ -125,6 +132,8 @@ class _Cluster:
                 server.paused = type(event) is ev.Paused
             case ev.DiskChanged():
                 server.disk = event.disk
+            case ev.ClockRateChanged():
+                server.clock_rate = min(event.rate, 1.0)
 
     def leader_that_can_commit(self) -> ServerId | None:
         """The leader of the highest term that can exchange messages with a majority; None if there is none."""
@@ -142,23 +151,28 @@ class _Cluster:
         return self._connected(leader, name) and self._answers(server) and server.term <= self.servers[leader].term
 
     def what_is_too_slow(self, leader: ServerId) -> str:
-        """What keeps this leader from committing since the election timeouts are shorter, or the links slower or lossy."""
+        """What keeps this leader from committing since the election timeouts are shorter, a clock faster, or the links slower."""
         if not self._answers(self.servers[leader]):
             return "leader's disk stuck"
-        if not self.config.healthy_link.carries:
-            return "links cut"
         configuration = self.servers[leader].configuration
         connected = {name for name in configuration.all_voters if name == leader or self._connected(leader, name)}
         return "majority's disks stuck" if is_quorum(configuration, connected) else "links too slow"
 
-    def _connected(self, one: ServerId, other: ServerId) -> bool:
-        return self._carries(one, other) and self._carries(other, one)
+    def _connected(self, leader: ServerId, follower: ServerId) -> bool:
+        return self._carries(leader, follower, is_reply=False) and self._carries(follower, leader, is_reply=True)
 
     def _server(self, name: ServerId) -> _Server:
         return self.servers.setdefault(name, _Server())
 
-    def _carries(self, source: Address, target: Address) -> bool:
+    def _carries(self, source: ServerId, target: ServerId, is_reply: bool) -> bool:
         """Whether most messages arrive in time. The shortest delay says little, since a message waits for those before it."""
         link = self.links.get((source, target), self.config.healthy_link)
-        shortest_ms, longest_ms = link.delay_ms
-        return link.carries and shortest_ms + (longest_ms - shortest_ms) * self._median_share < self.config.election_timeout_ms[1]
+        return link.carries and self._delay_ms(link, is_reply) * self._server(target).clock_rate < self.config.election_timeout_ms[1]
+
+    def _delay_ms(self, link: Link, is_reply: bool) -> float:
+        """How long a request or a reply typically takes on this link."""
+        config, (shortest_ms, longest_ms) = self.config, link.delay_ms
+        delay_ms = shortest_ms + (longest_ms - shortest_ms) * self._median_share
+        if is_reply and config.reply_delays_ms and link.delay_ms == config.delay_ms:
+            delay_ms = self._median_reply_ms
+        return delay_ms + (self._lateness_ms if is_reply else 0.0)

@@ -244,3 +244,57 @@ def test_a_link_is_too_slow_if_most_of_its_messages_are(quantiles: tuple[float, 
     cluster.run_for(3_000)
     assert bool(cluster.view.pending) == bool(stuck_ms)
     assert outage_ms(cluster, began_ms) == pytest.approx(stuck_ms)
+
+
+@pytest.mark.parametrize("slow, cause", [("links", "links too slow"), ("disks", "majority's disks stuck")])
+def test_an_election_timeout_lasts_longer_on_a_slow_clock(slow: str, cause: str) -> None:
+    cluster = led_by()
+    began_ms, followers = cluster.now_ms, sorted({"S1", "S2", "S3"} - {cluster.leader})
+    for server in cluster.server_ids:
+        cluster.set_clock_rate(server, 0.1)
+    for server in followers:
+        if slow == "links":
+            cluster.link(cluster.leader, server, delay_ms=(400, 400))
+        else:
+            cluster.disk(server, sync_ms=400)
+    assert cluster.client("C1").set("x", "1").ok
+    assert outage_ms(cluster, began_ms) == 0
+    for server in followers:
+        cluster.set_clock_rate(server, 1)
+    assert cluster.recording.outages["cause"].iloc[-1] == cause
+
+
+def test_a_fast_clock_is_no_outage_while_its_server_leads() -> None:
+    cluster = led_by(config=Config(check_quorum=False))
+    began_ms = cluster.now_ms
+    cluster.set_clock_rate(cluster.leader, 30)
+    assert cluster.client("C1").set("x", "1").ok
+    assert outage_ms(cluster, began_ms) == 0
+
+
+def test_slow_replies_are_an_outage_on_the_links_that_have_them() -> None:
+    cluster = Cluster(size=2, config=Config(check_quorum=False, reply_delays_ms=(50_000, 50_000)))
+    cluster.link("S1", "S2", delay_ms=(5, 5))
+    cluster.link("S2", "S1", delay_ms=(5, 5))
+    cluster.run_for(1_000)
+    cluster.heal()
+    committed = cluster.totals.commit_index
+    cluster.submit("C1", "SET x 1", through=cluster.leader)
+    cluster.run_for(3_000)
+    assert cluster.totals.commit_index == committed > 0
+    assert outage_ms(cluster, 500) == 3_000
+
+
+def test_late_replies_add_to_the_delay_of_a_link() -> None:
+    cluster = led_by(config=Config(election_timeout_ms=(1_000, 2_000), late_replies_ms=(400, 400), check_quorum=False))
+    began_ms = cluster.now_ms
+    cluster.set_config(election_timeout_ms=(150, 300))
+    cluster.run_for(1_000)
+    assert outage_ms(cluster, began_ms) == pytest.approx(1_000)
+
+
+def test_replies_that_are_mostly_late_are_no_outage_since_others_overtake_them() -> None:
+    cluster = led_by(config=Config(late_replies_ms=(0, 0, 1_000, 2_000), check_quorum=False))
+    began_ms = cluster.now_ms
+    assert cluster.client("C1").set("x", "1").ok
+    assert outage_ms(cluster, began_ms) == 0

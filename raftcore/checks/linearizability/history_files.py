@@ -286,11 +286,12 @@ _HEADERS = (
 """The beginning of a line in the log4j patterns of Jepsen 0.0, 0.1 and 0.2."""
 _BEGINS = [re.compile(rf"\s* {header} (?P<rest>.*)", re.VERBOSE | re.DOTALL) for header in _HEADERS]
 _OPERATION = re.compile(r"(\d+|:[\w-]+) \s+ :(invoke|ok|fail|info) \s", re.VERBOSE)
-_CLIENT_OPERATION = re.compile(r"(?<!\S) \d+ \s+ :(invoke|ok|fail|info) \s", re.VERBOSE)
+_BROKEN_OPERATION = re.compile(r"^\d+ \s+ (\S+ \t)? : | (?<!\S) \d+ \s+ :(invoke|ok|fail|info) \s+ (:|$)", re.VERBOSE)
+"""A line without a known header that is no continuation: it begins like a line of history.txt, or has an operation after other text."""
 _OPERATION_LOGGERS = ("jepsen.util", "jepsen.print")
 _OTHER_MESSAGE = re.compile(r"[A-Za-z] (?! .* \s:(invoke|ok|fail|info)\b )", re.VERBOSE)
 """What these loggers write besides operations, such as "Waiting for port 2379"."""
-_REASON = re.compile(r"\t:(fail|info) \t[^\t]++ \t[^\t]++ \t", re.VERBOSE)
+_REASON = re.compile(r"\t:(ok|fail|info) \t[^\t]++ \t[^\t]++ \t", re.VERBOSE)
 """An outcome with a reason after its value. Jepsen writes that unquoted, so the message of an exception may continue in the next lines."""
 _FIELDS = ("process", "type", "f", "value")
 
@@ -301,7 +302,7 @@ def _in_log(line: str, is_continuation: bool) -> _Op | None:
     rest = match["rest"] if match else line  # history.txt has operations only
     if not _OPERATION.match(rest):
         has_operations = match and match["logger"] in _OPERATION_LOGGERS and match["level"] == "INFO"
-        is_cut_off = has_operations and not _OTHER_MESSAGE.match(rest) if match else _CLIENT_OPERATION.search(line)
+        is_cut_off = has_operations and not _OTHER_MESSAGE.match(rest) if match else _BROKEN_OPERATION.search(line)
         if is_cut_off or not (match or is_continuation):  # a continuation is a stack trace, for example
             raise _MalformedError(_MALFORMED)
         return None

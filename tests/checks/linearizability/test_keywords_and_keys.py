@@ -69,3 +69,17 @@ def test_the_reason_of_an_outcome_may_have_several_lines_but_a_value_may_not(tmp
     assert history_of(read_jepsen, tmp_path, call, f"{outcome}\tindeterminate: ERROR", *more, *reading) == expected
     with pytest.raises(FileError, match=r"line 3: .* is not a line of a history"):
         history_of(read_jepsen, tmp_path, call, outcome, *more, *reading)
+
+
+@pytest.mark.parametrize("broken", ["1\t:okay\t:read\t7", "1 :ok", "1\t:o", "1\tok\t:read\t7", " 1\t:ok\t:read\t7", "? 1 :ok :read 7"])
+def test_a_broken_operation_is_not_taken_for_the_rest_of_a_reason(tmp_path, broken):
+    lines = "1\t:invoke\t:read\tnil", "0\t:invoke\t:write\t1", "0\t:info\t:write\t1\ttimeout"
+    with pytest.raises(FileError, match=r"line 4: .* is not a line of a history"):
+        history_of(read_jepsen, tmp_path, *lines, broken)
+
+
+@pytest.mark.parametrize("kind", ["info", "ok"])
+@pytest.mark.parametrize("more", ["throw+: {:status 500 :ok false}", "503 Service Unavailable", "4\t/var/log", "  1 :unknown}"])
+def test_the_rest_of_a_reason_may_have_numbers_and_keywords(tmp_path, kind, more):
+    lines = "0\t:invoke\t:write\t1", f"0\t:{kind}\t:write\t1\terror:"
+    assert history_of(read_jepsen, tmp_path, *lines, more) == history_of(read_jepsen, tmp_path, *lines)

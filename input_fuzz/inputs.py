@@ -152,6 +152,7 @@ def history(random: Random) -> None:
 
 @cache
 def _recordings() -> tuple[bytes, ...]:
+    """Sound files. No error is allowed here: a loaded recording reports our own mistakes as damage, which the cases would accept."""
     lone, run = Cluster(size=1, seed=1, config=Config(snapshot_every=3)), RandomRun(3)
     lone.client("C1").set("x", SCRIPT)
     lone.run_for(100)
@@ -160,22 +161,30 @@ def _recordings() -> tuple[bytes, ...]:
     for cluster in (lone, run.cluster):
         cluster.recording.save(_FILE)
         found.append(_FILE.read_bytes())
+        table, header = _parsed(found[-1])
+        for loaded in (_load(found[-1]), _load(_file(table, json.loads(msgspec.json.encode(header)))), _without_file(table, header)):
+            for look in _looks(loaded):
+                look()
+            to_html(loaded, _FILE)
     return tuple(found)
 
 
 def recording(random: Random) -> None:
-    """A broken or forged recording. If it loads, all its methods must work."""
+    """A broken or forged recording. If it loads, each of its methods must work or raise FileError."""
+    data = random.choice(_recordings())
     with allow_errors(FileError):
-        if random.random() < 0.3:
-            _look(random, _load(broken_bytes(random, random.choice(_recordings()), (b"PAR1", b"RAFTLAB>", b"\x00" * 9))))
-        else:
-            _look(random, _forged(random))
+        tokens = (b"PAR1", b"RAFTLAB>", b"\x00" * 9)
+        loaded = _load(broken_bytes(random, data, tokens)) if random.random() < 0.3 else _forged(random, data)
+        for look in random.sample(_looks(loaded), 4):
+            with allow_errors(FileError):
+                look()
 
 
 def page(random: Random) -> None:
     """The HTML page of a forged recording. No text of the file may become code of the page."""
+    data = random.choice(_recordings())
     with allow_errors(FileError):
-        to_html(_forged(random), _FILE)
+        to_html(_forged(random, data), _FILE)
         assert b"<script>alert" not in _FILE.read_bytes()
 
 
@@ -184,8 +193,8 @@ def _load(data: bytes) -> Recording:
     return Recording.load(_FILE)
 
 
-def _look(random: Random, loaded: Recording) -> None:
-    looks: tuple[Callable[[], Any], ...] = (
+def _looks(loaded: Recording) -> tuple[Callable[[], Any], ...]:
+    return (
         lambda: loaded.view,
         lambda: loaded.violations,
         lambda: loaded.trace,
@@ -195,9 +204,6 @@ def _look(random: Random, loaded: Recording) -> None:
         lambda: loaded.save(_FILE),
         *(lambda name=name: getattr(loaded, name) for name in TABLES),
     )
-    for look in random.sample(looks, 4):
-        with allow_errors(FileError):
-            look()
 
 
 @cache
@@ -205,15 +211,20 @@ def _parsed(data: bytes) -> tuple[pa.Table, Header]:
     return from_parquet(data, "sound")
 
 
-def _forged(random: Random) -> Recording:
+def _forged(random: Random, data: bytes) -> Recording:
     """A recording with a right checksum, and changes in its header, its columns or both. Raises FileError."""
-    table, header = _parsed(random.choice(_recordings()))
+    table, header = _parsed(data)
     forges_header = random.random() < 0.4
     for _ in range(random.choice((0, 1, 1, 2) if forges_header else (1, 1, 2))):
         table = _broken_table(random, table)
     if forges_header:
         return _load(_file(table, broken_json(random, json.loads(msgspec.json.encode(header)))))
-    check_columns(table, header.now_ms, "forged")  # Parquet would return the same columns, and take most of the time
+    return _without_file(table, header)
+
+
+def _without_file(table: pa.Table, header: Header) -> Recording:
+    """What `Recording.load` makes of these columns. Parquet would return the same ones, and take most of the time."""
+    check_columns(table, header.now_ms, "forged")
     return Recording(FileSource(table, header, "forged"), table, lambda: header.violations or ())
 
 

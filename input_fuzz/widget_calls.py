@@ -135,7 +135,7 @@ def ui_commands(random: Random) -> None:
             command = _ui_command(random)
             if isinstance(command["type"], str):  # views drop all other messages
                 is_accepted(lambda command=command: _dispatch(player, command, compared=False))
-            for view in (random.choice((ring, choices)), logs, *others):  # the first two pass each command to the same function
+            for view in (random.choice((ring, choices)), logs, *others):  # ring and choices share their handler
                 view._on_message(view, command, [])
         player.close()
         for widget in (explorer, *others):

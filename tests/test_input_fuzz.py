@@ -4,7 +4,9 @@ from random import Random
 
 import pytest
 
+from input_fuzz import inputs
 from input_fuzz.inputs import INPUT_KINDS
+from raftcore.vocabulary.errors import FileError
 
 CASES = {
     "command": 2_000,
@@ -26,3 +28,16 @@ CASES = {
 def test_junk_gets_documented_errors(kind: str) -> None:
     for number in range(CASES[kind]):
         INPUT_KINDS[kind](Random(f"{kind} {number}"))
+
+
+@pytest.mark.parametrize("kind", ["recording", "page"])
+@pytest.mark.parametrize("function", ["recording.parquet_file.check_columns", "recording.recording.outages_frame"])
+def test_an_error_with_a_sound_recording_is_a_failure(kind: str, function: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(*_: object) -> None:
+        raise FileError("it is damaged")
+
+    monkeypatch.setattr(f"raftcore.{function}", refuse)
+    inputs._recordings.cache_clear()
+    inputs._parsed.cache_clear()
+    with pytest.raises(FileError, match="it is damaged"):
+        INPUT_KINDS[kind](Random(0))

@@ -11,7 +11,7 @@ from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import definition_place, is_user_code, line_of, user_frame
 
 MAX_PER_INSTANT = 100_000
-"""Calls of the clock at one simulated time, in a run with custom rules."""
+"""Calls of the clock at one simulated time and without an action between them, in a run with custom rules."""
 
 MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
@@ -48,6 +48,20 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     return failure.with_traceback(shortened_traceback(frame))
 
 
+class _CallCounter:
+    """Counts the calls of the clock in the current period."""
+
+    def __init__(self) -> None:
+        self._period: object = None
+        self._calls = 0
+
+    def add(self, period: object, calls: int) -> int:
+        """Add calls, and return the sum for their period."""
+        self._calls = calls + (self._calls if period == self._period else 0)
+        self._period = period
+        return self._calls
+
+
 class RuleSupervisor:
     """Reports what custom rules do wrong as a RuleError.
 
@@ -56,7 +70,7 @@ class RuleSupervisor:
 
     def __init__(self, rules: Mapping[str, Callable[..., Any]]) -> None:
         self._rules = rules
-        self._instant_ms, self._happened = -1.0, 0
+        self._in_instant, self._in_interval = _CallCounter(), _CallCounter()
 
     def explain(self, error: BaseException) -> BaseException:
         """What to raise for an exception of a step: the same one, or a RuleError that names the custom code."""
@@ -67,18 +81,17 @@ class RuleSupervisor:
     def check_runaway(self, clock: VirtualClock, limit: int, causes: int, heartbeat_ms: float) -> None:
         """Check after up to `limit` calls of the clock that time still passes. Raises RuleError.
 
-        causes: the run's actions and links. Each heartbeat round so far is one more, since a slow link may still hold it.
+        causes: the run's actions and links. Slow links may hold any number of heartbeats and retries of correct rules, but these arrive at
+        the pace of the timers. In a storm, as many also arrive within one heartbeat interval.
         """
         if not self._rules:
             return
-        if clock.now_ms != self._instant_ms:
-            self._instant_ms, self._happened = clock.now_ms, 0
-        self._happened += limit
-        if self._happened > MAX_PER_INSTANT:
+        in_instant = self._in_instant.add((clock.now_ms, causes), limit)  # without delays, any number of commands fit into one instant
+        in_interval = self._in_interval.add(clock.now_ms // heartbeat_ms, limit)
+        if in_instant > MAX_PER_INSTANT:
             raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
-        rounds = int(clock.now_ms / heartbeat_ms)
-        most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * (causes + rounds), MAX_SCHEDULED)
-        if len(clock.queue) > most:
+        most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
+        if len(clock.queue) > most and in_interval > most:
             raise self._runaway_error(f"{most:,} messages and timers are pending")
 
     def _runaway_error(self, fact: str) -> RuleError:

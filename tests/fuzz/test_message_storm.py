@@ -1,5 +1,7 @@
 """A rule that answers each message with another one ends a search at once, and is named."""
 
+from collections.abc import Callable
+
 import pytest
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
@@ -52,3 +54,37 @@ def test_heartbeats_on_slow_links_are_no_storm(monkeypatch: pytest.MonkeyPatch) 
     cluster = Cluster(3, config=Config(heartbeat_ms=1, delay_ms=(200, 200), election_timeout_ms=(1_000, 2_000)), rules=answering(0))
     cluster.run_until_elected()
     assert cluster.client("C1").set("x", "1").ok
+
+
+def speed_up_clocks(cluster: Cluster) -> None:
+    for name in cluster.server_ids:
+        cluster.set_clock_rate(name, 10)
+
+
+def start_clients(cluster: Cluster) -> None:
+    for number in range(1, 31):
+        cluster.submit(f"C{number}", "SET x 1")
+
+
+@pytest.mark.parametrize("load", [speed_up_clocks, start_clients])
+def test_retries_on_slow_links_are_no_storm(load: Callable[[Cluster], None], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_supervisor, "SCHEDULED_AT_FIRST", 100)
+    cluster = Cluster(9, config=Config(delay_ms=(20_000, 20_000), client_retry_ms=50), rules=answering(0), trace=False)
+    load(cluster)
+    cluster.run_for(10_000)
+
+
+def test_a_storm_on_slow_links_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_supervisor, "SCHEDULED_AT_FIRST", 100)
+    config = Config(delay_ms=(100, 200), election_timeout_ms=(1_000, 2_000))
+    with pytest.raises(RuleError, match="messages and timers are pending"):
+        Cluster(3, config=config, rules=answering(2), trace=False).run_for(6_000)
+
+
+def test_commands_that_take_no_time_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_supervisor, "MAX_PER_INSTANT", 300)
+    cluster = Cluster(3, config=Config(delay_ms=(0, 0), sync_ms=0), rules=answering(0))
+    cluster.run_for(1_000)
+    for _ in range(100):
+        cluster.client("C1").set("x", "1")
+    assert cluster.now_ms == 1_000

@@ -84,6 +84,23 @@ def has_disruptive_server(view: ClusterView, config: Config) -> bool:
     return removed and not config.pre_vote and not config.leader_guard
 
 
+def has_fast_clock(view: ClusterView, config: Config) -> bool:
+    """Whether a running server has a clock that is too fast. It may win every election, and step down before a reply can arrive."""
+    return any(is_running(server) and server.clock_rate > 1 + config.max_clock_drift for server in view.servers.values())
+
+
+def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> bool:
+    """Whether a server reaches a quorum, but only with a faulty disk or clock, or over links that are slow or lose messages.
+
+    As a leader it may take long for a command, and it may be deposed at any time, long after the fault began.
+    """
+    cut = {name for pair, link in view.links.items() if server.id in pair and not link.up for name in pair} - {server.id}
+    reached = [it for it in view.servers.values() if is_running(it) and it.id not in cut]
+    if not is_running(server) or not has_quorum_from(server, (it.id for it in reached)):
+        return False
+    return not is_healthy(server, config) or not has_quorum_from(server, (it.id for it in reached if _is_reached(view, config, server, it)))
+
+
 def has_quorum_from(server: ServerView, names: Iterable[ServerId]) -> bool:
     """Whether these servers are a quorum of the server's configuration, and it is a voter itself."""
     return server.id in server.configuration.all_voters and is_quorum(server.configuration, set(names))

@@ -25,8 +25,10 @@ from raftcore.checks.liveness.eligible_leaders import (
     eligible_leaders,
     guarantees_leader,
     has_disruptive_server,
+    has_fast_clock,
     has_reliable_network,
     is_healthy,
+    may_lead_badly,
     with_actual_delays,
 )
 from raftcore.trace.view import ClusterView
@@ -49,10 +51,10 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
     since_ms: the last change to the run other than client commands, or the last time that a server halted. Without faults since then, the
     cluster must have converged under a leader that stays; with faults, there must be a leader if one is eligible. In both cases clients
     must have answers. The time limits are those of fuzzing. Raft guarantees nothing while the network loses messages, or is too slow for
-    the timeouts (§5.6), and no time for a backlog that is being worked off. exactly_at: needed if `view_at` rounds times, since a command
-    may begin and end within one of its steps.
+    the timeouts of some server (§5.6), and no time for a backlog that is being worked off. exactly_at: needed if `view_at` rounds times,
+    since a command may begin and end within one of its steps.
     """
-    if not has_reliable_network(with_actual_delays(now, config)):
+    if not has_reliable_network(with_actual_delays(now, config)) or has_fast_clock(now, config):
         return None
     wait_ms = convergence_limit_ms(config)
     since_ms += _slow_clock_ms(now, config)
@@ -168,6 +170,9 @@ def _gave_up(now: ClusterView, since_ms: float, config: Config, exactly_at: View
     """The latest client that has given up, if it had time for an answer."""
     last = next((it for it in reversed(now.completed) if it.ok is None and it.latency_ms >= config.client_limit_ms), None)
     if last is None or not _reaches_all_servers(now, config, last.client):
+        return None
+    waits_for_election = last.latency_ms >= convergence_limit_ms(config)
+    if not waits_for_election and any(may_lead_badly(now, config, server) for server in now.servers.values()):
         return None
     counted_from_ms = last.at_ms - last.latency_ms
     if counted_from_ms < since_ms + convergence_limit_ms(config):  # no leader was guaranteed yet, so only the second half counts

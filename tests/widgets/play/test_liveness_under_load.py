@@ -74,6 +74,27 @@ def test_leader_with_a_slow_clock_may_cancel_a_transfer_late() -> None:
     assert_not_accused_of_giving_up(cluster)
 
 
+def test_server_with_a_fast_clock_may_win_every_election_and_step_down_again() -> None:
+    cluster = Cluster(3, seed=3)
+    leader, _ = with_leader(cluster)
+    cluster.set_clock_rate(leader, 8)
+    keep_asking(cluster, 22_000)
+    assert cluster.totals.term > 20
+    assert not list(sentences(cluster))
+
+
+def test_leader_that_loses_replies_may_step_down_long_after_the_fault_began() -> None:
+    cluster = Cluster(3, seed=0, config=Config(client_limit_ms=300, client_retry_ms=50))
+    cluster.run_for(1_500)
+    for name in ("S1", "S3"):
+        cluster.link(name, "S2", loss=0.6)
+    for _ in range(50):
+        for client in sorted({"C1", "C2"} - set(cluster.view.pending)):
+            cluster.submit(client, "SET x 1")
+        cluster.run_for(500)
+    assert_not_accused_of_giving_up(cluster)
+
+
 def drop_deletes(me: NodeState, request: ClientRequest) -> ClientReply | None:
     return None if isinstance(request.command, Delete) else answer_client_request(me, request)
 
@@ -84,3 +105,12 @@ def test_dropped_command_is_reported_while_another_client_writes() -> None:
     cluster.submit("C2", "DELETE x")
     keep_asking(cluster, 13_000)
     assert any("C2 gave up on its command 1" in sentence for sentence in sentences(cluster))
+
+
+def test_impatient_client_is_named_if_a_leader_that_hears_nobody_stays() -> None:
+    cluster = Cluster(3, seed=3, config=Config(client_limit_ms=3_000), rules=Rules(has_lost_majority=lambda _me: False))
+    leader, followers = with_leader(cluster)
+    for name in followers:
+        cluster.link(name, leader, up=False)
+    keep_asking(cluster, 15_000)
+    assert any("C1 gave up" in sentence for sentence in sentences(cluster))

@@ -3,6 +3,7 @@
 Exceptions and values that a rule created may fail even when they are converted to text.
 """
 
+from collections import Counter
 from collections.abc import Callable
 from functools import partial
 from traceback import clear_frames
@@ -11,7 +12,7 @@ from typing import Any
 
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.source_lines import definition_place, frames_of, line_of, user_frame
+from raftcore.vocabulary.source_lines import definition_place, frames_of, is_user_code, line_of, user_frame
 
 safe_repr = partial(short_repr, limit=200)
 """A value that a custom rule created, as text; longer than in other errors, so that a message or an entry can be recognised."""
@@ -51,7 +52,7 @@ def raised_error(name: str, error: BaseException) -> RuleError:
     trace = error.__traceback__
     assert trace
     inner = rule_frames(trace) or trace
-    frame = user_frame(inner)
+    frame = _recursive_call(inner) if isinstance(error, RecursionError) else user_frame(inner)
     code = frame.tb_frame.f_code
     kind, text = type(error).__name__, " ".join(safe_repr(error, show=str).split())  # on one line
     raised = f"raised {kind}{f': {text}' if text else ''}"
@@ -62,6 +63,13 @@ def raised_error(name: str, error: BaseException) -> RuleError:
     if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):  # such as a timeout
         clear_frames(trace)  # their variables may hold what filled the memory
     return failure.with_traceback(shortened_traceback(inner))
+
+
+def _recursive_call(trace: TracebackType) -> TracebackType:
+    """The user's frame where a recursion begins. Where it ends depends on the depth of the caller's stack, so a replay would differ."""
+    frames = [frame for frame in frames_of(trace) if is_user_code(frame.tb_frame.f_code.co_filename)]
+    calls = Counter(frame.tb_frame.f_code for frame in frames)
+    return next((frame for frame in frames if calls[frame.tb_frame.f_code] > 1), user_frame(trace))
 
 
 def rule_frames(trace: TracebackType | None) -> TracebackType | None:

@@ -33,8 +33,8 @@ from raftcore.vocabulary.errors import FileError
 
 _LOG = logging.getLogger(__name__)
 
-FLUSH_INTERVAL_S = 0.5
-"""Half a second, since writing takes time too; a crash may cost one second. A run at full speed waits for each flush."""
+FLUSH_INTERVAL_S = 0.25
+"""Much less than the second that a crash may cost, since writing takes as long as running. A run at full speed waits for each flush."""
 
 BEHIND_WARNING = "The run continues in memory and will be written as soon as possible"
 REMOVED_WARNING = "The run continues in memory and will be written only if you close its stream"

@@ -13,6 +13,9 @@ from raftcore.vocabulary.source_lines import definition_place, is_user_code, lin
 MAX_PER_INSTANT = 100_000
 """Calls of the clock at one simulated time and without an action between them, in a run with custom rules."""
 
+MAX_PER_INTERVAL, PER_INTERVAL_AND_CAUSE = 500_000, 100
+"""Calls of the clock within one heartbeat interval, in a run with custom rules, and how many more each action or link allows."""
+
 MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
 
@@ -90,6 +93,8 @@ class RuleSupervisor:
         in_interval = self._in_interval.add(clock.now_ms // heartbeat_ms, limit)
         if in_instant > MAX_PER_INSTANT:
             raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
+        if in_interval > (most := MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes):
+            raise self._runaway_error(f"{most:,} things happened within one heartbeat interval, and time hardly passes")
         most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
         if len(clock.queue) > most and in_interval > most:
             raise self._runaway_error(f"{most:,} messages and timers are pending")

@@ -206,6 +206,15 @@ def test_rules_that_stop_simulated_time_are_reported(names: list[str], cause: st
         Cluster(size=3, seed=1, rules=Rules(**dict.fromkeys(names, again)), trace=False).run_for(1_000)
 
 
+def test_a_rule_that_lets_time_hardly_pass_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    def soon(me: NodeState) -> None:
+        me.deadline_ms = me.now_ms + 1e-3
+
+    monkeypatch.setattr(rule_supervisor, "MAX_PER_INTERVAL", 2_000)
+    with pytest.raises(RuleError, match=r"start_pre_vote \(\S+\) causes an endless run: 2,900 things happened within one heartbeat"):
+        Cluster(size=3, seed=1, rules=Rules(start_pre_vote=soon), trace=False).run_for(300)
+
+
 # ---- rules that raise
 
 

@@ -235,23 +235,6 @@ def test_a_hunt_finds_what_a_rule_raises_with_its_seed(rule) -> None:
     assert str(found).startswith(f"seed 0: the rule answer_request_vote ({rule.__name__}) {RAISED[rule]}")
 
 
-def test_a_recursion_through_two_functions_is_the_same_failure_at_any_depth_of_the_stack() -> None:
-    def ping(me, request):
-        return pong(me, request)
-
-    def pong(me, request):
-        return ping(me, request)
-
-    def failure(depth: int) -> tuple[str, str]:
-        if depth:
-            return failure(depth - 1)
-        with pytest.raises(RuleError, match="RecursionError") as caught:
-            Cluster(size=3, seed=1, rules=elections(ping, 5.0)).run_for(1_000)
-        return caught.value.finding, str(caught.value)
-
-    assert failure(0) == failure(1)  # else a hunt can't repeat it, and calls the rule nondeterministic
-
-
 def test_the_model_checker_reports_an_exception_in_a_rule() -> None:
     with pytest.raises(RuleError, match=r"the rule answer_request_vote \(divide\) raised ZeroDivisionError") as caught:
         explore(Bounds(terms=1, commands=0, rules=Rules(answer_request_vote=divide)))

@@ -46,6 +46,9 @@ def rule_error(sentence: str, rule: Callable[..., Any]) -> RuleError:
 FROZEN, QUOTE = "immutable type: ", "'"
 """What msgspec says when a message or an entry is changed."""
 
+RECURSIVE_CALLS = 10
+"""A function of an endless recursion is on the stack at least so often. A decorator's wrapper may be there a few times without one."""
+
 
 def raised_error(name: str, error: BaseException) -> RuleError:
     """The RuleError that replaces an exception raised by a rule."""
@@ -69,7 +72,7 @@ def _recursive_call(trace: TracebackType) -> TracebackType:
     """The user's frame where a recursion begins. Where it ends depends on the depth of the caller's stack, so a replay would differ."""
     frames = [frame for frame in frames_of(trace) if is_user_code(frame.tb_frame.f_code.co_filename)]
     calls = Counter(frame.tb_frame.f_code for frame in frames)
-    return next((frame for frame in frames if calls[frame.tb_frame.f_code] > 1), user_frame(trace))
+    return next((frame for frame in frames if calls[frame.tb_frame.f_code] >= RECURSIVE_CALLS), user_frame(trace))
 
 
 def rule_frames(trace: TracebackType | None) -> TracebackType | None:

@@ -85,7 +85,7 @@ class RuleSupervisor:
         """Check after up to `limit` calls of the clock that time still passes. Raises RuleError.
 
         causes: the run's actions and links. Slow links may hold any number of heartbeats and retries of correct rules, but these arrive at
-        the pace of the timers. In a storm, as many also arrive within one heartbeat interval.
+        the pace of the timers. In a storm, more arrive within one heartbeat interval than the causes allow.
         """
         if not self._rules:
             return
@@ -96,7 +96,7 @@ class RuleSupervisor:
         if in_interval > (most := MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes):
             raise self._runaway_error(f"{most:,} things happened within one heartbeat interval, and time hardly passes")
         most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
-        if len(clock.queue) > most and in_interval > most:
+        if len(clock.queue) > most and in_interval > min(most, PER_INTERVAL_AND_CAUSE * causes):
             raise self._runaway_error(f"{most:,} messages and timers are pending")
 
     def _runaway_error(self, fact: str) -> RuleError:

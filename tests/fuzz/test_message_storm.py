@@ -81,6 +81,14 @@ def test_a_storm_on_slow_links_is_reported(monkeypatch: pytest.MonkeyPatch) -> N
         Cluster(3, config=config, rules=answering(2), trace=False).run_for(6_000)
 
 
+def test_a_storm_that_lasts_many_heartbeats_is_reported_at_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_supervisor, "SCHEDULED_AT_FIRST", 10_000)
+    cluster = Cluster(3, config=Config(heartbeat_ms=2), rules=answering(3), trace=False)
+    with pytest.raises(RuleError, match="10,180 messages and timers are pending"):
+        cluster.run_for(2_000)
+    assert len(cluster._world.clock.queue) < 12_000
+
+
 def test_commands_that_take_no_time_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(rule_supervisor, "MAX_PER_INSTANT", 300)
     cluster = Cluster(3, config=Config(delay_ms=(0, 0), sync_ms=0), rules=answering(0))

@@ -84,9 +84,14 @@ def has_disruptive_server(view: ClusterView, config: Config) -> bool:
     return removed and not config.pre_vote and not config.leader_guard
 
 
-def has_fast_clock(view: ClusterView, config: Config) -> bool:
-    """Whether a running server has a clock that is too fast. It may win every election, and step down before a reply can arrive."""
-    return any(is_running(server) and server.clock_rate > 1 + config.max_clock_drift for server in view.servers.values())
+def with_fastest_clock(view: ClusterView, config: Config) -> Config | None:
+    """The configuration with the election timeouts of the fastest running clock; None if they end before the next heartbeat.
+
+    If they are too short for the links, that server may win every election, and step down before a reply can arrive.
+    """
+    rate = max([1.0, *(server.clock_rate for server in view.servers.values() if is_running(server))])
+    shortest_ms, longest_ms = (timeout_ms / rate for timeout_ms in config.election_timeout_ms)
+    return replace(config, election_timeout_ms=(shortest_ms, longest_ms)) if shortest_ms > config.heartbeat_ms else None
 
 
 def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> bool:

@@ -25,11 +25,11 @@ from raftcore.checks.liveness.eligible_leaders import (
     eligible_leaders,
     guarantees_leader,
     has_disruptive_server,
-    has_fast_clock,
     has_reliable_network,
     is_healthy,
     may_lead_badly,
     with_actual_delays,
+    with_fastest_clock,
 )
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId
@@ -54,7 +54,8 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
     the timeouts of some server (§5.6), and no time for a backlog that is being worked off. exactly_at: needed if `view_at` rounds times,
     since a command may begin and end within one of its steps.
     """
-    if not has_reliable_network(with_actual_delays(now, config)) or has_fast_clock(now, config):
+    actual = with_fastest_clock(now, with_actual_delays(now, config))
+    if actual is None or not has_reliable_network(actual):
         return None
     wait_ms = convergence_limit_ms(config)
     since_ms += _slow_clock_ms(now, config)

@@ -83,6 +83,14 @@ def test_server_with_a_fast_clock_may_win_every_election_and_step_down_again() -
     assert not list(sentences(cluster))
 
 
+def test_fast_clock_that_leaves_enough_time_is_no_excuse() -> None:
+    cluster = Cluster(3, seed=3, rules=Rules(answer_client_request=drop_deletes))
+    _, followers = with_leader(cluster)
+    cluster.set_clock_rate(followers[0], 2)
+    keep_asking(cluster, 13_000, "DELETE x")
+    assert any("C1 gave up" in sentence for sentence in sentences(cluster))
+
+
 def test_leader_that_loses_replies_may_step_down_long_after_the_fault_began() -> None:
     cluster = Cluster(3, seed=0, config=Config(client_limit_ms=300, client_retry_ms=50))
     cluster.run_for(1_500)

@@ -33,7 +33,14 @@ class Ungradable(Exception):
 
 
 class Endless(Ungradable):
-    """The function does not return."""
+    """The function runs until a limit of time, stack or memory. Thousands of such calls would take too long."""
+
+
+def _endless(finding: str) -> str:
+    """What the function does, if this finding of a RuleError says that it has reached a limit; otherwise ""."""
+    if finding.endswith(NEVER_RETURNS):
+        return "does not return"
+    return {"RecursionError": "calls itself without end", "MemoryError": "runs out of memory"}.get(finding.partition(" ")[0], "")
 
 
 class EndlessOutput(BaseException):
@@ -82,8 +89,8 @@ class Solution:
         if output.printed > MAX_PRINTED:
             raise Ungradable("Your function prints without end")
         error = effects.get("raised")
-        if isinstance(error, RuleError) and error.finding.endswith(NEVER_RETURNS):
-            raise Endless(f"Your function does not return{str(error)[str(error).rindex(' (line ') :]}")
+        if isinstance(error, RuleError) and (what := _endless(error.finding)):
+            raise Endless(f"Your function {what}{str(error)[str(error).rindex(' (line ') :]}")
         return effects
 
     def own_words(self, error: object) -> str:

@@ -1,6 +1,7 @@
 """Right and wrong solutions of all exercises. `make course-check` grades all of them, and `make test` each kind of mistake once."""
 
 import os
+import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -20,6 +21,7 @@ MISTAKES = {
     ("01", "compares the index before the term"): "You refused S1 a vote",
     ("01", "changes the message"): "Your function changed a field of RequestVote, which it may only read (line 3 of ",
     ("02", "never returns"): "Your function does not return (line 3 of ",
+    ("02", "calls itself without end"): "Your function calls itself without end (line 3 of ",
     ("03", "keeps votes in a global variable"): "Your function changes the global variable votes",
     (
         "04",
@@ -84,6 +86,15 @@ def test_a_wrong_solution_loses_points_and_is_told_why(
     assert report.points < report.max_points
     assert report.first_difference.startswith(sentence or ("You ", "Your function "))
     assert " at 0x" not in report.first_difference
+
+
+def test_a_function_that_runs_out_of_memory_is_not_called_again(capsys: pytest.CaptureFixture[str]) -> None:
+    def greedy(me: object) -> None:
+        print("called", file=sys.stderr)
+        raise MemoryError
+
+    assert grade(advance_commit_index=greedy).first_difference.startswith("Your function runs out of memory (line ")
+    assert capsys.readouterr().err == "called\n"
 
 
 def test_who_ignores_the_configuration_loses_no_points_for_other_steps() -> None:

@@ -7,7 +7,15 @@ from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config
-from raftcore.checks.liveness.eligible_leaders import all_healthy, can_communicate, eligible_leaders, has_reliable_network, is_healthy
+from raftcore.checks.liveness.eligible_leaders import (
+    all_healthy,
+    can_communicate,
+    eligible_leaders,
+    has_reliable_network,
+    is_healthy,
+    may_lead_badly,
+    with_fastest_clock,
+)
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.disk_state import DiskState
@@ -75,3 +83,45 @@ def test_network_must_be_fast_and_lose_nothing() -> None:
     assert not has_reliable_network(Config(delay_ms=(10, 100)))
     assert not has_reliable_network(Config(election_timeout_ms=(150, 192))), "in a joint configuration, votes may be split for ever"
     assert has_reliable_network(Config(election_timeout_ms=(150, 193)))
+
+
+@pytest.mark.parametrize("rate, timeouts_ms", [(0.5, (150, 300)), (2, (75, 150)), (3, None), (10, None)])
+def test_timeouts_are_those_of_the_fastest_running_clock(rate: float, timeouts_ms: tuple[float, float] | None) -> None:
+    cluster = Cluster(3, config=Config(election_timeout_ms=(150, 300), heartbeat_ms=50))
+    cluster.set_clock_rate("S1", rate)
+    cluster.set_clock_rate("S2", 100)
+    cluster.crash("S2")
+    fastest = with_fastest_clock(cluster.view, cluster.config)
+    assert (fastest and fastest.election_timeout_ms) == timeouts_ms
+
+
+LOSSY, CUT = replace(HEALTHY, loss=0.5), replace(HEALTHY, up=False)
+
+
+@pytest.mark.parametrize(
+    "to_s2, to_s3, badly",
+    [
+        (HEALTHY, HEALTHY, False),
+        (LOSSY, HEALTHY, False),
+        (LOSSY, LOSSY, True),
+        (CUT, LOSSY, True),
+        (CUT, HEALTHY, False),
+        (CUT, CUT, False),
+    ],
+)
+def test_server_may_lead_badly_if_its_quorum_needs_a_faulty_link(to_s2: Link, to_s3: Link, badly: bool) -> None:
+    links = {("S1", "S2"): to_s2, ("S1", "S3"): to_s3, ("S2", "S3"): CUT}
+    view = cluster_view(server("S1"), server("S2"), server("S3"), links=links)
+    assert may_lead_badly(view, CONFIG, view.servers["S1"]) is badly
+
+
+def test_server_with_a_slow_disk_may_lead_badly_while_it_runs_with_a_quorum() -> None:
+    cluster = Cluster(3)
+    cluster.disk("S1", sync_ms=100)
+    assert may_lead_badly(cluster.view, CONFIG, cluster.view.servers["S1"])
+    cluster.pause("S1")
+    assert not may_lead_badly(cluster.view, CONFIG, cluster.view.servers["S1"])
+    cluster.resume("S1")
+    cluster.crash("S2")
+    cluster.crash("S3")
+    assert not may_lead_badly(cluster.view, CONFIG, cluster.view.servers["S1"])

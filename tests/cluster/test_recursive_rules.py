@@ -20,7 +20,8 @@ def test_a_recursion_through_two_functions_is_the_same_failure_at_any_depth_of_t
             Cluster(size=3, seed=1, rules=Rules(answer_request_vote=ping)).run_for(1_000)
         return caught.value.finding, str(caught.value)
 
-    assert failure(0) == failure(1)  # else a hunt can't repeat it, and calls the rule nondeterministic
+    assert len({failure(depth) for depth in range(4)}) == 1  # else a hunt can't repeat it, and calls the rule nondeterministic
+    assert failure(0)[0] == "RecursionError in ping"
 
 
 def test_a_decorator_that_is_called_twice_is_not_taken_for_the_recursion() -> None:

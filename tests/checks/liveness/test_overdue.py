@@ -10,12 +10,13 @@ from msgspec.structs import replace
 from raftcore import Config
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE, NotConverged, answer_limit_ms, convergence_limit_ms
 from raftcore.checks.liveness.eligible_leaders import with_actual_delays
-from raftcore.checks.liveness.overdue import overdue
+from raftcore.checks.liveness.overdue import CATCH_UP_TIMEOUTS, overdue
 from raftcore.trace.view import ClusterView, OperationView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
 CONFIG = Config()
@@ -236,3 +237,31 @@ def test_the_time_for_a_snapshot_counts_from_the_last_fault(quiet_ms: float, is_
 
 def test_members_that_did_not_exist_at_the_earlier_moments_have_a_stable_leader() -> None:
     assert found(view(), lambda _: cluster_view(server("S9", 1))) is None
+
+
+THREE = "S1", "S2", "S3"
+
+
+def changing(at_ms: float, configuration: Configuration, commit_index: int = 1) -> ClusterView:
+    """S1 changes the membership, has appended this configuration at index 1, and appends a command every 100 ms, which is applied late."""
+    entries = int(at_ms // 100) + 1
+    same = {"configuration": configuration, "configuration_index": 1, "commit_index": commit_index}
+    return view(*(member(name, entries, entries - 1, changes_membership=name == "S1", **same) for name in THREE), at_ms=at_ms)
+
+
+@pytest.mark.parametrize(
+    "configuration, limit_ms",
+    [
+        (Configuration(THREE), WAIT_MS),
+        (Configuration(THREE[:2], THREE[:1], learners=("S3",)), WAIT_MS),
+        (Configuration(THREE[:2], learners=("S3",)), WAIT_MS + CATCH_UP_TIMEOUTS * CONFIG.election_timeout_ms[1]),
+    ],
+)
+def test_a_change_without_a_step_is_overdue_later_if_a_learner_may_catch_up(configuration: Configuration, limit_ms: float) -> None:
+    def is_overdue(since_ms: float, commit_index: int = 1) -> bool:
+        now = changing(NOW_MS, configuration, commit_index)
+        return overdue(now, since_ms, CONFIG, lambda at_ms: changing(at_ms, configuration, commit_index)) is not None
+
+    assert is_overdue(NOW_MS - limit_ms)
+    assert not is_overdue(NOW_MS - limit_ms + 0.5)
+    assert not is_overdue(NOW_MS - limit_ms, commit_index=0)  # the leader must wait until its configuration is committed

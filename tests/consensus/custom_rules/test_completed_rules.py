@@ -12,16 +12,19 @@ from raftcore.consensus.custom_rules.inferred_events import emit_inferred_events
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, PROBE, REPLICATE, SNAPSHOT
-from raftcore.vocabulary.events import Event, LeaderRecognized, ProgressChanged, RoleChanged, VoteCounted, VoteGranted
+from raftcore.vocabulary.events import Event, LeaderRecognized, ProgressChanged, RoleChanged, SnapshotTaken, VoteCounted, VoteGranted
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
     InstallSnapshot,
     InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )
+from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import Reason
 
 Write = Callable[[NodeState], object]
@@ -307,3 +310,25 @@ def test_change_of_role_repeats_what_still_applies_except_for_the_vote() -> None
     before, me.role = reported_state(me), CANDIDATE
     emit_inferred_events(me, before, 2)
     assert me.events[2:] == [role(CANDIDATE), counted("S1", 3, pre_vote=True), FOLLOWS_S2]
+
+
+# ---- pre-vote
+
+
+@pytest.mark.parametrize("written_ms, sent_ms", [(0.0, 5.0), (3.0, 3.0)])
+def test_a_reply_to_a_pre_vote_gets_the_time_of_its_request_unless_it_has_one(written_ms: float, sent_ms: float) -> None:
+    me, reply = follower(), PreVoteReply(2, 3, "S1", vote_granted=True, asked_ms=written_ms)
+    completed = complete(me, "answer_pre_vote", (PreVote(3, "S2", 0, 0, asked_ms=5.0),), reply, me.commit_index, reported_state(me))
+    assert completed == replace(reply, asked_ms=sent_ms)
+
+
+# ---- snapshots
+
+
+def test_an_assigned_snapshot_is_emitted_once() -> None:
+    me = follower()
+    for expected in ([SnapshotTaken(NOW_MS, me.id, 1, 1, 4)], []):
+        before, me.events = reported_state(me), []
+        me.snapshot = me.snapshot or Snapshot(1, 1, me.configuration, b"data")
+        emit_inferred_events(me, before, 0)
+        assert me.events == expected

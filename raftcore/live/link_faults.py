@@ -4,6 +4,7 @@ from asyncio import AbstractEventLoop
 from collections import defaultdict, deque
 from collections.abc import Callable
 from random import SystemRandom
+from time import monotonic
 from typing import Any
 
 from msgspec.structs import replace
@@ -44,9 +45,9 @@ class LinkFaults:
     def set_link(self, target: ServerId, link: Link) -> None:
         """Change the link to this server. Messages on their way arrive after its new delay at the latest: the next ones wait for them."""
         self._links[target] = link
-        latest_s = self._loop.time() + link.delay_ms[1] / 1_000
+        latest_s = monotonic() + link.delay_ms[1] / 1_000
         self._waiting[target] = deque((min(arrival_s, latest_s), parcel) for arrival_s, parcel in self._waiting[target])
-        self._loop.call_at(latest_s, self._deliver, target, latest_s)
+        self._deliver_at(target, latest_s)
 
     def send(self, target: ServerId, parcel: Parcel[Any]) -> None:
         """Send a message over this link."""
@@ -58,12 +59,18 @@ class LinkFaults:
         elif link.delay_ms == HEALTHY.delay_ms and not self._waiting[target]:
             self._carry(target, parcel)
         else:
-            waiting, arrival_s = self._waiting[target], self._loop.time() + self._random.uniform(*link.delay_ms) / 1_000
+            waiting, arrival_s = self._waiting[target], monotonic() + self._random.uniform(*link.delay_ms) / 1_000
             arrival_s = max(arrival_s, waiting[-1][0]) if waiting else arrival_s
             waiting.append((arrival_s, parcel))
-            self._loop.call_at(arrival_s, self._deliver, target, arrival_s)
+            self._deliver_at(target, arrival_s)
+
+    def _deliver_at(self, target: ServerId, at_s: float) -> None:
+        self._loop.call_later(at_s - monotonic(), self._deliver, target, at_s)
 
     def _deliver(self, target: ServerId, until_s: float) -> None:
+        if monotonic() < until_s:  # timers of uvloop count whole milliseconds from the start of an iteration, so they may be early
+            self._deliver_at(target, until_s)
+            return
         waiting = self._waiting[target]
         while waiting and waiting[0][0] <= until_s:
             self._carry(target, waiting.popleft()[1])

@@ -1,6 +1,8 @@
 """Faults of the links between real servers."""
 
 import asyncio
+from time import monotonic
+from unittest.mock import Mock
 
 from helpers.waiting import run_async
 
@@ -23,6 +25,19 @@ def test_a_healed_link_is_fast_at_once_and_keeps_the_order():
         assert [await arrived.get() for _ in range(3)] == [0, 1, 2]
 
     run_async(send())
+
+
+def test_a_timer_that_is_early_does_not_shorten_the_delay():
+    arrived: list[Parcel[TimeoutNow]] = []
+    loop = Mock(time=monotonic)
+    faults = LinkFaults(loop, lambda _target, parcel: arrived.append(parcel), lambda *_lost: None)
+    faults.set_link("S2", Link((1e6, 1e6)))
+    faults.send("S2", Parcel(1, TimeoutNow(1, "S1")))
+    timers = len(loop.method_calls)
+    _, deliver, *arguments = loop.method_calls[-1].args
+    deliver(*arguments)
+    assert not arrived
+    assert len(loop.method_calls) == timers + 1
 
 
 def test_a_lossy_link_loses_some_messages():

@@ -145,13 +145,7 @@ def add_s5_unheard(cluster: Cluster) -> None:
 
 def partition_joint_configuration(cluster: Cluster) -> None:
     """S1, S2, S3 change to S3, S4, S5. A partition separates old from new voters while all servers have the joint configuration."""
-    elect(cluster, "S1")
-    settle(cluster)
-    create_s4_and_s5(cluster)
-    cluster.change_membership(("S1", "S2", "S3"), learners=("S4", "S5"))
-    cluster.run_for(1_000)
-    cluster.change_membership(("S3", "S4", "S5"))
-    cluster.run_for(15)
+    begin_joint_configuration(cluster, ("S3", "S4", "S5"))
     cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
     cluster.time_out("S2")
     cluster.time_out("S4")
@@ -160,16 +154,21 @@ def partition_joint_configuration(cluster: Cluster) -> None:
 
 def crash_during_joint_configuration(cluster: Cluster) -> None:
     """S1, S2, S3 change to S2, S4, S5. S1 crashes while all servers have the joint configuration, and S2 takes over."""
+    begin_joint_configuration(cluster, ("S2", "S4", "S5"))
+    cluster.crash("S1")
+    elect(cluster, "S2")
+    cluster.run_for(25_000)
+
+
+def begin_joint_configuration(cluster: Cluster, voters: tuple[ServerId, ...]) -> None:
+    """S1 leads a change from S1, S2, S3 to these voters, until all servers have the joint configuration."""
     elect(cluster, "S1")
     settle(cluster)
     create_s4_and_s5(cluster)
     cluster.change_membership(("S1", "S2", "S3"), learners=("S4", "S5"))
     cluster.run_for(1_000)
-    cluster.change_membership(("S2", "S4", "S5"))
+    cluster.change_membership(voters)
     cluster.run_for(15)
-    cluster.crash("S1")
-    elect(cluster, "S2")
-    cluster.run_for(25_000)
 
 
 def create_s4_and_s5(cluster: Cluster) -> None:

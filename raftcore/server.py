@@ -168,7 +168,7 @@ class Server:
         self._use_new_deadline()
 
     def set_config(self, config: Config) -> None:
-        """Use another configuration from now on. All timers start again."""
+        """Use another configuration from now on. Election timers start again."""
         self._config = config
         self.node.state.set_config(config, self._clock.now_ms)
         self._use_new_deadline()
@@ -297,7 +297,7 @@ class Server:
         left_over = self._inbox and not self._syncing  # after an error in a rule
         wake_ms = self._clock.now_ms if left_over else self._deadline_ms
         if wake_ms < self._wake_ms:
-            self._wake_ms = wake_ms
+            self._wake_ms = wake_ms = max(wake_ms, self._clock.now_ms)  # a deadline may pass during a sync or a pause
             self._clock.call_at(wake_ms, self._wake, wake_ms)
 
     def _snapshot_data(self) -> bytes:

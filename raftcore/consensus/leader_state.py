@@ -38,7 +38,7 @@ class PendingRead(Struct, frozen=True):
 
 
 EXACT_ROUNDS = 100
-"""Up to this number of unanswered rounds, a leader keeps the time of each. Of n more it keeps about 100 ln(n / 100)."""
+"""Up to this number of unanswered rounds, a leader keeps the time of each. Beyond it, their number grows as a logarithm."""
 
 
 MAX_PENDING_READS = 10_000
@@ -84,11 +84,15 @@ class LeaderState(Struct):
         """Record when the latest round is sent. With many unanswered rounds, one that closely follows a recorded one is skipped.
 
         Its answer then confirms the recorded round before it, which is slightly older, so a leader never overestimates when it was last
-        heard. The oldest rounds are kept: if new ones replaced them, none of the recorded rounds might ever be answered.
+        heard. It must be close in time as well as in number, since a burst of reads starts many rounds in one instant. The oldest rounds
+        are kept: if new ones replaced them, none of the recorded rounds might ever be answered.
         """
         sent = self.sent
-        if not sent or self.round - sent[-1][0] > (sent[-1][0] - sent[0][0]) / EXACT_ROUNDS:
-            sent.append((self.round, now_ms))
+        if sent:
+            (first, first_ms), (last, last_ms) = sent[0], sent[-1]
+            if self.round - last <= (last - first) / EXACT_ROUNDS and now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS:
+                return
+        sent.append((self.round, now_ms))
 
     def rescale(self, now_ms: float, factor: float) -> None:
         """Multiply the distance of every stored time from `now_ms` by `factor`, after a change of the clock's rate."""

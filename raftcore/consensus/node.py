@@ -220,8 +220,7 @@ class RaftNode:
                 me.emit(MembershipChangeEnded(me.now_ms, me.id, why_not))
             else:
                 start_change(me, proposal.configuration)
-                self.rules.advance_change(me)
-                self._use_new_configuration()
+                self._advance_change()
         elif why_no_transfer(me, proposal.target):
             current = me.leader_state and me.leader_state.transfer
             if proposal.target != me.id and not (current and current.target == proposal.target):
@@ -274,8 +273,7 @@ class RaftNode:
         if leader_state.transfer:
             rules.advance_transfer(me)
         if leader_state.change or me.configuration.next_voters:
-            rules.advance_change(me)
-            self._use_new_configuration()
+            self._advance_change()
         self._broadcast()
         if rules.is_removed(me):  # the round above has informed the others
             me.step_down()
@@ -318,7 +316,7 @@ class RaftNode:
             self._advance_commit()
         if leader_state.transfer or leader_state.change:
             self.rules.advance_transfer(me)
-            self.rules.advance_change(me)
+            self._advance_change()
             self._replicate()
         elif me.log.last_index >= progress.next_index:
             self.rules.start_append_entries(me, follower)
@@ -335,15 +333,15 @@ class RaftNode:
             start_early_reads(me)
             self._broadcast()
         if before < me.log.configuration_index or me.configuration.is_joint or me.leader_state.change:
-            rules.advance_change(me)
+            self._advance_change()
             if me.log.last_index > log_end:
-                self._use_new_configuration()
                 self._replicate()
 
-    def _use_new_configuration(self) -> None:
-        """Commit and confirm reads again: a new configuration may need fewer servers for it than the previous one (§6)."""
-        me = self.state
-        if me.leader_state and me.log.configuration_index > me.commit_index:
+    def _advance_change(self) -> None:
+        """Continue a membership change. Then commit and confirm reads again: a new configuration may need fewer servers for that (§6)."""
+        me, log_end = self.state, self.state.log.last_index
+        self.rules.advance_change(me)
+        if me.leader_state and me.log.last_index > log_end:
             if me.leader_state.reads:
                 confirm_rounds(me, me.leader_state)
             self._advance_commit()

@@ -78,14 +78,26 @@ def test_a_leader_survives_other_timeouts(seed: int) -> None:
     assert cluster.violations == ()
 
 
-def test_all_timers_start_again() -> None:
+@pytest.mark.parametrize("after_ms", range(0, 50, 10))
+def test_a_leader_survives_a_heartbeat_interval_close_to_the_new_timeouts(after_ms: int) -> None:
     cluster = led()
+    cluster.run_for(after_ms)
+    cluster.set_config(election_timeout_ms=(1_000, 1_100), heartbeat_ms=900)
+    cluster.run_for(5_000)
+    assert cluster.totals.term == 1
+    assert cluster.violations == ()
+
+
+def test_election_timers_start_again_and_the_heartbeat_is_not_postponed() -> None:
+    cluster = led()
+    cluster.run_for(20)
     leader, now_ms = cluster.leader, cluster.now_ms
+    share_left = (cluster.view.servers[leader].timer_ms[1] - now_ms) / 50
     cluster.set_config(**SLOW)
     for server in cluster.view.servers.values():
         began_ms, ends_ms = server.timer_ms
         assert began_ms == now_ms
-        assert ends_ms - now_ms == pytest.approx(1_000) if server.id == leader else 3_000 <= ends_ms - now_ms <= 6_000
+        assert ends_ms - now_ms == pytest.approx(share_left * 1_000) if server.id == leader else 3_000 <= ends_ms - now_ms <= 6_000
 
 
 def test_other_links_leave_the_timers_alone() -> None:

@@ -3,7 +3,7 @@
 Leases are safe only if this holds for every time that a server stores (thesis 6.4.1).
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
@@ -263,3 +263,24 @@ def test_leader_without_lease_emits_none_after_a_clock_rate_change() -> None:
     told = len(me.events)
     me.set_clock_rate(1.1, now_ms=20.0)
     assert me.events[told:] == []
+
+
+@pytest.mark.parametrize(
+    "act",
+    [
+        lambda cluster, name: cluster.set_clock_rate(name, 1.01),
+        lambda cluster, name: cluster.take_snapshot(name),
+        lambda cluster, _: cluster.set_config(heartbeat_ms=40),
+    ],
+    ids=["set_clock_rate", "take_snapshot", "set_config"],
+)
+def test_time_does_not_go_back_to_a_deadline_that_passed_during_a_sync(act: Callable[[Cluster, str], None]) -> None:
+    cluster = Cluster(3, trace=False)
+    leader = cluster.run_until_elected()
+    cluster.client("C1").set("x", "0")
+    cluster.disk(leader, sync_ms=5_000)
+    cluster.submit("C1", "SET x 1", leader)
+    cluster.run_to(2_000)
+    act(cluster, leader)
+    cluster.step()
+    assert cluster.now_ms >= 2_000

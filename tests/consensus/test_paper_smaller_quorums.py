@@ -2,7 +2,9 @@
 
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
+from raftcore import Cluster
 from raftcore.consensus.node_io import ProposeConfChange
+from raftcore.vocabulary.events import Committed, ConfigurationChanged
 from raftcore.vocabulary.membership import Configuration
 
 
@@ -48,3 +50,26 @@ def test_smaller_quorum_confirms_a_waiting_read_at_once() -> None:
     ready = network.nodes["S1"].step(ProposeConfChange(Configuration(("S1", "S2", "S3"))), network.now_ms)
 
     assert [request.sequence_num for request in ready.reads] == [number]
+
+
+def test_promoted_learner_commits_an_entry_at_once() -> None:
+    """§6: the learner's reply leads to its promotion, and it has the entry that the crashed voter lacks."""
+    cluster = Cluster(3, seed=1, checks="full")
+    leader = cluster.run_until_elected()
+    cluster.run_for(300)
+    voter, learner = (name for name in cluster.server_ids if name != leader)
+    cluster.change_membership([leader, voter], [learner])
+    cluster.client("C1").set("x", "0")
+    cluster.run_for(300)
+    cluster.crash(voter)
+    cluster.submit("C1", "SET x 1", leader)
+    cluster.run_until(lambda view: view.servers[leader].log.last_index > view.servers[leader].commit_index)
+    cluster.run_for(2)  # the leader has saved the entry, and the learner has not answered yet
+    cluster.disk(leader, sync_ms=100)
+    start = len(cluster.trace)
+    cluster.change_membership([leader, voter, learner])
+    cluster.run_for(300)
+
+    promoted, committed = (next(it for it in cluster.trace[start:] if type(it) is kind) for kind in (ConfigurationChanged, Committed))
+    assert (committed.server, committed.at_ms) == (leader, promoted.at_ms)
+    assert not cluster.violations

@@ -315,11 +315,13 @@ def test_chunks_are_accepted_in_order_and_once() -> None:
     assert network.snapshots["S3"] == Snapshot(10, 1, VOTERS, DATA)
 
 
-def test_chunk_of_another_snapshot_replaces_a_partial_one() -> None:
+@pytest.mark.parametrize("later_chunk_first", [True, False])
+def test_chunk_of_another_snapshot_replaces_a_partial_one(later_chunk_first: bool) -> None:
     """Figure 13, step 5: discard any existing or partial snapshot with a smaller index."""
     network = RaftNetwork(3, term=1)
     network.request("S3", chunk(0, b"0123"))
-    network.request("S3", chunk(4, b"4567", last=(12, 1)))
+    if later_chunk_first:
+        network.request("S3", chunk(4, b"4567", last=(12, 1)))
     network.request("S3", chunk(0, b"abcd", last=(12, 1)))
     network.request("S3", chunk(4, b"efgh", last=(12, 1), done=True))
 

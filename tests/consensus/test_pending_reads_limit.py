@@ -116,6 +116,27 @@ def test_leader_stays_leader_with_many_rounds_in_flight(heartbeat_ms: float) -> 
     assert not cluster.view.pending
 
 
+def test_a_heartbeat_after_a_burst_of_rounds_is_recorded() -> None:
+    state = LeaderState(0.0)
+    for number in range(1, 1_002):
+        state.round = number
+        state.remember_round(10.0 if number <= 1_000 else 60.0)
+    assert state.sent[-1] == (1_001, 60.0)
+    assert len(state.sent) <= most_remembered(1_000) + 1
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_leader_stays_leader_after_a_burst_of_reads_on_slow_links(seed: int) -> None:
+    """Thesis 6.2: a round trip takes most of an election timeout, so every heartbeat counts."""
+    cluster = Cluster(3, seed=seed, config=Config(delay_ms=(50, 60), election_timeout_ms=(150, 200)), trace=False)
+    cluster.run_for(4_000)
+    leader, term = cluster.leader, cluster.totals.term
+    for number in range(1, 501):
+        cluster.submit(f"C{number}", "GET x", leader)
+    cluster.run_for(900)
+    assert (cluster.leader, cluster.totals.term) == (leader, term)
+
+
 # ---- reads
 
 

@@ -20,6 +20,9 @@ def _by_hand(monkeypatch):
     monkeypatch.setattr(streaming_file, "FLUSH_INTERVAL_S", 3_600)
 
 
+SECTOR_BYTES = 512  # of the smallest real disks; not imported, so that a test fails if the code assumes more
+
+
 def frames_of(folder: Path, seed: int) -> list[bytes]:
     """Four frames. Each but the first has one action, so that the events fit in any order."""
     cluster = Cluster(size=3, seed=seed)
@@ -102,8 +105,8 @@ def test_a_recording_whose_name_leaves_no_room_for_the_suffix_is_loaded(tmp_path
 def test_the_frames_before_a_hole_are_loaded_with_a_warning(tmp_path, whole_frames, sector):
     frames = frames_of(tmp_path, 1)
     data, start = b"".join(frames), list(accumulate(map(len, frames)))[whole_frames - 1]
-    end = (start // streaming_file.SECTOR_BYTES + sector + 1) * streaming_file.SECTOR_BYTES
-    begin = max(start, end - streaming_file.SECTOR_BYTES)
+    end = (start // SECTOR_BYTES + sector + 1) * SECTOR_BYTES
+    begin = max(start, end - SECTOR_BYTES)
     path = tmp_path / "left.part"
     path.write_bytes(data[:begin] + bytes(end - begin) + data[end:])
     with pytest.warns(UserWarning, match=r"left\.part has a hole of zeros, .* only up to 0 ms"):
@@ -132,6 +135,6 @@ def test_the_warning_about_a_hole_has_no_exponent_in_a_long_run(tmp_path):
     cluster.run_to(1_234_567)
     with cluster.recording.stream_to(tmp_path / "run.parquet") as stream:
         frame = stream.part.read_bytes()
-    (tmp_path / "left.part").write_bytes(frame + bytes(2 * streaming_file.SECTOR_BYTES) + b"later")
+    (tmp_path / "left.part").write_bytes(frame + bytes(2 * SECTOR_BYTES) + b"later")
     with pytest.warns(UserWarning, match="only up to 1,234,567 ms"):
         Recording.load(tmp_path / "left.part")

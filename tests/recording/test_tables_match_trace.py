@@ -7,7 +7,7 @@ import pytest
 from helpers.paths import ROOT
 from helpers.recorded_runs import SEEDS, every_run, plain, run_of
 
-from raftcore import Cluster, Role
+from raftcore import Cluster, Config, Role
 from raftcore.recording import InMemorySource, Recording
 from raftcore.recording.log_tables import compact_configuration
 from raftcore.recording.table_schemas import TABLES
@@ -184,6 +184,18 @@ def test_entries_have_their_times_of_commit_and_application(seed: int) -> None:
         if not isnan(row.applied_at_ms):
             assert row.applied_at_ms in applied[row.server, row.index]
             assert row.applied_at_ms >= row.committed_at_ms
+
+
+def test_an_entry_that_a_power_loss_brings_back_has_a_row_with_its_own_term() -> None:
+    cluster = Cluster(3, seed=1, config=Config(pre_vote=False, leader_guard=False), logs={"S1": "1 3", "S2": "1 3", "S3": "1 2"})
+    cluster.time_out("S1")
+    while not any(type(event) is ev.LogTruncated for event in cluster.trace):
+        cluster.step()
+    cluster.crash("S3")
+    cluster.restart("S3")
+    assert [entry.term for event in cluster.trace if type(event) is ev.Restarted for entry in event.entries] == [2]
+    rows = cluster.recording.log.query("server == 'S3'")
+    assert list(rows[rows.removed_by.isna()].term) == [1, 2]
 
 
 def test_a_snapshot_removes_only_uncommitted_entries() -> None:

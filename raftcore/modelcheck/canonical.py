@@ -11,6 +11,7 @@ from functools import lru_cache
 from typing import Any, TypeAlias
 
 from msgspec import Struct
+from msgspec.structs import astuple
 
 from raftcore.consensus.log import Log
 from raftcore.consensus.node import RaftNode
@@ -49,20 +50,24 @@ _ENVIRONMENT_FIELDS = {"_config", "_clock", "_send", "_emit", "_on_halt", "_dead
 _INVISIBLE_FIELDS = {"_machine", "_generation", "_name", "_oldest", "_end", "_synced_bytes"}
 """The state machine, which no rule and no invariant reads, and the layout of the log in its files."""
 
+_LEFT_OUT = _ENVIRONMENT_FIELDS | _INVISIBLE_FIELDS
+
 
 def canonicalize(value: Any) -> CanonicalValue:
     """Convert a value to its canonical form. TypeError for a type that cannot be compared."""
     kind = type(value)
-    if kind in _PLAIN or isinstance(value, Enum):
+    if kind in _PLAIN:
         return value  # type: ignore[no-any-return]
     if kind in _CANONICAL_FORMS:
         return _CANONICAL_FORMS[kind](value)
-    if isinstance(value, Server | WriteAheadLog):  # or a subclass, with its own fields
-        return canonicalize({name: it for name, it in vars(value).items() if name not in _ENVIRONMENT_FIELDS | _INVISIBLE_FIELDS})
+    if isinstance(value, Enum):
+        return value
+    if isinstance(value, Struct):
+        return (kind, *map(canonicalize, astuple(value)))
     if isinstance(value, tuple):  # a NamedTuple
         return _in_order(value)
-    if isinstance(value, Struct):
-        return (kind, *(canonicalize(getattr(value, name)) for name in value.__struct_fields__))
+    if isinstance(value, Server | WriteAheadLog):  # or a subclass, with its own fields
+        return canonicalize({name: it for name, it in vars(value).items() if name not in _LEFT_OUT})
     raise TypeError(f"a server's state holds a {kind.__name__}, which cannot be compared with another: {value!r}")
 
 
@@ -70,7 +75,7 @@ def _in_order(values: Sequence[Any]) -> CanonicalValue:
     return tuple(map(canonicalize, values))
 
 
-_PLAIN = (int, float, str, bytes, bool, type(None))
+_PLAIN = {int, float, str, bytes, bool, type(None)}
 _CANONICAL_FORMS: Mapping[type, Callable[[Any], CanonicalValue]] = {
     tuple: _in_order,
     list: _in_order,

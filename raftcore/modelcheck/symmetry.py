@@ -4,9 +4,10 @@ The reduction is valid only if no rule depends on the name of a server. Symmetri
 """
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
-from itertools import groupby, pairwise, permutations, product
+from itertools import chain, groupby, pairwise, permutations, product
+from operator import getitem
 
 from raftcore.consensus.node_io import DeadlineReached, Stimulus
 from raftcore.modelcheck.bounds import Bounds
@@ -16,16 +17,18 @@ from raftcore.modelcheck.state import CRASH, FIRST_START, RESTART, SYNC, describ
 from raftcore.modelcheck.transitions import Transition, TransitionTable
 from raftcore.vocabulary.basic_types import ServerId
 
+_COLLECTIONS = (tuple, frozenset)
+_WITHOUT_NAMES = {int, float, bool, type, type(None)}
+
 
 def permuted(value: CanonicalValue, names: Mapping[ServerId, ServerId]) -> CanonicalValue:
     """The same value with other server names."""
     if isinstance(value, str):
         return names.get(value, value)
-    if isinstance(value, tuple):
-        return tuple(permuted(part, names) for part in value)
-    if isinstance(value, frozenset):
-        return frozenset(permuted(part, names) for part in value)
-    return value
+    if not isinstance(value, _COLLECTIONS):
+        return value
+    parts = [part if type(part) in _WITHOUT_NAMES else permuted(part, names) for part in value]
+    return tuple(parts) if isinstance(value, tuple) else frozenset(parts)
 
 
 class Permutation(dict[int, int]):
@@ -42,20 +45,16 @@ class Permutation(dict[int, int]):
 
 
 def sorted_orders(keys: tuple[int, ...]) -> list[tuple[int, ...]]:
-    """All ways to sort servers by their keys: several where keys are equal. Each way gives the new position of every server.
+    """All ways to sort servers by their keys: several where keys are equal. Each way lists the positions of the servers.
 
     >>> sorted_orders((5, 3, 4))
-    [(2, 0, 1)]
+    [(1, 2, 0)]
     >>> sorted_orders((7, 7, 1))
-    [(1, 2, 0), (2, 1, 0)]
+    [(2, 0, 1), (2, 1, 0)]
     """
-    by_key = sorted(range(len(keys)), key=lambda server: keys[server])
-    groups = [tuple(group) for _, group in groupby(by_key, key=lambda server: keys[server])]
-    orders = []
-    for arrangement in product(*(permutations(group) for group in groups)):
-        place_of = {server: place for place, server in enumerate(server for group in arrangement for server in group)}
-        orders.append(tuple(place_of[server] for server in range(len(keys))))
-    return orders
+    by_key = sorted(range(len(keys)), key=keys.__getitem__)
+    groups = [permutations(group) for _, group in groupby(by_key, key=keys.__getitem__)]
+    return [tuple(chain(*arrangement)) for arrangement in product(*groups)]
 
 
 class Symmetry:
@@ -71,26 +70,23 @@ class Symmetry:
             Permutation(interner, {name: "me" if name == me else "other" for name in servers}) for me in servers
         ]
         self._orders = lru_cache(maxsize=None)(sorted_orders)
-        self._permutations: dict[tuple[int, ...], Permutation] = {}
+        self._renamings: dict[tuple[int, ...], Callable[[int], int]] = {}
 
     def representative(self, servers: tuple[int, ...], messages: tuple[int, ...], ghost_state: int) -> tuple[int, ...]:
         """The numbers of a state, after its servers got the names of the representative."""
-        orders = self._orders(tuple([keys[server_state] for keys, server_state in zip(self._sort_keys, servers, strict=True)]))
+        orders = self._orders(tuple(map(getitem, self._sort_keys, servers)))
         if len(orders) == 1:
             return self._permuted(orders[0], servers, messages, ghost_state)
         return min([self._permuted(order, servers, messages, ghost_state) for order in orders])
 
     def _permuted(self, order: tuple[int, ...], servers: tuple[int, ...], messages: tuple[int, ...], ghost_state: int) -> tuple[int, ...]:
-        new = self._permutations.get(order) or self._permutation(order)
-        placed = [0] * len(order)
-        for place, server_state in zip(order, servers, strict=True):
-            placed[place] = new[server_state]
-        return (*placed, new[ghost_state], *sorted([new[packet] for packet in messages]))
+        renamed = self._renamings.get(order) or self._renaming(order)
+        return (*map(renamed, map(servers.__getitem__, order)), renamed(ghost_state), *sorted(map(renamed, messages)))
 
-    def _permutation(self, order: tuple[int, ...]) -> Permutation:
-        names = {self._servers[server]: self._servers[place] for server, place in enumerate(order)}
-        permutation = self._permutations[order] = Permutation(self._interner, names)
-        return permutation
+    def _renaming(self, order: tuple[int, ...]) -> Callable[[int], int]:
+        names = {self._servers[server]: name for server, name in zip(order, self._servers, strict=True)}
+        renamed = self._renamings[order] = Permutation(self._interner, names).__getitem__
+        return renamed
 
 
 class SymmetryBroken(Exception):

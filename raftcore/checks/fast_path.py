@@ -21,12 +21,14 @@ class FastPath:
     def __init__(self, state: RunState, check_all: Handler) -> None:
         self.state = state
         self.servers = state.servers
+        self.timer_set_ms = state.leases.timer_set_ms
         self.check_all = check_all
         self.handlers: dict[type, Handler] = {
             ev.EntriesAppended: self.appended,
             ev.Synced: self.synced,
             ev.Committed: self.committed,
             ev.Applied: self.applied,
+            ev.TimerSet: self.timer_set,
             AppendEntriesReply: self.acknowledged,
         }
 
@@ -122,6 +124,10 @@ class FastPath:
             state.reference_kv.record(position, event)
         server.last_applied = index
         return None
+
+    def timer_set(self, position: int, event: ev.TimerSet) -> None:
+        """A server sets its timer, which concerns leases only."""
+        self.timer_set_ms[event.server] = event.at_ms
 
     def acknowledged(self, position: int, event: ev.MessageSent) -> Violation | None:
         """A follower acknowledges entries that it has on disk."""

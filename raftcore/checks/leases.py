@@ -23,7 +23,8 @@ class LeasePolicy:
 
     Leases are not guaranteed while two clocks differ by more than `max_clock_drift`, nor after a server was forced to start an election
     before its own timer could have run out. They are guaranteed again once every lease that was granted until then has expired by the
-    slowest clock. violated_because: why they were last not guaranteed; "" if they always were.
+    slowest clock. violated_because: why they were last not guaranteed; "" if they always were. timer_set_ms: when each server last set
+    its timer.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
@@ -33,20 +34,20 @@ class LeasePolicy:
         self._min_timeout_ms = config.election_timeout_ms[0]
         self._rates = dict.fromkeys(server_ids, 1.0)
         self._slowest_rate = 1.0
-        self._timer_set_ms: dict[ServerId, float] = {}
+        self.timer_set_ms: dict[ServerId, float] = {}
         self._violated_until_ms = -inf  # inf while clocks differ too much
 
     def absorb(self, event: LeaseEvent) -> None:
         """Take in an event that may change a clock or a timer."""
         if type(event) is TimerSet:
-            self._timer_set_ms[event.server] = event.at_ms
+            self.timer_set_ms[event.server] = event.at_ms
         elif isinstance(event, ConfigChanged):
             self._change_timeouts(event.config.election_timeout_ms[0], event.at_ms)
         elif not isinstance(event, Acted):
             self._change_rate(event.server, event.rate if isinstance(event, ClockRateChanged) else 1.0, event.at_ms)
-        elif isinstance(event.action, TimeOut):
+        elif type(event.action) is TimeOut:
             self._force_timeout(event.action.server, event.at_ms)
-        elif isinstance(event.action, SetTimers):
+        elif type(event.action) is SetTimers:
             for server, remaining_ms in event.action.remaining_ms.items():
                 self._force_timeout(server, event.at_ms, remaining_ms)
 
@@ -90,7 +91,7 @@ class LeasePolicy:
 
     def _force_timeout(self, server: ServerId, now_ms: float, remaining_ms: float = 0.0) -> None:
         """Let an election timer run out after `remaining_ms`. Leases that are granted from now on start a new timeout, so they are safe."""
-        waited_ms = (now_ms - self._timer_set_ms.get(server, now_ms) + remaining_ms) * self._rates[server]
+        waited_ms = (now_ms - self.timer_set_ms.get(server, now_ms) + remaining_ms) * self._rates[server]
         if waited_ms >= self._min_timeout_ms:  # its timer could have run out by itself
             return
         self.violated_because = (
@@ -102,4 +103,4 @@ class LeasePolicy:
 
 def is_read(command: Command, mode: ReadMode, default_mode: ReadMode) -> bool:
     """Whether this is a read of this mode. default_mode: of reads that name no mode."""
-    return isinstance(command, Get) and (command.mode or default_mode) is mode
+    return type(command) is Get and (command.mode or default_mode) is mode

@@ -54,7 +54,10 @@ class Monitor:
             if event_type is MessageSent and not event.copy_of:  # type: ignore[attr-defined]  # by its type
                 event_type = type(event.message)  # type: ignore[attr-defined]  # by the line above
             if event_type in pending:
-                coverage.observe(position, event_type, event)
+                for situation in pending[event_type]:
+                    occurs = situation.occurs  # Python calls a local variable faster than a field
+                    if occurs(coverage.state, event):
+                        coverage.mark_seen(situation, position)
             if event_type in dispatch:
                 violation = dispatch[event_type](position, event)
                 if violation is not None:

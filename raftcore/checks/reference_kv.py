@@ -69,7 +69,9 @@ class ReferenceKv:
         key = event.changed_key
         if key is None:
             return True
-        if not isinstance(command, Set | Delete | Append | Cas) or command.key != key:
+        if type(command) is Set:  # most commands; its effect does not depend on the value before
+            return command.key == key and command.value == event.new_value
+        if not isinstance(command, Delete | Append | Cas) or command.key != key:
             return False
         return apply_command(self.value(key, event.index), command) == (event.new_value, True)
 

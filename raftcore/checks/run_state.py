@@ -13,6 +13,7 @@ from msgspec import Struct
 
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION, EntryNode, EntryTree
+from raftcore.checks.leases import LEASE_EVENTS, LeaseEvent, LeasePolicy
 from raftcore.checks.reference_kv import ReferenceKv
 from raftcore.checks.traced_server import TracedServer
 from raftcore.vocabulary import events as ev
@@ -78,6 +79,7 @@ class RunState:
         self.answered_index: Index = 0
         self.answered_at = NO_POSITION
         self.reference_kv = ReferenceKv()
+        self.leases = LeasePolicy(self.servers, config)
 
     # ---- queries
 
@@ -263,6 +265,10 @@ class RunState:
                 self.entry_tree.remove(node)
 
     # ---- clients
+
+    @on(*LEASE_EVENTS)
+    def lease_event(self, position: int, event: LeaseEvent) -> None:
+        self.leases.absorb(event)
 
     @on(ev.Invoked)
     def invoked(self, position: int, event: ev.Invoked) -> None:

@@ -29,6 +29,7 @@ def state_of(monitor: Monitor) -> dict[str, object]:
         "answered": (state.answered_index, state.answered_at),
         "applied": (state.reference_kv.applied, state.reference_kv.applied_at, state.reference_kv._values),
         "latest_leader_term": state.latest_leader_term,
+        "leases": vars(state.leases),
         "coverage": monitor.coverage.first_seen,
     }
 

@@ -1,9 +1,9 @@
 """Situations of clients: reads, leases, retries and sessions."""
 
 from raftcore.checks.coverage.situation import CoverageState, situation
-from raftcore.checks.leases import LEASE_EVENTS, LeaseEvent, is_read
+from raftcore.checks.leases import is_read
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import LEADER, ClientId
+from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Cas, Get, ReadMode
 
 
@@ -50,7 +50,7 @@ def read_by_lease(run: CoverageState, event: ev.ReadStarted | ev.ReadServed) -> 
 @situation(ev.Completed)
 def read_by_log(run: CoverageState, event: ev.Completed) -> bool:
     """A read is answered as a log entry (thesis 6.4)."""
-    return event.ok is not None and _is_read(run, event.client, event.sequence_num, ReadMode.LOG)
+    return event.ok is not None and is_read(event.command, ReadMode.LOG, run.state.config.reads)
 
 
 @situation(ev.ReadServed)
@@ -65,26 +65,18 @@ def quorum_heard(run: CoverageState, event: ev.QuorumHeard) -> bool:
     return len(run.servers[event.server].configuration.all_voters) > 1
 
 
-@situation(ev.QuorumHeard, *LEASE_EVENTS)
-def lease_held(run: CoverageState, event: ev.QuorumHeard | LeaseEvent) -> bool:
+@situation(ev.QuorumHeard)
+def lease_held(run: CoverageState, event: ev.QuorumHeard) -> bool:
     """A leader of several voters has a lease while Raft guarantees leases (thesis 6.4.1)."""
-    if not isinstance(event, ev.QuorumHeard):
-        run.leases.absorb(event)
-        return False
     others = len(run.servers[event.server].configuration.all_voters) > 1
-    return others and run.state.config.leader_guard and run.leases.held_since(event.sent_ms) and event.lease_until_ms > event.at_ms
+    return others and run.state.config.leader_guard and run.state.leases.held_since(event.sent_ms) and event.lease_until_ms > event.at_ms
 
 
 @situation(ev.ReadStarted)
 def lease_refused(run: CoverageState, event: ev.ReadStarted) -> bool:
     """A lease read waits for a majority, since the leader has no lease (thesis 6.4.1)."""
-    return _is_read(run, event.client, event.sequence_num, ReadMode.LEASE)
-
-
-def _is_read(run: CoverageState, client: ClientId, sequence_num: int, mode: ReadMode) -> bool:
-    """Whether this command of a client is a read of this mode."""
-    request = run.state.request(client, sequence_num)
-    return request is not None and is_read(request.command, mode, run.state.config.reads)
+    request = run.state.request(event.client, event.sequence_num)
+    return request is not None and is_read(request.command, ReadMode.LEASE, run.state.config.reads)
 
 
 @situation(ev.EntriesAppended)

@@ -6,7 +6,6 @@ from typing import Any, TypeAlias
 from msgspec import Struct
 
 from raftcore.checks.entry_tree import EntryNode
-from raftcore.checks.leases import LeasePolicy
 from raftcore.checks.run_state import RunState
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.disk_state import DiskState
@@ -24,7 +23,6 @@ class CoverageState:
     def __init__(self, state: RunState) -> None:
         self.state = state
         self.servers = state.servers
-        self.leases = LeasePolicy(state.servers, state.config)
         self.writers: dict[ClientId, tuple[int, ServerId]] = {}
         self.awaiting_quorum: dict[ClientId, int] = {}
         self.snapshot_started: dict[tuple[Address, Address], Index] = {}

@@ -5,29 +5,23 @@ from collections.abc import Iterable
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.coverage.situation import CoverageState, Situation
 from raftcore.checks.run_state import RunState
-from raftcore.vocabulary.events import Event
 
 
 class CoverageTracker:
-    """Evaluates the situations of a run. `observe` must get each event whose type is in `pending`, before the run state handles it.
+    """Tracks the situations of a run. The monitor asks those in `pending` about each event, before the run state handles it.
 
-    first_seen: the positions in the trace where situations first occurred, by name. pending: the other situations, by event type.
+    first_seen: the positions in the trace where situations first occurred, by name. pending: the other situations, by event type. state:
+    what they are asked with.
     """
 
     def __init__(self, state: RunState) -> None:
         self.first_seen: dict[str, int] = {}
         self.pending: dict[type, tuple[Situation, ...]] = {}
-        self._state = CoverageState(state)
+        self.state = CoverageState(state)
         self._add_pending(it for it in SITUATIONS if it.requires is None)
 
-    def observe(self, position: int, event_type: type, event: Event) -> None:
-        """Take in the event at this position. event_type: a key of `pending`."""
-        state = self._state
-        for situation in self.pending[event_type]:
-            if situation.occurs(state, event):
-                self._mark_seen(situation, position)
-
-    def _mark_seen(self, situation: Situation, position: int) -> None:
+    def mark_seen(self, situation: Situation, position: int) -> None:
+        """Record that a pending situation has occurred at this position."""
         self.first_seen[situation.name] = position
         for event_type in situation.event_types:
             self.pending[event_type] = tuple(it for it in self.pending[event_type] if it is not situation)

@@ -6,7 +6,7 @@ from raftcore.checks.entry_tree import NO_POSITION
 from raftcore.checks.format import describe_entry, shorten
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.state_machine import describe_effect
-from raftcore.checks.leases import LEASE_EVENTS, LeaseEvent, LeasePolicy, is_read
+from raftcore.checks.leases import is_read
 from raftcore.checks.run_state import Request, RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
@@ -28,7 +28,6 @@ class ClientIntegrity(Invariant):
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
-        self.leases = LeasePolicy(self.servers, state.config)
         self.has_sessions = state.config.client_sessions
 
     @on(ev.EntriesAppended, ev.Restarted)
@@ -58,10 +57,6 @@ class ClientIntegrity(Invariant):
         return self.violation(position, event, sentence, (event.server,), node.at)
 
     # ---- answers
-
-    @on(*LEASE_EVENTS)
-    def lease_event(self, position: int, event: LeaseEvent) -> None:
-        self.leases.absorb(event)
 
     @on(ev.Completed)
     def completed(self, position: int, event: ev.Completed) -> Violation | None:
@@ -106,8 +101,9 @@ class ClientIntegrity(Invariant):
         if event.value != held:
             problem = f": {shorten(event.value)} at index {index}, where the value of {shorten(read.key)} was {shorten(held)}"
             return self._wrong_answer(position, event, request.at, problem)
-        may_be_stale = is_read(read, ReadMode.STALE, state.config.reads) or self.leases.is_exempt(read, request.at_ms)
-        if may_be_stale or index >= request.answered_index:
+        if index >= request.answered_index:
+            return None
+        if is_read(read, ReadMode.STALE, state.config.reads) or state.leases.is_exempt(read, request.at_ms):
             return None
         problem = f" from index {index}, but index {request.answered_index} had been answered before the read was sent"
         return self._wrong_answer(position, event, request.at, problem, request.answered_at)

@@ -294,10 +294,11 @@ class Server:
         if self._unsaved:
             self._unsaved, self._syncing = False, True
             self._wal.sync(self._disk_synced)
-        left_over = self._inbox and not self._syncing  # after an error in a rule
-        wake_ms = self._clock.now_ms if left_over else self._deadline_ms
+        wake_ms, now_ms = self._deadline_ms, self._clock.now_ms
+        if wake_ms < now_ms or (self._inbox and not self._syncing):  # after a long sync or a pause; after an error in a rule
+            wake_ms = now_ms
         if wake_ms < self._wake_ms:
-            self._wake_ms = wake_ms = max(wake_ms, self._clock.now_ms)  # a deadline may pass during a sync or a pause
+            self._wake_ms = wake_ms
             self._clock.call_at(wake_ms, self._wake, wake_ms)
 
     def _snapshot_data(self) -> bytes:

@@ -22,7 +22,6 @@ from raftcore.consensus.node_io import (
     Saved,
     SnapshotReady,
     Stimulus,
-    idle,
 )
 from raftcore.consensus.reads import confirm_rounds, start_early_reads, start_round
 from raftcore.consensus.rule_table import Rules
@@ -85,7 +84,7 @@ class RaftNode:
         self._saved_snapshot = snapshot
         self._saved_version = self.state.log.version
         self._emitted_commit = self.state.commit_index
-        self.idle = idle(self.state.deadline_ms)
+        self.idle = Ready((), (), None, (), 0, (), (), self.state.deadline_ms)
 
     def start(self, now_ms: float) -> Ready:
         """Start as if a leader had just been heard: the last one may still hold a lease."""
@@ -96,7 +95,7 @@ class RaftNode:
         return self.step(Saved(), now_ms)  # everything that it has is on the disk
 
     def step(self, stimulus: Stimulus, now_ms: float) -> Ready:
-        """Process one stimulus at `now_ms` and return what to do. If there is nothing to do, the result is the object `self.idle`."""
+        """Process one stimulus at `now_ms` and return what to do. If there is nothing to do, it reuses the object `self.idle`."""
         me, rules = self.state, self.rules
         me.now_ms = now_ms
         if type(stimulus) is AppendEntries:  # frequent stimuli come first, since a `match` is slow
@@ -129,8 +128,7 @@ class RaftNode:
         if me.reads or me.events:
             reads, events, me.reads, me.events = me.reads, me.events, [], []
         elif not (outbox or apply or save):
-            if self.idle.deadline_ms != me.deadline_ms:
-                self.idle = idle(me.deadline_ms)
+            self.idle.deadline_ms = me.deadline_ms
             return self.idle
         me.outbox = []
         return Ready(save, outbox, install, apply, apply_from, reads, events, me.deadline_ms)
@@ -142,8 +140,10 @@ class RaftNode:
             if me.role is LEADER:
                 self._advance_commit()
         elif type(stimulus) is DeadlineReached:
-            handle = self._leader_deadline if me.role is LEADER else self._election_timeout
-            handle()
+            if me.role is LEADER:
+                self._leader_deadline()
+            else:
+                self._election_timeout()
         elif type(stimulus) is ProposalBatch:
             self._answer_client_requests(stimulus.requests)
         else:

@@ -90,8 +90,3 @@ class Ready(Struct, gc=False):
     reads: Sequence[ClientRequest]
     events: Sequence[Event]
     deadline_ms: float
-
-
-def idle(deadline_ms: float) -> Ready:
-    """A Ready with nothing but the deadline."""
-    return Ready((), (), None, (), 0, (), (), deadline_ms)

@@ -11,7 +11,6 @@ from multiprocessing import get_context
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from bench.growth import idle_servers, with_events
 from bench.measurement import Measurement, at_most
 from raftcore import Config, Scenario
 from raftcore.cluster.world import SimWorld
@@ -92,6 +91,8 @@ def bytes_each(make: Callable[[int], object], count: int) -> float:
 
 
 def measurements() -> list[Measurement]:
+    from bench.growth import idle_servers, with_events  # noqa: PLC0415  # imports the checks, which `commit` does not use
+
     with TemporaryDirectory() as folder:
         saved, loaded, with_trace = (peak_mb(partial(work, Path(folder, "run.parquet"))) for work in (save, load, load_trace))
     return [

@@ -7,7 +7,6 @@ from contextlib import suppress
 from errno import EACCES, EBADF, EEXIST, EINVAL, EISDIR
 from glob import escape
 from pathlib import Path
-from secrets import token_hex
 
 _SUFFIX = ".saving"
 _RANDOM_BYTES = 8
@@ -24,7 +23,7 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
     it was.
     """
     target = file_to_replace(Path(path))
-    made = target.parent / f"{_beginning(target)}{token_hex(_RANDOM_BYTES)}{_SUFFIX}"
+    made = target.parent / f"{_beginning(target)}{os.urandom(_RANDOM_BYTES).hex()}{_SUFFIX}"  # `secrets` would load OpenSSL, 3 MB
     try:
         try:
             _save(target, made, write)

@@ -4,8 +4,11 @@ from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
+from raftcore.consensus.replication import answer_client_request
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.basic_types import LEADER
+from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.reasons import Reason
 
@@ -20,6 +23,19 @@ def never_lose_a_majority(me: NodeState) -> bool:
 def refuse_everything(me: NodeState, request: ClientRequest) -> ClientReply:
     """Refuse the request and name the leader."""
     return ClientReply(request.client_id, request.sequence_num, me.id, ok=False, leader_id=me.leader_id, reason=Reason.NOT_LEADER)  # wrong
+
+
+def ignore_repeated_request(me: NodeState, request: ClientRequest) -> ClientReply | None:
+    """Append the command, unless it is the last entry of the log already."""
+    last = me.log.entries[-1] if me.role is LEADER and me.log.entries else None
+    if last and (last.client_id, last.sequence_num) == (request.client_id, request.sequence_num):
+        return None  # wrong: the entry may have been applied and its reply lost, so the client needs another (§8)
+    return answer_client_request(me, request)
+
+
+def lead_without_no_op(me: NodeState) -> None:
+    """Become leader."""
+    me.become_leader()  # wrong: until it commits an entry of its own term, a leader can't answer reads (§8)
 
 
 # ---- triggers
@@ -41,6 +57,26 @@ def submit_to_leader(cluster: Cluster) -> None:
     elect(cluster, "S1")
     settle(cluster)
     cluster.submit("C1", "SET x 1", through="S1")
+    cluster.run_for(2_000)
+
+
+def lose_first_reply(cluster: Cluster) -> None:
+    """Lose the reply of the leader S1 to a command, and let the client try again."""
+    elect(cluster, "S1")
+    settle(cluster)
+    cluster.client("C1").set("x", "0")
+    cluster.link("S1", "C1", up=False)
+    cluster.submit("C1", "SET x 1", through="S1")
+    settle(cluster)
+    cluster.link("S1", "C1", up=True)
+    cluster.run_for(5_000)
+
+
+def read_from_new_leader(cluster: Cluster) -> None:
+    """Ask the leader S1 for a read, while nobody writes."""
+    elect(cluster, "S1")
+    settle(cluster)
+    cluster.submit("C1", Get("x", ReadMode.READ_INDEX), through="S1")
     cluster.run_for(2_000)
 
 
@@ -73,5 +109,24 @@ AVAILABILITY = (
         seen_in="openraft#1910",
         rules=Rules(answer_client_request=refuse_everything, answer_read=refuse_everything),
         trigger=submit_to_leader,
+    ),
+    PlantedBug(
+        number="43",
+        name="Retry never answered",
+        description="A leader ignores a retry of a command that it has just appended, also if its reply was lost.",
+        property="Answered",
+        seen_in="tests of this project",
+        rules=Rules(answer_client_request=ignore_repeated_request),
+        trigger=lose_first_reply,
+        config=replace(MANUAL_ELECTIONS, client_sessions=True, client_retry_ms=500.0),
+    ),
+    PlantedBug(
+        number="44",
+        name="Reads wait for a write",
+        description="A new leader appends no no-op, so it answers reads only after some client has written.",
+        property="Answered",
+        seen_in="tests of this project",
+        rules=Rules(start_leading=lead_without_no_op),
+        trigger=read_from_new_leader,
     ),
 )

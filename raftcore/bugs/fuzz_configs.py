@@ -119,5 +119,7 @@ FUZZ_CONFIGS: Mapping[str, FuzzConfig] = {
     "40": FuzzConfig(150),
     "41": FuzzConfig(100, only_faults(commands=2, crashes=3, disks=2), 1, replace(SHORT_DELAYS, sync_ms=30.0)),
     "42": FuzzConfig(60, only_faults(membership=3, leader_faults=2, timeouts=2), 5, Config()),
+    "43": FuzzConfig(10),
+    "44": FuzzConfig(30),
 }
 """By the number of the bug. The bugs that are missing need more than a random run of this length; their triggers expose them."""

@@ -1,11 +1,13 @@
 """Checks that clients get answers after a heal, and while a quorum stays connected.
 
-Probe clients submit one command of each kind, and one read of each mode, and submit them again until each has an answer.
+Probe clients submit one command of each kind, and one read of each mode, and submit them again until each has an answer. After a heal,
+one more client must get its answer by a retry.
 """
 
 from collections.abc import Callable, Iterator
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
@@ -17,6 +19,7 @@ from raftcore.checks.liveness.convergence import (
     works_off_backlog,
 )
 from raftcore.checks.liveness.eligible_leaders import eligible_leaders, guarantees_leader
+from raftcore.checks.liveness.overdue import gave_up
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.statemachine.command_text import format_command
@@ -28,13 +31,14 @@ from raftcore.vocabulary.events import Completed
 PROBE_KEY = "answered"
 """A key that no other client uses, so that the probes do not change what other clients see."""
 
-PROBES: tuple[Command, ...] = (
+READ_PROBES: tuple[Command, ...] = (Get(PROBE_KEY, ReadMode.READ_INDEX), Get(PROBE_KEY, ReadMode.LEASE))
+"""These must be answered although nobody writes, which needs the no-op of a new leader (§8)."""
+
+OTHER_PROBES: tuple[Command, ...] = (
     Set(PROBE_KEY, "yes"),
     Append(PROBE_KEY, "!"),
     Cas(PROBE_KEY, "yes", "no"),
     Delete(PROBE_KEY),
-    Get(PROBE_KEY, ReadMode.READ_INDEX),
-    Get(PROBE_KEY, ReadMode.LEASE),
     Get(PROBE_KEY, ReadMode.LOG),
     Get(PROBE_KEY, ReadMode.STALE),
 )
@@ -76,11 +80,18 @@ def check_clients_answered(cluster: Cluster, reason_to_answer: Callable[[Cluster
     `reason_to_answer` returns why the cluster must be able to answer now, or "" where it need not. The check is not applicable unless
     there is a reason for as long as an answer may take, nor while a backlog is worked off.
     """
+    if not cluster.config.has_extensions:  # Figure 2 has no no-op, so a read may wait for a write
+        return _check_probes(cluster, OTHER_PROBES + READ_PROBES, reason_to_answer)
+    reads = _check_probes(cluster, READ_PROBES, reason_to_answer)
+    return _check_probes(cluster, OTHER_PROBES, reason_to_answer) if reads.checked and reads.not_live is None else reads
+
+
+def _check_probes(cluster: Cluster, commands: tuple[Command, ...], reason_to_answer: Callable[[ClusterView], str]) -> LivenessResult:
     bound_ms, began_ms = answer_limit_ms(cluster.config, len(cluster.server_ids)), cluster.now_ms
     bound_ms += snapshot_ms(cluster.view, cluster.config)
     if not can_answer_in_time(cluster.config, len(cluster.server_ids)) or not reason_to_answer(cluster.view):
         return NOT_APPLICABLE
-    probes, since_ms = ProbeClients(cluster), began_ms
+    probes, since_ms = ProbeClients(cluster, commands), began_ms
     while cluster.now_ms < began_ms + 2 * bound_ms:
         cluster.run_for(cluster.config.heartbeat_ms)
         if probes.all_answered():
@@ -93,14 +104,37 @@ def check_clients_answered(cluster: Cluster, reason_to_answer: Callable[[Cluster
     return NOT_APPLICABLE
 
 
-class ProbeClients:
-    """One client for each command of PROBES, which submits it again whenever its outcome is unknown."""
+def check_retry_answered(cluster: Cluster) -> NotConverged | None:
+    """In a cluster without faults, lose the leader's first reply to a client. None unless the client then gives up although it had time.
 
-    def __init__(self, cluster: Cluster) -> None:
+    Without sessions nothing is checked, since the command could be applied twice.
+    """
+    config, leader = cluster.config, cluster.leader
+    if leader is None or not config.client_sessions:
+        return None
+    client = next(_idle_clients(cluster.view))
+    cluster.link(leader, client, up=False)
+    operation = cluster.submit(client, Set(PROBE_KEY, "again"), leader)
+    cluster.run_for(min(config.client_retry_ms, config.client_limit_ms) / 2)
+    cluster.link(leader, client, up=True)
+    mended_ms = cluster.now_ms
+    while operation.answer is None and cluster.now_ms < mended_ms + 2 * config.client_limit_ms:
+        cluster.run_for(config.heartbeat_ms)
+    outcome = operation.answer
+    if outcome is None or outcome.ok is not None or outcome.latency_ms < config.client_limit_ms:
+        return None
+    found = gave_up(cluster.view, mended_ms, config, cluster.trace.view_at)
+    return replace(found, sentence=f"{found.sentence}, although all faults were healed and only one reply was lost") if found else None
+
+
+class ProbeClients:
+    """One client for each command, which submits it again whenever its outcome is unknown."""
+
+    def __init__(self, cluster: Cluster, commands: tuple[Command, ...]) -> None:
         self._cluster = cluster
         clients = _idle_clients(cluster.view)
         self._waiting: list[tuple[ClientId, Command, SubmittedCommand]] = []
-        for command in PROBES:
+        for command in commands:
             self._submit(next(clients), command)
 
     def _submit(self, client: ClientId, command: Command) -> None:

@@ -2,15 +2,15 @@
 
 import pytest
 
-from raftcore import Cluster, Config, Rules
-from raftcore.bugs.availability import never_lose_a_majority, refuse_everything
+from raftcore import FIGURE_2, Cluster, Config, Rules
+from raftcore.bugs.availability import ignore_repeated_request, lead_without_no_op, never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
 from raftcore.checks.liveness.eligible_leaders import eligible_leaders, has_disruptive_server
 from raftcore.consensus.reads import answer_read
 from raftcore.consensus.replication import advance_commit_index, answer_client_request, handle_append_entries_reply
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import FaultMix, hunt, silent
-from raftcore.fuzz.availability import NOT_APPLICABLE, LivenessResult, check_while_connected
+from raftcore.fuzz.availability import NOT_APPLICABLE, PROBE_KEY, LivenessResult, check_while_connected
 from raftcore.fuzz.liveness_after_heal import check_after_heal, heal_all, why_not_live, why_not_live_after_heal
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.actions import Submit
@@ -86,11 +86,31 @@ def test_scenario_of_a_missing_convergence_leads_up_to_the_heal() -> None:
         if reply.success or reply.prev_log_index % 3:
             handle_append_entries_reply(me, reply)
 
-    failure = run_seed(13, Rules(handle_append_entries_reply=ignore_some_refusals)).failure
+    failure = run_seed(187, Rules(handle_append_entries_reply=ignore_some_refusals)).failure
     assert failure is not None
     assert failure.violation.property == CONVERGENCE
+    assert any(isinstance(action, Submit) and action.command.key == PROBE_KEY for action in failure.scenario.actions)
     after_heal = failure.full_scenario.actions[len(failure.scenario.actions) :]
     assert not [action for action in after_heal if isinstance(action, Submit)]
+
+
+def test_a_retry_must_be_answered_after_a_heal() -> None:
+    not_live = why_not_live_after_heal(led(3, rules=Rules(answer_client_request=ignore_repeated_request)))
+    assert not_live is not None
+    assert not_live.sentence.endswith("although all faults were healed and only one reply was lost")
+
+
+@pytest.mark.parametrize("limit_ms", [150.0, 320.0, 500.0])
+def test_a_client_without_time_for_a_retry_may_give_up(limit_ms: float) -> None:
+    assert why_not_live_after_heal(led(config=Config(client_limit_ms=limit_ms))) is None
+
+
+def test_reads_must_not_wait_for_a_write_except_in_figure_2() -> None:
+    rules = Rules(start_leading=lead_without_no_op)
+    not_live = why_not_live(led(3, rules=rules))
+    assert not_live is not None
+    assert "no answer to GET answered READ_INDEX" in not_live.sentence
+    assert why_not_live(led(3, config=FIGURE_2, rules=rules)) is None
 
 
 def test_client_that_has_waited_longest_is_named() -> None:

@@ -164,11 +164,11 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
         if is_overdue and not _is_busy(view_at(counted_from_ms), now, config):
             what = f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command {operation.sequence_num}"
             return NotConverged("unanswered", f"{client} {what}", ANSWERED)
-    return _gave_up(now, since_ms, config, exactly_at)
+    return gave_up(now, since_ms, config, exactly_at)
 
 
-def _gave_up(now: ClusterView, since_ms: float, config: Config, exactly_at: ViewAt) -> NotConverged | None:
-    """The latest client that has given up, if it had time for an answer."""
+def gave_up(now: ClusterView, since_ms: float, config: Config, exactly_at: ViewAt) -> NotConverged | None:
+    """The latest client that has given up, if it had time for an answer. since_ms, exactly_at: as for `overdue`."""
     last = next((it for it in reversed(now.completed) if it.ok is None and it.latency_ms >= config.client_limit_ms), None)
     if last is None or not _reaches_all_servers(now, config, last.client):
         return None

@@ -19,7 +19,6 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import wraps
-from itertools import takewhile
 from math import inf
 from mmap import PAGESIZE
 from pathlib import Path
@@ -29,11 +28,11 @@ from typing import Any, NoReturn
 
 from msgspec.structs import replace
 
-from raftcore.consensus.custom_rules.errors import RULE_WRAPPERS, raised_error, rule_title, rule_wrapper
+from raftcore.consensus.custom_rules.errors import RULE_WRAPPERS, error_at, raised_error, rule_title, rule_wrapper, running_place
 from raftcore.consensus.rule_table import Rules
 from raftcore.interrupts import Uninterrupted, is_interrupt
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.source_lines import code_of, is_user_code, line_of
+from raftcore.vocabulary.source_lines import code_of, is_user_code
 
 RULE_TIMEOUT_S = 2.0
 """Processor time for one call of a custom rule."""
@@ -103,20 +102,22 @@ def _raise_again(_frame: FrameType, _what: str, _about: object) -> NoReturn:
 
 
 class Call:
-    """One call of a custom rule. code: the rule's, to find its frame. sentence: the error message, after the timeout.
+    """One call of a custom rule. code: the rule's, to find its frame. sentence, place: of the error, after the timeout.
 
     most_bytes: the memory that it may take. before_bytes: what this process had taken when the watchdog first saw the call. has_timer:
     whether the timer was started for it.
     """
 
-    __slots__ = ("before_bytes", "began_s", "code", "done", "has_timer", "most_bytes", "name", "outer", "sentence", "timeout_s", "waited_s")
+    __slots__ = (
+        "before_bytes", "began_s", "code", "done", "has_timer", "most_bytes", "name", "outer", "place", "sentence", "timeout_s", "waited_s",
+    )  # fmt: skip
 
     def __init__(self, name: str, code: CodeType | None, timeout_s: float, most_bytes: float, outer: "Call | None") -> None:
         self.name = name
         self.code = code
         self.timeout_s = timeout_s
         self.outer = outer
-        self.sentence = ""
+        self.sentence = self.place = ""
         self.done = False
         self.waited_s = 0.0
         self.began_s = -1.0
@@ -132,19 +133,17 @@ class Call:
     def expire(self, frames: Iterable[FrameType], after_s: float) -> None:
         """Set the sentence. frames: those of its thread."""
         frames = list(frames)
-        own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))  # without the code that has called the rule
-        rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)] or [frame for frame in own if frame.f_code is self.code]
-        where = f" ({line_of(rule[0].f_code.co_filename, rule[0].f_lineno)})" if rule else ""
+        self.place = running_place(frames, self.code)
         what = f"has not returned for {round(after_s) or self.timeout_s:g} s"
         if self.takes_all_memory:
             what = f"has taken {self.most_bytes / 1e9:.1f} GB of memory"
         elif len(frames) == MOST_FRAMES:
             what = "calls itself again and again"
-        self.sentence = f"{self.name} {what}{where}"
+        self.sentence = f"{self.name} {what}"
 
     def error(self) -> RuleError:
         """The error after the timeout."""
-        failure = RuleError(self.sentence)
+        failure = error_at(self.sentence, self.place)
         failure.finding = f"{self.code.co_name if self.code and is_user_code(self.code.co_filename) else self.name} {NEVER_RETURNS}"
         return failure
 

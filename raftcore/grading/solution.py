@@ -90,7 +90,7 @@ class Solution:
             raise Ungradable("Your function prints without end")
         error = effects.get("raised")
         if isinstance(error, RuleError) and (what := _endless(error.finding)):
-            raise Endless(f"Your function {what}{str(error)[str(error).rindex(' (line ') :]}")
+            raise Endless(f"Your function {what} ({error.place})" if error.place else f"Your function {what}")
         return effects
 
     def own_words(self, error: object) -> str:

@@ -70,7 +70,8 @@ class RuleError(RaftLabError, TypeError):
     """A custom rule returned or wrote an invalid value, raised an exception, or did not return.
 
     finding: how a hunt labels the error, if it may occur only in some runs, such as "ZeroDivisionError in mine"; "" for an error that must
-    be fixed before any run can be checked.
+    be fixed before any run can be checked. place: the line that a rule raised an exception in or was stopped in; "" if none is known.
     """
 
     finding = ""
+    place = ""

@@ -1,16 +1,46 @@
-"""Calls of a student's function leave the notebook as it was."""
+"""Calls of a student's function end in time, and leave the notebook as it was."""
 
 import sys
 from contextlib import suppress
-from itertools import count
+from functools import partial
+from itertools import count, repeat
 
 import pytest
 
 from raftcore import Rules
 from raftcore.cluster.rule_comparison import RuleCall
+from raftcore.consensus.custom_rules import guard
+from raftcore.consensus.state import NodeState
+from raftcore.grading.exercise import RecordedCall
 from raftcore.grading.exercises import EXERCISES
 from raftcore.grading.recorded_calls import recorded_calls
-from raftcore.grading.solution import Solution
+from raftcore.grading.solution import Endless, Solution
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.persistent_state import HardState
+from raftcore.vocabulary.source_lines import is_user_code
+
+
+def election_call() -> RecordedCall:
+    """A call of start_election, for a follower whose timer has run out."""
+    return RecordedCall(NodeState("S1", Configuration(("S1", "S2")), Config(), lambda: 0.0, HardState()), None, {}, 0, frozenset())
+
+
+def stand(me: NodeState) -> None:
+    me.become_candidate()
+
+
+@pytest.mark.parametrize(
+    "function, place", [(stand, f" (line {stand.__code__.co_firstlineno} of {__file__})"), (partial(NodeState.become_candidate), "")]
+)
+def test_a_timeout_during_validation_names_the_definition(function, place: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Validation takes long after a function has sent millions of messages. Then no frame is the student's."""
+    monkeypatch.setattr("raftcore.grading.solution.TIMEOUT_S", 0.1)
+    endless = filter(None, map(is_user_code, repeat(guard.__file__)))  # finds no flaw, and runs no line of this file
+    monkeypatch.setattr(guard, "_flaws_emitted", lambda *_: endless)
+    with pytest.raises(Endless) as caught:
+        Solution(EXERCISES["02"], function).call(election_call())
+    assert str(caught.value) == f"Your function does not return{place}"
 
 
 def test_printing_works_after_an_interrupted_call(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -4,10 +4,11 @@ Exceptions and values that a rule created may fail even when they are converted 
 """
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
+from itertools import takewhile
 from traceback import clear_frames
-from types import CodeType, TracebackType
+from types import CodeType, FrameType, TracebackType
 from typing import Any
 
 from raftcore.vocabulary.errors import RuleError
@@ -43,6 +44,25 @@ def rule_error(sentence: str, rule: Callable[..., Any]) -> RuleError:
     return RuleError(f"{sentence} (defined in {where})" if where else sentence)
 
 
+def error_at(sentence: str, place: str) -> RuleError:
+    """An error with this sentence and this place, which may be ""."""
+    failure = RuleError(f"{sentence} ({place})" if place else sentence)
+    failure.place = place
+    return failure
+
+
+def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
+    """The line that the rule with this code executes; "" if none is known. frames: those of its thread, innermost first.
+
+    While the guard validates what the rule has done, the rule has no frame. Then it is the line of its definition.
+    """
+    own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))  # without the code that has called the rule
+    rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)] or [frame for frame in own if frame.f_code is code]
+    if rule:
+        return line_of(rule[0].f_code.co_filename, rule[0].f_lineno)
+    return line_of(code.co_filename, code.co_firstlineno) if code and is_user_code(code.co_filename) else ""
+
+
 FROZEN, QUOTE = "immutable type: ", "'"
 """What msgspec says when a message or an entry is changed."""
 
@@ -61,7 +81,7 @@ def raised_error(name: str, error: BaseException) -> RuleError:
     raised = f"raised {kind}{f': {text}' if text else ''}"
     if isinstance(error, AttributeError) and text.startswith(FROZEN):
         raised = f"changed a field of {text.removeprefix(FROZEN).strip(QUOTE)}, which it may only read"
-    failure = RuleError(f"{name} {raised} ({line_of(code.co_filename, frame.tb_lineno)})")
+    failure = error_at(f"{name} {raised}", line_of(code.co_filename, frame.tb_lineno))
     failure.finding = f"{kind} in {code.co_name}"
     if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):  # such as a timeout
         clear_frames(trace)  # their variables may hold what filled the memory

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from raftcore.cluster.rule_names import check_place, import_rule, name_rule, refuse_foreign
 from raftcore.cluster.rule_timeout import MOST_BYTES, RULE_TIMEOUT_S, limited, with_timeout
+from raftcore.cluster.rule_timers import with_timer_check
 from raftcore.consensus.custom_rules.errors import rule_title
 from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.rule_table import Rules
@@ -108,7 +109,7 @@ class Rulebook(Struct, frozen=True):
         return tuple(name_rule(None, rule, getattr(reference, rule)) for rule in reference.custom) if reference else None
 
     def _supervised(self, rules: Rules) -> Rules:
-        return with_timeout(guarded(rules), self.timeout_s)
+        return with_timeout(with_timer_check(guarded(rules)), self.timeout_s)
 
     def names(self) -> tuple[CustomRule, ...]:
         """The names of all custom rules, and of the server class if it is custom."""

@@ -8,9 +8,10 @@ from typing import Any, TypeVar
 
 from raftcore.cluster.difference_text import Effects
 from raftcore.cluster.rule_comparison import RuleCall, differences
-from raftcore.cluster.rule_timeout import NEVER_RETURNS
+from raftcore.cluster.rule_timeout import NEVER_RETURNS, with_timeout
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.custom_rules.errors import rule_title
+from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.rule_table import Rules
 from raftcore.grading.exercise import Exercise, RecordedCall
 from raftcore.vocabulary.errors import RuleError
@@ -79,7 +80,7 @@ class Solution:
         self.function = function
         self._rule_name = exercise.rule
         self.rules = Rulebook(everywhere=Rules(**{exercise.rule: function}), timeout_s=TIMEOUT_S)
-        self.rule = getattr(self.rules.of_server("S1"), exercise.rule)
+        self.rule = getattr(with_timeout(guarded(self.rules.everywhere), TIMEOUT_S), exercise.rule)  # a criterion judges the timer
         self._title = rule_title(exercise.rule, function)
 
     def call(self, call: RecordedCall) -> Effects:

@@ -201,6 +201,7 @@ def test_rules_that_stop_simulated_time_are_reported(names: list[str], cause: st
     def again(me: NodeState) -> None:
         me.deadline_ms = me.now_ms
 
+    monkeypatch.setattr("raftcore.cluster.rulebook.with_timer_check", lambda rules: rules)  # it would report these rules first
     monkeypatch.setattr(rule_supervisor, "MAX_PER_INSTANT", 2_000)
     with pytest.raises(RuleError, match=rf"{names[-1]} \(\S+\) {cause} an endless run: 2,000 things happened at the same time"):
         Cluster(size=3, seed=1, rules=Rules(**dict.fromkeys(names, again)), trace=False).run_for(1_000)

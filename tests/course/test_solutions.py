@@ -20,6 +20,7 @@ MISTAKES = {
     ("01", "ignores the logs"): "You granted S1 a vote",
     ("01", "compares the index before the term"): "You refused S1 a vote",
     ("01", "changes the message"): "Your function changed a field of RequestVote, which it may only read (line 3 of ",
+    ("02", "does not restart the timer"): "You did not restart the election timer; Raft does, because the candidate tries again",
     ("02", "never returns"): "Your function does not return (line 3 of ",
     ("02", "calls itself without end"): "Your function calls itself without end (line 3 of ",
     ("03", "keeps votes in a global variable"): "Your function changes the global variable votes",

@@ -133,7 +133,7 @@ class Call:
     def expire(self, frames: Iterable[FrameType], after_s: float) -> None:
         """Set the sentence. frames: those of its thread."""
         frames = list(frames)
-        self.place = running_place(frames, self.code)
+        self.place = running_place(frames, self.code, recurses=len(frames) == MOST_FRAMES)
         what = f"has not returned for {round(after_s) or self.timeout_s:g} s"
         if self.takes_all_memory:
             what = f"has taken {self.most_bytes / 1e9:.1f} GB of memory"

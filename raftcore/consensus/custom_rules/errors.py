@@ -5,6 +5,7 @@ Exceptions and values that a rule created may fail even when they are converted 
 
 from collections import Counter
 from collections.abc import Callable, Iterable
+from dis import get_instructions
 from functools import partial
 from itertools import takewhile
 from traceback import clear_frames
@@ -51,7 +52,7 @@ def error_at(sentence: str, place: str) -> RuleError:
     return failure
 
 
-def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
+def running_place(frames: Iterable[FrameType], code: CodeType | None, recurses: bool) -> str:
     """The line that the rule with this code executes; "" if none is known. frames: those of its thread, innermost first.
 
     While the guard validates what the rule has done, the rule has no frame. Then it is the line of its definition.
@@ -59,7 +60,9 @@ def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
     own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))  # without the code that has called the rule
     rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)] or [frame for frame in own if frame.f_code is code]
     if rule:
-        return line_of(rule[0].f_code.co_filename, rule[0].f_lineno)
+        stack = [(frame.f_code, frame.f_lineno) for frame in reversed(rule)]
+        running, line = (_recursive_line(stack) if recurses else None) or stack[-1]
+        return line_of(running.co_filename, line)
     return line_of(code.co_filename, code.co_firstlineno) if code and is_user_code(code.co_filename) else ""
 
 
@@ -67,7 +70,7 @@ FROZEN, QUOTE = "immutable type: ", "'"
 """What msgspec says when a message or an entry is changed."""
 
 RECURSIVE_CALLS = 10
-"""A function of an endless recursion is on the stack at least so often. A decorator's wrapper may be there a few times without one."""
+"""A line of an endless recursion is on the stack at least so often. A decorator's wrapper may be there a few times without one."""
 
 
 def raised_error(name: str, error: BaseException) -> RuleError:
@@ -91,8 +94,20 @@ def raised_error(name: str, error: BaseException) -> RuleError:
 def _recursive_call(trace: TracebackType) -> TracebackType:
     """The user's frame where a recursion begins. Where it ends depends on the depth of the caller's stack, so a replay would differ."""
     frames = [frame for frame in frames_of(trace) if is_user_code(frame.tb_frame.f_code.co_filename)]
-    calls = Counter(frame.tb_frame.f_code for frame in frames)
-    return next((frame for frame in frames if calls[frame.tb_frame.f_code] >= RECURSIVE_CALLS), user_frame(trace))
+    lines = [(frame.tb_frame.f_code, frame.tb_lineno) for frame in frames]
+    line = _recursive_line(lines)
+    return frames[lines.index(line)] if line else user_frame(trace)
+
+
+def _recursive_line(stack: list[tuple[CodeType, int]]) -> tuple[CodeType, int] | None:
+    """The first line that calls a function of a recursion, if possible by its name: a decorator's wrapper knows it by another one."""
+    repeated = [line for line, calls in Counter(stack).items() if calls >= RECURSIVE_CALLS]
+    functions = {code.co_name for code, _ in repeated}
+    return min(repeated, key=lambda line: functions.isdisjoint(_names_in_line(*line)), default=None)
+
+
+def _names_in_line(code: CodeType, line: int) -> list[str]:
+    return [it.argval for it in get_instructions(code) if it.positions and it.positions.lineno == line and isinstance(it.argval, str)]
 
 
 def rule_frames(trace: TracebackType | None) -> TracebackType | None:

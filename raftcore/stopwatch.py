@@ -1,4 +1,4 @@
-"""Measures real time, to report how fast a search is and to end it in time. No run depends on it."""
+"""Measures real time and processor time, to report how fast a search is and to end it in time. No run depends on it."""
 
 import time
 
@@ -12,3 +12,8 @@ class Stopwatch:
     @property
     def seconds(self) -> float:
         return time.perf_counter() - self._began
+
+
+def processor_seconds() -> float:
+    """The processor time of this thread, so that a lab that plays meanwhile does not count; that of the process in Pyodide."""
+    return getattr(time, "thread_time", time.process_time)()

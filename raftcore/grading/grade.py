@@ -33,8 +33,9 @@ CLUSTERS, CLUSTER_POINTS = "Keep all invariants in random runs with faults", 4
 def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
     """Grade a student's function, given by the name of its rule: `grade(answer_request_vote=mine)`.
 
-    seed: another one takes the calls from other runs, and runs other clusters. Takes up to 20 s. Raises ConfigError for an unknown
-    exercise, and for a function that does not accept the arguments of the rule.
+    seed: another one takes the calls from other runs, and runs other clusters. Takes about 20 s at most, unless the function is slow;
+    one that is far too slow gets no points. Raises ConfigError for an unknown exercise, and for a function that does not accept the
+    arguments of the rule.
     """
     exercise = find_exercise(solution)
     tested = Solution(exercise, solution[exercise.rule])

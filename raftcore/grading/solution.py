@@ -2,7 +2,7 @@
 
 import io
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from types import ModuleType
 from typing import Any, TypeVar
 
@@ -14,6 +14,7 @@ from raftcore.consensus.custom_rules.errors import rule_title
 from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.rule_table import Rules
 from raftcore.grading.exercise import Exercise, RecordedCall
+from raftcore.stopwatch import processor_seconds
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import global_names_across_modules
 
@@ -21,6 +22,9 @@ Result = TypeVar("Result")
 
 TIMEOUT_S = 4.0
 """Processor time after which a call counts as endless. It is long, since other processes may compete for the processor."""
+
+BUDGET_S, BUDGET_PER_CALL_S = 5.0, 0.002
+"""Processor time for a pass over the recorded calls, and what each call adds to it: about ten times what a usual call takes."""
 
 MAX_PRINTED = 1_000_000
 """Characters that one call may print."""
@@ -108,15 +112,25 @@ class Solution:
                 raise Ungradable(f"Your function uses {name}, and a rule may depend only on its arguments")
 
     def call_all(self, calls: tuple[RecordedCall, ...]) -> list[Effects]:
-        """What comes of each call. Raises Ungradable if that depends on earlier calls."""
+        """What comes of each call. Raises Ungradable if that depends on earlier calls, or takes too long."""
         before = self._variables()
-        outcomes = [self.call(call) for call in calls]
+        outcomes = list(self._call_within_budget(calls))
         for name, value in self._variables().items():
             if value != before.get(name):
                 raise Ungradable(f"Your function changes the global variable {name}; it may keep things only in the server's state, me")
-        for call, first in zip(reversed(calls), reversed(outcomes), strict=True):
-            self._check_repetition(first, self.call(call))
+        for first, second in zip(reversed(outcomes), self._call_within_budget(reversed(calls)), strict=True):
+            self._check_repetition(first, second)
         return outcomes
+
+    def _call_within_budget(self, calls: Iterable[RecordedCall]) -> Iterator[Effects]:
+        end_s = processor_seconds() + BUDGET_S
+        for call in calls:
+            effects = self.call(call)
+            end_s += BUDGET_PER_CALL_S
+            if processor_seconds() > end_s:
+                slow = f"Your function is too slow: it takes more than {BUDGET_PER_CALL_S * 1_000:g} ms for a call"
+                raise Ungradable(f"{slow}. {self.own_words(effects['raised'])}" if "raised" in effects else slow)
+            yield effects
 
     def _variables(self) -> dict[str, str]:
         """The global variables that the function uses, as text."""

@@ -14,7 +14,7 @@ from raftcore.consensus.state import NodeState
 from raftcore.grading.exercise import RecordedCall
 from raftcore.grading.exercises import EXERCISES
 from raftcore.grading.recorded_calls import recorded_calls
-from raftcore.grading.solution import Endless, Solution
+from raftcore.grading.solution import Endless, Solution, Ungradable
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.persistent_state import HardState
@@ -67,3 +67,27 @@ def test_printing_works_after_an_interrupted_call(monkeypatch: pytest.MonkeyPatc
         assert sys.stdout is stdout
         if outcome is not None:
             break
+
+
+def wrap_recursion(me: NodeState) -> None:
+    try:
+        wrap_recursion(me)
+    except RecursionError as error:
+        raise ValueError("no election") from error
+
+
+def let_each_call_take(seconds: float, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftcore.grading.solution.BUDGET_S", 0.05)
+    monkeypatch.setattr("raftcore.grading.solution.processor_seconds", count(0, seconds).__next__)
+
+
+@pytest.mark.parametrize("function, more", [(stand, "$"), (wrap_recursion, r"\. Your function raised ValueError: no election \(line ")])
+def test_a_slow_function_is_not_called_to_the_end(function, more: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    let_each_call_take(0.01, monkeypatch)
+    with pytest.raises(Ungradable, match=f"^Your function is too slow: it takes more than 2 ms for a call{more}"):
+        Solution(EXERCISES["02"], function).call_all((election_call(),) * 100)
+
+
+def test_the_budget_grows_with_the_number_of_calls(monkeypatch: pytest.MonkeyPatch) -> None:
+    let_each_call_take(0.0015, monkeypatch)
+    assert len(Solution(EXERCISES["02"], stand).call_all((election_call(),) * 100)) == 100

@@ -134,17 +134,21 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
             config = changed_config(config, action) if isinstance(action, SetConfig) else config
         except (ConfigError, CommandError) as error:
             raise type(error)(f"action {number} ({type(asked).__name__} at {short_repr(asked.at_ms)} ms): {error}") from None
-        called = f"action {number} ({type(action).__name__} at {action.at_ms:g} ms)"
         if action.at_ms < at_ms:
-            raise ConfigError(f"{called} comes after one at {at_ms:g} ms; actions must be in order of time")
+            raise ConfigError(f"{_called(number, action)} comes after one at {at_ms:g} ms; actions must be in order of time")
         at_ms = action.at_ms
         if isinstance(action, CreateServer):
-            _create(servers, action.server, called)
+            _create(servers, action.server, _called(number, action))
         for kind, name in names_in_action(action):
             if not is_valid_name(kind, name) or (is_server_name(name) and name not in servers):
-                raise ConfigError(f"{called} names {short_repr(name)}; servers are then {', '.join(sorted(servers))}, and clients C1, C2 …")
+                known = f"servers are then {', '.join(sorted(servers))}, and clients C1, C2 …"
+                raise ConfigError(f"{_called(number, action)} names {short_repr(name)}; {known}")
         sound.append(action)
     return tuple(sound)
+
+
+def _called(number: int, action: Action) -> str:
+    return f"action {number} ({type(action).__name__} at {action.at_ms:g} ms)"
 
 
 def _create(servers: set[str], name: str, called: str) -> None:

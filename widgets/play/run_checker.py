@@ -6,7 +6,7 @@ from math import inf
 from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
-from raftcore.checks.linearizability import KEY_VALUE, Result, check
+from raftcore.checks.linearizability import KEY_VALUE, Result, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
 from raftcore.checks.violation import Violation
@@ -64,7 +64,7 @@ class CheckReport(Struct, frozen=True):
     first one of each property in the whole run, since later ones mostly follow from it. situations: the names of those that occurred
     (raftcore.checks.coverage). overdue: what should have converged by now, and has not.
     operation_count, result: the length of the clients' history, and whether it is linearizable; 0 and None while the run plays, and None
-    for a history that is too long. unchecked_lease_reads: those that are exempt from it.
+    for a history that is too long. A linearizable result may be that of a later position. unchecked_lease_reads: those that are exempt.
     """
 
     has_invariants: bool = True
@@ -122,6 +122,7 @@ class RunChecker:
         self._not_linearizable: tuple[ViolationReport, ...] = ()  # the latest found, or none: no later history is linearizable either
         self._position = 0
         self._history_checker, self._strict_history_checker = HistoryChecker(), HistoryChecker()
+        self._linearizable_until, self._linearizable = 0, self._history_checker.check(())  # the furthest such position, and its result
 
     def violations_at(self, position: int) -> tuple[ViolationReport, ...]:
         """The violations of invariants up to this position."""
@@ -140,7 +141,7 @@ class RunChecker:
         begun = self._history.count_begun(position) if paused else 0
         limit = MAX_OPERATIONS if position >= self._position else MAX_PAST_OPERATIONS
         operations = self._operations(position, begun) if paused and begun <= limit else None
-        result = None if operations is None else self._history_checker.check(operations)
+        result = None if operations is None else self._check_history(position, operations)
         if result is not None and result.cannot_follow is not None:
             self._not_linearizable = (self._contradiction(result, result.cannot_follow),)
         contradictions = self._not_linearizable if paused else ()
@@ -182,6 +183,15 @@ class RunChecker:
         if position >= self._position:
             return operations
         return tuple(it if it.ended < position else replace(it, ended=inf, ok=None, value=UNSET) for it in operations)
+
+    def _check_history(self, position: int, operations: tuple[Operation, ...]) -> Result:
+        """Check the operations of this position, unless those of a later one are linearizable: then every prefix of them is, too."""
+        if position > self._linearizable_until:
+            result = self._history_checker.check(operations)
+            if result.verdict is not Verdict.LINEARIZABLE:
+                return result
+            self._linearizable_until, self._linearizable = position, result
+        return self._linearizable
 
     def _unchecked_lease_reads(self, position: int, operations: tuple[Operation, ...] | None) -> UncheckedLeaseReads | None:
         """The exempt lease reads up to this position. operations: those of the moment, to find what the reads would contradict."""

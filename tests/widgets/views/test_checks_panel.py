@@ -211,9 +211,18 @@ def test_the_history_is_checked_at_a_pause_up_to_the_moment_shown():
         Verdict.LINEARIZABLE,
     )
     read = int(checking.report_at(end, paused=True).result.longest_prefix[1].ended)
-    earlier = checking.report_at(read, paused=True)
+    earlier = RunChecker(cluster).report_at(read, paused=True)
     assert earlier.operation_count == 2
     assert len(earlier.result.longest_prefix) == 1, "the read had no answer yet"
+
+
+def test_no_prefix_of_a_linearizable_history_is_checked_again():
+    cluster = asked_by_clients()
+    checking = RunChecker(cluster)
+    whole = checking.report_at(len(cluster.trace), paused=True).result
+    earlier = checking.report_at(int(whole.longest_prefix[1].ended), paused=True)
+    assert earlier.operation_count == 2
+    assert earlier.result is whole
 
 
 def test_an_unchanged_history_is_checked_once():

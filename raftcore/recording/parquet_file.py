@@ -51,6 +51,9 @@ UNPACKED_ALWAYS = 1 << 28
 Only the first applies to a part of a recording, since a file can have any number of parts.
 """
 
+_ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms": 15}
+"""Higher levels gain nothing for ascending numbers. Only high ones find the three bytes that similar times in `until_ms` share."""
+
 LAB_VERSION = version("raft-lab")  # read once, since an interrupt while it is read would leave a file open
 
 _WHAT_PYARROW_RAISES = (pa.ArrowException, OSError, ValueError, TypeError, MemoryError, OverflowError)
@@ -137,7 +140,7 @@ def _write(file: IO[bytes], tables: Iterable[pa.Table], encode_header: Callable[
         file,
         _TYPED,
         compression=compression,
-        compression_level=9 if compression == "zstd" else None,
+        compression_level=_ZSTD_LEVELS if compression == "zstd" else None,
         use_dictionary=list(STRING_COLUMNS),
         data_page_version="1.0",  # parquet_pages.py reads no other
         write_statistics=False,  # nothing filters these files

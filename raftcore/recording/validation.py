@@ -79,11 +79,10 @@ def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
         at_ms = part.column("at_ms").to_numpy()
         yield from _times(at_ms, before_ms, now_ms)
         before_ms = at_ms[-1]
-        for name, can_be in _IS_VALID.items():
-            words = part.column(name).unique().drop_null().to_pylist()
-            yield from (f"the column {name} has the invalid value {short_repr(word)}" for word in words if not can_be(word))
+        yield from _names(part)
         yield from _numbers(part, most_entries)
-        yield from _fields(part)
+        yield from _missing_values(part)
+        yield from _what(part)
 
 
 def _times(at_ms: Any, before_ms: float, now_ms: float) -> Iterator[str]:
@@ -91,6 +90,14 @@ def _times(at_ms: Any, before_ms: float, now_ms: float) -> Iterator[str]:
         yield f"an event is not between 0 and {now_ms:g} ms, the end of the run"
     if at_ms[0] < before_ms or (np.diff(at_ms) < 0).any():
         yield "its events are not in order of time"
+
+
+def _names(table: pa.Table) -> Iterator[str]:
+    for name, can_be in _IS_VALID.items():
+        column = table.column(name).chunk(0)
+        if not all(can_be(word.as_py()) for word in column.dictionary):  # only then it matters which words the rows use
+            words = column.unique().drop_null().to_pylist()
+            yield from (f"the column {name} has the invalid value {short_repr(word)}" for word in words if not can_be(word))
 
 
 def _has_log_index(kinds: pa.ChunkedArray) -> pa.Array:
@@ -101,31 +108,33 @@ def _has_log_index(kinds: pa.ChunkedArray) -> pa.Array:
 
 def _numbers(table: pa.Table, most_entries: int) -> Iterator[str]:
     for name, dtype in NUMERIC_COLUMNS.items():
-        values = table.column(name).drop_null()
-        if not len(values):
-            continue
+        values = table.column(name)
         if dtype is np.float64:
             if pc.any(pc.is_nan(values)).as_py():
                 yield f"the column {name} has a value that is not a number"
             continue
-        least, most = pc.min_max(values).as_py().values()
+        least, most = (number or 0 for number in pc.min_max(values).as_py().values())  # None if all are missing
         if most > MAX_COUNT or least < (-MAX_COUNT if name in _MAY_BE_NEGATIVE else 0):
             yield f"the column {name} has impossible numbers, from {least:,} to {most:,}"
-    has_log_index = _has_log_index(table.column("kind"))
-    for name in ("index", "entries"):
-        most = pc.max(table.column(name).filter(has_log_index)).as_py() or 0
-        if most > most_entries:
-            yield f"the column {name} has impossible numbers, up to {most:,}"
+        if name in ("index", "entries") and most > most_entries:
+            most = pc.max(values.filter(_has_log_index(table.column("kind")))).as_py() or 0
+            if most > most_entries:
+                yield f"the column {name} has impossible numbers, up to {most:,}"
 
 
-def _fields(table: pa.Table) -> Iterator[str]:
-    """Check the required columns of each event type, and its values in the column `what`."""
-    codes, names = dictionary_codes(table.column("kind"))
-    for column in table.schema.names:
-        if table.column(column).null_count:
-            counts = np.bincount(codes[table.column(column).is_null().to_numpy()])
-            without = (names[code] for code in np.flatnonzero(counts))
-            yield from (f"a {name} has no value in the column {column}" for name in without if column in _needs(EVENT_TYPES[name]))
+def _missing_values(table: pa.Table) -> Iterator[str]:
+    """Check the required columns of each event type. The masks stay bitmaps, which is several times faster than with NumPy's."""
+    kinds = table.column("kind").chunk(0)
+    missing = {column: table.column(column).chunk(0).is_null() for column in table.schema.names}
+    for code in kinds.indices.unique():
+        name, rows = kinds.dictionary[code.as_py()].as_py(), pc.equal(kinds.indices, code)
+        for column in sorted(_needs(EVENT_TYPES[name])):
+            if pc.and_(rows, missing[column]).true_count:
+                yield f"a {name} has no value in the column {column}"
+
+
+def _what(table: pa.Table) -> Iterator[str]:
+    """Check the values of each event type in the column `what`."""
     for name, what, source in _distinct(table.select(["kind", "what", "source"])):
         allowed = _allowed_in_what(EVENT_TYPES[name])
         if what is not None and allowed and what not in allowed:

@@ -70,6 +70,7 @@ def check_columns(table: pa.Table, now_ms: float, name: str) -> None:
 
 
 def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
+    yield from _names(table)  # not for each batch: all batches share one dictionary, which may be long
     before_ms, most_entries = 0.0, table.column("rest").nbytes  # a leader appended each entry, which takes at least one byte of `rest`
     for batch in filter(len, table.to_batches(_BATCH_EVENTS)):  # copies of the whole columns would take as much memory as the table
         part = pa.Table.from_batches([batch])
@@ -79,7 +80,6 @@ def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
         at_ms = part.column("at_ms").to_numpy()
         yield from _times(at_ms, before_ms, now_ms)
         before_ms = at_ms[-1]
-        yield from _names(part)
         yield from _numbers(part, most_entries)
         yield from _missing_values(part)
         yield from _what(part)
@@ -94,10 +94,10 @@ def _times(at_ms: Any, before_ms: float, now_ms: float) -> Iterator[str]:
 
 def _names(table: pa.Table) -> Iterator[str]:
     for name, can_be in _IS_VALID.items():
-        column = table.column(name).chunk(0)
-        if not all(can_be(word.as_py()) for word in column.dictionary):  # only then it matters which words the rows use
-            words = column.unique().drop_null().to_pylist()
-            yield from (f"the column {name} has the invalid value {short_repr(word)}" for word in words if not can_be(word))
+        for chunk in table.column(name).chunks:
+            if not all(can_be(word.as_py()) for word in chunk.dictionary):  # only then it matters which words the rows use
+                words = chunk.unique().drop_null().to_pylist()
+                yield from (f"the column {name} has the invalid value {short_repr(word)}" for word in words if not can_be(word))
 
 
 def _has_log_index(kinds: pa.ChunkedArray) -> pa.Array:

@@ -168,7 +168,7 @@ class Server:
         self._use_new_deadline()
 
     def set_config(self, config: Config) -> None:
-        """Use another configuration from now on. Election timers start again."""
+        """Use another configuration from now on. All timers start again."""
         self._config = config
         self.node.state.set_config(config, self._clock.now_ms)
         self._use_new_deadline()

@@ -66,6 +66,7 @@ class LeaderState(Struct):
     early_reads: reads that arrived before this leader committed an entry of its own term.
     reads: reads that wait for a round, oldest first.
     transferred: whether this leader ever sent a TimeoutNow; such an election ignores the lease, so the lease is void from then on.
+    check_quorum_from_ms: until then it does not step down, since rounds that were sent under other timeouts say nothing about the new ones.
     """
 
     quorum_heard_ms: float
@@ -79,6 +80,7 @@ class LeaderState(Struct):
     transfer: LeaderTransfer | None = None
     transferred: bool = False
     change: ConfChange | None = None
+    check_quorum_from_ms: float = -inf
 
     def remember_round(self, now_ms: float) -> None:
         """Record when the latest round is sent. With many unanswered rounds, one that closely follows a recorded one is skipped.
@@ -98,6 +100,7 @@ class LeaderState(Struct):
         """Multiply the distance of every stored time from `now_ms` by `factor`, after a change of the clock's rate."""
         self.quorum_heard_ms = rescaled_moment(self.quorum_heard_ms, now_ms, factor)
         self.lease_until_ms = rescaled_moment(self.lease_until_ms, now_ms, factor)
+        self.check_quorum_from_ms = rescaled_moment(self.check_quorum_from_ms, now_ms, factor)
         self.sent = deque((number, rescaled_moment(sent_ms, now_ms, factor)) for number, sent_ms in self.sent)
         if self.transfer:
             self.transfer = LeaderTransfer(self.transfer.target, rescaled_moment(self.transfer.deadline_ms, now_ms, factor))

@@ -266,7 +266,7 @@ class RaftNode:
         me, rules, leader_state = self.state, self.rules, self.state.leader_state
         assert leader_state
         confirm_rounds(me, leader_state)
-        if rules.has_lost_majority(me):
+        if me.now_ms >= leader_state.check_quorum_from_ms and rules.has_lost_majority(me):
             me.step_down()
             return
         start_round(me)

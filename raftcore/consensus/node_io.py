@@ -80,6 +80,8 @@ class Ready(Struct, gc=False):
     reads: requests to answer from the state machine.
     events: what happened in this step.
     deadline_ms: when to step with DeadlineReached, unless a later Ready changes it.
+
+    One with nothing but a deadline is valid only until the next step, which may reuse it.
     """
 
     save: Sequence[Record]

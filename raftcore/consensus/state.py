@@ -280,7 +280,7 @@ class NodeState:
         self._scale_timeouts()
 
     def set_config(self, config: Config, now_ms: float) -> None:
-        """Use other timeouts from `now_ms` on. Election timers start again. A heartbeat is not postponed, or check-quorum could fail.
+        """Use other timeouts from `now_ms` on. All timers start again, and check-quorum gives the next heartbeat a whole timeout.
 
         Elapsed times count as the same share of the shortest election timeout as before. If all servers change at once, votes are refused
         at least until a lease ends, as before (thesis 6.4.1).
@@ -291,7 +291,8 @@ class NodeState:
         if self.leader_state is None:
             self.reset_election_timer()
             return
-        self.deadline_ms = min(max(self.deadline_ms, now_ms), now_ms + self.heartbeat_ms)
+        self.deadline_ms = now_ms + self.heartbeat_ms
+        self.leader_state.check_quorum_from_ms = self.deadline_ms + self.max_timeout_ms
         if self.leader_state.transfer:
             self.leader_state.transfer = replace(self.leader_state.transfer, deadline_ms=now_ms + self.max_timeout_ms)
 

@@ -5,7 +5,7 @@ from itertools import permutations
 import pytest
 from msgspec.structs import replace
 
-from raftcore import Cluster, Config, ReadMode, Scenario
+from raftcore import Cluster, Config, ReadMode, Role, Scenario
 from raftcore.bugs.fuzz_configs import LEASES, only_faults
 from raftcore.fuzz.runner import run_seed
 from raftcore.recording import Recording
@@ -88,16 +88,33 @@ def test_a_leader_survives_a_heartbeat_interval_close_to_the_new_timeouts(after_
     assert cluster.violations == ()
 
 
-def test_election_timers_start_again_and_the_heartbeat_is_not_postponed() -> None:
+@pytest.mark.parametrize("after_ms", range(0, 120, 20))
+def test_a_leader_on_slow_links_survives_a_narrow_range_of_timeouts(after_ms: int) -> None:
+    cluster = led(config=Config(delay_ms=(60, 70), heartbeat_ms=120))
+    cluster.run_for(2_000 + after_ms)
+    term = cluster.totals.term
+    cluster.set_config(election_timeout_ms=(1_000, 1_100), heartbeat_ms=50)
+    cluster.run_for(3_000)
+    assert cluster.totals.term == term
+
+
+def test_an_isolated_leader_steps_down_a_timeout_after_its_first_new_heartbeat() -> None:
     cluster = led()
-    cluster.run_for(20)
+    leader, changed_ms = cluster.leader, cluster.now_ms
+    cluster.isolate(leader)
+    cluster.set_config(**SLOW)
+    cluster.run_until(lambda view: view.servers[leader].role is not Role.LEADER)
+    assert cluster.now_ms - changed_ms == pytest.approx(1_000 + 6_000)
+
+
+def test_all_timers_start_again() -> None:
+    cluster = led()
     leader, now_ms = cluster.leader, cluster.now_ms
-    share_left = (cluster.view.servers[leader].timer_ms[1] - now_ms) / 50
     cluster.set_config(**SLOW)
     for server in cluster.view.servers.values():
         began_ms, ends_ms = server.timer_ms
         assert began_ms == now_ms
-        assert ends_ms - now_ms == pytest.approx(share_left * 1_000) if server.id == leader else 3_000 <= ends_ms - now_ms <= 6_000
+        assert ends_ms - now_ms == pytest.approx(1_000) if server.id == leader else 3_000 <= ends_ms - now_ms <= 6_000
 
 
 def test_other_links_leave_the_timers_alone() -> None:

@@ -1,6 +1,6 @@
 """Reports a custom rule that handles an election timeout and starts no new one. The timer would run out again at once, without end.
 
-This is not part of the guard: grading compares single calls, and there this mistake costs only the points for the timer.
+This is not part of the guard: grading compares single calls, and there this mistake must not cost the points of other criteria.
 """
 
 from collections.abc import Callable

@@ -5,6 +5,7 @@ one more client must get its answer by a retry.
 """
 
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -15,6 +16,7 @@ from raftcore.checks.liveness.convergence import (
     answer_limit_ms,
     can_answer_in_time,
     check_convergence,
+    convergence_limit_ms,
     snapshot_ms,
     works_off_backlog,
 )
@@ -24,9 +26,10 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
-from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.errors import ConditionNotReached
+from raftcore.vocabulary.events import Completed, MessageDropped
 
 PROBE_KEY = "answered"
 """A key that no other client uses, so that the probes do not change what other clients see."""
@@ -105,26 +108,37 @@ def _check_probes(cluster: Cluster, commands: tuple[Command, ...], reason_to_ans
 
 
 def check_retry_answered(cluster: Cluster) -> NotConverged | None:
-    """In a cluster without faults, lose the leader's first reply to a client. None unless the client then gives up although it had time.
+    """In a cluster without faults, lose the leader's first reply to a client. None unless the client then gets no answer in time.
 
-    Without sessions nothing is checked, since the command could be applied twice.
+    Nothing is checked without sessions, since the command could be applied twice, nor if clients wait very long before they retry.
     """
     config, leader = cluster.config, cluster.leader
-    if leader is None or not config.client_sessions:
+    if leader is None or not config.client_sessions or config.client_retry_ms > convergence_limit_ms(config):
         return None
     client = next(_idle_clients(cluster.view))
+    operation, mended = _submit_and_lose_reply(cluster, client, leader), cluster.view
+    bound_ms = answer_limit_ms(config, len(cluster.server_ids)) + snapshot_ms(mended, config)
+    while operation.answer is None and cluster.now_ms < mended.at_ms + bound_ms:
+        cluster.run_for(config.heartbeat_ms)
+    outcome, found = operation.answer, None
+    if outcome is None and not works_off_backlog(mended, cluster.view, config):
+        found = NotConverged("unanswered", f"{client} has had no answer for {bound_ms:,.0f} ms", ANSWERED)
+    elif outcome is not None and outcome.ok is None and outcome.latency_ms >= config.client_limit_ms:
+        found = gave_up(cluster.view, mended.at_ms, config, cluster.trace.view_at)
+    return replace(found, sentence=f"{found.sentence}, although all faults were healed and only one reply was lost") if found else None
+
+
+def _submit_and_lose_reply(cluster: Cluster, client: ClientId, leader: ServerId) -> SubmittedCommand:
+    def is_lost(_: ClusterView) -> bool:
+        event = cluster.trace[-1]
+        return type(event) is MessageDropped and event.target == client
+
     cluster.link(leader, client, up=False)
     operation = cluster.submit(client, Set(PROBE_KEY, "again"), leader)
-    cluster.run_for(min(config.client_retry_ms, config.client_limit_ms) / 2)
+    with suppress(ConditionNotReached):
+        cluster.run_until(is_lost, convergence_limit_ms(cluster.config), {MessageDropped})
     cluster.link(leader, client, up=True)
-    mended_ms = cluster.now_ms
-    while operation.answer is None and cluster.now_ms < mended_ms + 2 * config.client_limit_ms:
-        cluster.run_for(config.heartbeat_ms)
-    outcome = operation.answer
-    if outcome is None or outcome.ok is not None or outcome.latency_ms < config.client_limit_ms:
-        return None
-    found = gave_up(cluster.view, mended_ms, config, cluster.trace.view_at)
-    return replace(found, sentence=f"{found.sentence}, although all faults were healed and only one reply was lost") if found else None
+    return operation
 
 
 class ProbeClients:
@@ -162,6 +176,9 @@ class ProbeClients:
         view = self._cluster.view
         missing = check_convergence(view) if view.leader is None else None
         state = missing.sentence if missing else f"{view.leader} leads"
+        leader = view.servers[view.leader] if view.leader else None
+        if leader and leader.log.term_at(leader.log.last_index) < leader.current_term:
+            state += ", and has appended no no-op in its term (§8)"
         waited_ms = self._cluster.now_ms - since_ms
         sentence = f"{client} has had no answer to {format_command(command)} for {waited_ms:,.0f} ms, although {reason}: {state}"
         return NotConverged(missing.kind if missing else "unanswered", sentence, ANSWERED)

@@ -94,22 +94,25 @@ def test_scenario_of_a_missing_convergence_leads_up_to_the_heal() -> None:
     assert not [action for action in after_heal if isinstance(action, Submit)]
 
 
-def test_a_retry_must_be_answered_after_a_heal() -> None:
-    not_live = why_not_live_after_heal(led(3, rules=Rules(answer_client_request=ignore_repeated_request)))
+@pytest.mark.parametrize("config", [Config(), Config(client_retry_ms=60), Config(delay_ms=(55, 65)), Config(client_limit_ms=1e9)])
+def test_a_retry_must_be_answered_after_a_heal(config: Config) -> None:
+    not_live = why_not_live_after_heal(led(3, config=config, rules=Rules(answer_client_request=ignore_repeated_request)))
     assert not_live is not None
     assert not_live.sentence.endswith("although all faults were healed and only one reply was lost")
 
 
-@pytest.mark.parametrize("limit_ms", [150.0, 320.0, 500.0])
-def test_a_client_without_time_for_a_retry_may_give_up(limit_ms: float) -> None:
-    assert why_not_live_after_heal(led(config=Config(client_limit_ms=limit_ms))) is None
+@pytest.mark.parametrize("retry_ms, limit_ms", [(300, 150), (300, 320), (300, 500), (1e5, 1e6)])
+def test_a_client_need_not_retry_in_time(retry_ms: float, limit_ms: float) -> None:
+    cluster = led(config=Config(client_retry_ms=retry_ms, client_limit_ms=limit_ms))
+    assert why_not_live_after_heal(cluster) is None
+    assert cluster.now_ms < 10_000
 
 
 def test_reads_must_not_wait_for_a_write_except_in_figure_2() -> None:
     rules = Rules(start_leading=lead_without_no_op)
     not_live = why_not_live(led(3, rules=rules))
     assert not_live is not None
-    assert "no answer to GET answered READ_INDEX" in not_live.sentence
+    assert not_live.sentence.endswith("and has appended no no-op in its term (§8)")
     assert why_not_live(led(3, config=FIGURE_2, rules=rules)) is None
 
 

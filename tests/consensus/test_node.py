@@ -175,9 +175,9 @@ def test_step_without_effect_returns_the_idle_ready() -> None:
     assert (quiet[0].send, quiet[0].save, quiet[0].apply, quiet[0].events) == ((), (), (), ())
     assert quiet[0].deadline_ms == network.state("S1").deadline_ms
 
-    node.step(DeadlineReached(), quiet[0].deadline_ms)  # the next heartbeat is due later
-    later = node.step(AppendEntriesReply(term, "S2", success=True), quiet[0].deadline_ms)
-    assert later.deadline_ms > quiet[0].deadline_ms
+    deadline_ms = quiet[0].deadline_ms
+    node.step(DeadlineReached(), deadline_ms)  # the next heartbeat is due later
+    assert node.step(AppendEntriesReply(term, "S2", success=True), deadline_ms).deadline_ms > deadline_ms
 
 
 def follower_of_s2() -> RaftNode:

@@ -225,5 +225,7 @@ class BreadthFirstSearch:
 
 def is_stuttering(state: State, step: Successor) -> bool:
     """Whether a delivery had no effect: the state is unchanged and there is no reply."""
-    same = step.state.servers == state.servers and step.state.ghost_state == state.ghost_state and step.state.budget == state.budget
-    return same and step.transition is not None and not step.transition.sent
+    after, transition, _ = step
+    if transition is None or transition.sent:
+        return False
+    return after.servers == state.servers and after.ghost_state == state.ghost_state and after.budget == state.budget

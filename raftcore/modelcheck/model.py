@@ -45,6 +45,7 @@ class Model:
         self.transitions = transition_table(bounds, self.interner)
         self.ghost_states: dict[int, GhostState] = {}
         self._voters = Configuration(voters=bounds.server_ids)
+        self._places = {name: place for place, name in enumerate(bounds.server_ids)}
         self._checks_by_transition: dict[int, RequiredChecks] = {}
         self._ghost_updates: dict[tuple[int, int], tuple[int, BrokenInvariant | None]] = {}
         self._log_matching: dict[tuple[int, int], BrokenInvariant | None] = {}
@@ -112,12 +113,13 @@ class Model:
         kind, place = choice
         servers, messages, ghost_state, budget = state
         if kind == DELIVER:
-            packet = messages[place]
-            server = int(self.transitions.packets[packet].target[1:]) - 1
+            number = messages[place]
+            packet = self.transitions.packets[number]
+            server = self._places[packet.target]
             messages = messages[:place] + messages[place + 1 :]
-            if self.transitions.packets[packet].round:
-                state = state._replace(ghost_state=self._record_delivery(state.ghost_state, packet, servers[server]))
-            return self._successor(state, server, self.transitions.delivery(servers[server], packet), messages, budget)
+            if packet.round:
+                state = State(servers, state.messages, self._record_delivery(ghost_state, number, servers[server]), budget)
+            return self._successor(state, server, self.transitions.delivery(servers[server], number), messages, budget)
         if kind == DROP:
             return Successor(
                 State(servers, messages[:place] + messages[place + 1 :], ghost_state, budget._replace(losses=budget.losses - 1)), None, None
@@ -213,11 +215,12 @@ class Model:
     def _check_match_indexes(self, server: int, servers: tuple[int, ...]) -> BrokenInvariant | None:
         """The leaders' match indexes, wherever this server is the leader or the follower."""
         states, checked, me = self.transitions.states, self._match_indexes, servers[server]
-        for other in servers:
-            for pair in ((me, other), (other, me)):
-                if states[pair[0]].is_leader:
+        for leader in servers:
+            if states[leader].is_leader:
+                for follower in servers if leader == me else (me,):
+                    pair = leader, follower
                     if pair not in checked:
-                        checked[pair] = server_state_checks.check_match_index(states[pair[0]], states[pair[1]])
+                        checked[pair] = server_state_checks.check_match_index(states[leader], states[follower])
                     if checked[pair]:
                         return checked[pair]
         return None

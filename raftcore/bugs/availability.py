@@ -3,6 +3,7 @@
 from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
+from raftcore.bugs.sessions import lose_reply
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.replication import answer_client_request
 from raftcore.consensus.rule_table import Rules
@@ -60,18 +61,6 @@ def submit_to_leader(cluster: Cluster) -> None:
     cluster.run_for(2_000)
 
 
-def lose_first_reply(cluster: Cluster) -> None:
-    """Lose the reply of the leader S1 to a command, and let the client try again."""
-    elect(cluster, "S1")
-    settle(cluster)
-    cluster.client("C1").set("x", "0")
-    cluster.link("S1", "C1", up=False)
-    cluster.submit("C1", "SET x 1", through="S1")
-    settle(cluster)
-    cluster.link("S1", "C1", up=True)
-    cluster.run_for(5_000)
-
-
 def read_from_new_leader(cluster: Cluster) -> None:
     """Ask the leader S1 for a read, while nobody writes."""
     elect(cluster, "S1")
@@ -117,7 +106,7 @@ AVAILABILITY = (
         property="Answered",
         seen_in="tests of this project",
         rules=Rules(answer_client_request=ignore_repeated_request),
-        trigger=lose_first_reply,
+        trigger=lose_reply,
         config=replace(MANUAL_ELECTIONS, client_sessions=True, client_retry_ms=500.0),
     ),
     PlantedBug(

@@ -38,7 +38,7 @@ class PendingRead(Struct, frozen=True):
 
 
 EXACT_ROUNDS = 100
-"""Up to this number of unanswered rounds, a leader keeps the time of each. Beyond it, their number grows as a logarithm."""
+"""Up to this number of unanswered rounds, a leader keeps the time of each. Beyond it, the number kept grows logarithmically."""
 
 
 MAX_PENDING_READS = 10_000

@@ -280,7 +280,7 @@ class NodeState:
         self._scale_timeouts()
 
     def set_config(self, config: Config, now_ms: float) -> None:
-        """Use other timeouts from `now_ms` on. All timers start again, and check-quorum gives the next heartbeat a whole timeout.
+        """Use other timeouts from `now_ms` on. All timers start again, and a leader sends a heartbeat at once, as after its election.
 
         Elapsed times count as the same share of the shortest election timeout as before. If all servers change at once, votes are refused
         at least until a lease ends, as before (thesis 6.4.1).
@@ -291,8 +291,10 @@ class NodeState:
         if self.leader_state is None:
             self.reset_election_timer()
             return
-        self.deadline_ms = now_ms + self.heartbeat_ms
-        self.leader_state.check_quorum_from_ms = self.deadline_ms + self.max_timeout_ms
+        self.deadline_ms = now_ms  # the followers' timers run from now, and may not last for an interval and a delay
+        self.leader_state.check_quorum_from_ms = now_ms + self.max_timeout_ms
+        if self.leader_state.change:
+            self.leader_state.change.began_ms = now_ms
         if self.leader_state.transfer:
             self.leader_state.transfer = replace(self.leader_state.transfer, deadline_ms=now_ms + self.max_timeout_ms)
 

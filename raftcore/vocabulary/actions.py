@@ -140,7 +140,8 @@ class Heal(TimedAction, frozen=True, tag=True):
 class SetConfig(TimedAction, frozen=True, tag=True):
     """Change the timing of the whole cluster: fields of Config, of which unset ones stay as they are.
 
-    Every link gets this delay and loss, and Heal restores them. With other timeouts, all timers start again.
+    Every link gets this delay and loss, and Heal restores them. With other timeouts, all timers start again, and the leader sends a
+    heartbeat.
     """
 
     election_timeout_ms: tuple[float, float] | UnsetType = UNSET

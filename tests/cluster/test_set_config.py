@@ -98,19 +98,43 @@ def test_a_leader_on_slow_links_survives_a_narrow_range_of_timeouts(after_ms: in
     assert cluster.totals.term == term
 
 
-def test_an_isolated_leader_steps_down_a_timeout_after_its_first_new_heartbeat() -> None:
+@pytest.mark.parametrize("seed", range(8))
+def test_a_leader_on_slow_links_survives_slightly_longer_timeouts(seed: int) -> None:
+    cluster = led(seed, config=Config(delay_ms=(60, 70), heartbeat_ms=120, pre_vote=False))
+    cluster.run_for(5_000 + 17 * seed)
+    term = cluster.totals.term
+    cluster.set_config(election_timeout_ms=(160, 310))
+    cluster.run_for(1_000)
+    assert cluster.totals.term == term
+
+
+def test_a_new_server_gets_the_whole_new_time_to_catch_up() -> None:
+    cluster = led()
+    cluster.create_server("S6")
+    cluster.pause("S6")
+    cluster.add_server("S6")
+    cluster.run_for(1_700)
+    cluster.set_config(election_timeout_ms=(1_000, 1_100))
+    cluster.run_for(10_000)
+    cluster.resume("S6")
+    cluster.run_for(2_000)
+    assert "S6" in cluster.view.configuration.voters
+
+
+def test_an_isolated_leader_steps_down_a_timeout_after_the_change() -> None:
     cluster = led()
     leader, changed_ms = cluster.leader, cluster.now_ms
     cluster.isolate(leader)
     cluster.set_config(**SLOW)
     cluster.run_until(lambda view: view.servers[leader].role is not Role.LEADER)
-    assert cluster.now_ms - changed_ms == pytest.approx(1_000 + 6_000)
+    assert cluster.now_ms - changed_ms == pytest.approx(6_000)
 
 
 def test_all_timers_start_again() -> None:
     cluster = led()
     leader, now_ms = cluster.leader, cluster.now_ms
     cluster.set_config(**SLOW)
+    cluster.run_for(1)
     for server in cluster.view.servers.values():
         began_ms, ends_ms = server.timer_ms
         assert began_ms == now_ms

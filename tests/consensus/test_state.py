@@ -178,7 +178,7 @@ def test_new_timeouts_restart_a_leaders_timers() -> None:
     lead(me)
     me.set_config(replace(me.config, heartbeat_ms=60.0, election_timeout_ms=(300.0, 400.0)), 1_010.0)
     assert me.leader_state
-    assert (me.deadline_ms, me.leader_state.transfer) == (1_070.0, LeaderTransfer("S2", 1_410.0))
+    assert (me.deadline_ms, me.leader_state.transfer) == (1_010.0, LeaderTransfer("S2", 1_410.0))
     assert me.leader_state.quorum_heard_ms == 1_010.0 - 2 * 10
 
 

@@ -9,9 +9,11 @@ from raftcore.consensus.replication import answer_client_request
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER
-from raftcore.vocabulary.commands import Get, ReadMode
-from raftcore.vocabulary.messages import ClientReply, ClientRequest
+from raftcore.vocabulary.commands import Get, ReadMode, Result
+from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry
+from raftcore.vocabulary.persistent_state import Session
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.sessions import answer_repeated_command
 
 # ---- wrong rules
 
@@ -37,6 +39,12 @@ def ignore_repeated_request(me: NodeState, request: ClientRequest) -> ClientRepl
 def lead_without_no_op(me: NodeState) -> None:
     """Become leader."""
     me.become_leader()  # wrong: until it commits an entry of its own term, a leader can't answer reads (§8)
+
+
+def refuse_repeated_command(session: Session | None, entry: Entry) -> Result | None:
+    """Refuse a command that its session has seen before."""
+    is_repeated = session is not None and entry.sequence_num == session.sequence_num
+    return answer_repeated_command(None if is_repeated else session, entry)  # wrong: the client needs the stored answer (thesis 6.3)
 
 
 # ---- triggers
@@ -117,5 +125,15 @@ AVAILABILITY = (
         seen_in="tests of this project",
         rules=Rules(start_leading=lead_without_no_op),
         trigger=read_from_new_leader,
+    ),
+    PlantedBug(
+        number="45",
+        name="Retry refused",
+        description="A server refuses a retry as if its session had expired, instead of repeating the answer.",
+        property="Answered",
+        seen_in="tests of this project",
+        rules=Rules(answer_repeated_command=refuse_repeated_command),
+        trigger=lose_reply,
+        config=replace(MANUAL_ELECTIONS, client_sessions=True, client_retry_ms=500.0),
     ),
 )

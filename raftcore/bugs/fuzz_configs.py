@@ -121,5 +121,6 @@ FUZZ_CONFIGS: Mapping[str, FuzzConfig] = {
     "42": FuzzConfig(60, only_faults(membership=3, leader_faults=2, timeouts=2), 5, Config()),
     "43": FuzzConfig(10),
     "44": FuzzConfig(30),
+    "45": FuzzConfig(10),
 }
 """By the number of the bug. The bugs that are missing need more than a random run of this length; their triggers expose them."""

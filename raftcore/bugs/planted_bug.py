@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS, FuzzConfig
 from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
-from raftcore.checks.liveness.convergence import check_answered, why_not_converged
+from raftcore.checks.liveness.convergence import check_answered, check_not_refused, why_not_converged
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.rule_table import Rules
@@ -71,8 +71,8 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
         if self.property == "Convergence":
             return why_not_converged(cluster.view)
         if self.property == "Answered":
-            unanswered = check_answered(cluster.view)
-            return unanswered.sentence if unanswered else ""
+            refused = (check_not_refused(cluster.view, outcome, cluster.config) for outcome in cluster.view.completed)
+            return next((it.sentence for it in (check_answered(cluster.view), *refused) if it), "")
         if self.property == "Linearizability":
             result = check(history(cluster), KEY_VALUE)
             return result.sentence if result.verdict is Verdict.NOT_LINEARIZABLE else ""

@@ -16,6 +16,7 @@ from raftcore.checks.liveness.convergence import (
     answer_limit_ms,
     can_answer_in_time,
     check_convergence,
+    check_not_refused,
     convergence_limit_ms,
     snapshot_ms,
     works_off_backlog,
@@ -125,6 +126,8 @@ def check_retry_answered(cluster: Cluster) -> NotConverged | None:
         found = NotConverged("unanswered", f"{client} has had no answer for {bound_ms:,.0f} ms", ANSWERED)
     elif outcome is not None and outcome.ok is None and outcome.latency_ms >= config.client_limit_ms:
         found = gave_up(cluster.view, mended.at_ms, config, cluster.trace.view_at)
+    elif outcome is not None:
+        found = check_not_refused(cluster.view, outcome, config)
     return replace(found, sentence=f"{found.sentence}, although all faults were healed and only one reply was lost") if found else None
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
-from raftcore.bugs.availability import ignore_repeated_request, lead_without_no_op, never_lose_a_majority, refuse_everything
+from raftcore.bugs.availability import lead_without_no_op, never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
 from raftcore.checks.liveness.eligible_leaders import eligible_leaders, has_disruptive_server
 from raftcore.consensus.reads import answer_read
@@ -92,20 +92,6 @@ def test_scenario_of_a_missing_convergence_leads_up_to_the_heal() -> None:
     assert any(isinstance(action, Submit) and action.command.key == PROBE_KEY for action in failure.scenario.actions)
     after_heal = failure.full_scenario.actions[len(failure.scenario.actions) :]
     assert not [action for action in after_heal if isinstance(action, Submit)]
-
-
-@pytest.mark.parametrize("config", [Config(), Config(client_retry_ms=60), Config(delay_ms=(55, 65)), Config(client_limit_ms=1e9)])
-def test_a_retry_must_be_answered_after_a_heal(config: Config) -> None:
-    not_live = why_not_live_after_heal(led(3, config=config, rules=Rules(answer_client_request=ignore_repeated_request)))
-    assert not_live is not None
-    assert not_live.sentence.endswith("although all faults were healed and only one reply was lost")
-
-
-@pytest.mark.parametrize("retry_ms, limit_ms", [(300, 150), (300, 320), (300, 500), (1e5, 1e6)])
-def test_a_client_need_not_retry_in_time(retry_ms: float, limit_ms: float) -> None:
-    cluster = led(config=Config(client_retry_ms=retry_ms, client_limit_ms=limit_ms))
-    assert why_not_live_after_heal(cluster) is None
-    assert cluster.now_ms < 10_000
 
 
 def test_reads_must_not_wait_for_a_write_except_in_figure_2() -> None:

@@ -12,7 +12,7 @@ from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.events import Completed, Event
 
 CONVERGENCE, ANSWERED = "Convergence", "Answered"
 
@@ -140,6 +140,20 @@ def check_answered(view: ClusterView) -> NotConverged | None:
     return NotConverged(
         "unanswered", f"{operation.client} has waited since {since} for an answer to its command {operation.sequence_num}", ANSWERED
     )
+
+
+def check_not_refused(view: ClusterView, outcome: Completed, config: Config) -> NotConverged | None:
+    """None unless a server has called this outcome unknown, although the client's session stores it (thesis 6.3).
+
+    view: no server may have crashed since the outcome, or the others may not know yet that the session has expired.
+    """
+    if outcome.ok is not None or outcome.latency_ms >= config.client_limit_ms:
+        return None
+    sessions = max(view.servers.values(), key=lambda server: server.last_applied).sessions.values()
+    if not any((it.client, it.sequence_num) == (outcome.client, outcome.sequence_num) for it in sessions):
+        return None
+    sentence = f"a retry of {outcome.client} was refused while its session had the answer to its command {outcome.sequence_num}"
+    return NotConverged("refused", sentence, ANSWERED)
 
 
 def why_not_converged(view: ClusterView) -> str:

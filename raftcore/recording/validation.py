@@ -15,6 +15,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from raftcore.recording.event_columns import EVENT_TYPES, NUMERIC_COLUMNS, column_layout, dictionary_codes
+from raftcore.recording.table_schemas import EVENTS
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import is_client_name, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT
@@ -40,6 +41,7 @@ _IS_VALID: Mapping[str, Callable[[str], bool]] = {
     "source": _is_address,
     "target": _is_address,
     "client": is_client_name,
+    "what": EVENTS["what"].categories.__contains__,  # also where an event does not use it: a long word would be copied for each row
 }
 
 

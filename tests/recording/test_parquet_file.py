@@ -250,7 +250,8 @@ def test_columns_that_compress_too_well_are_saved_uncompressed(monkeypatch, tmp_
         ("index", [1 << 39], "the column index has impossible numbers"),
         ("size_bytes", [1 << 62], "the column size_bytes has impossible numbers"),
         ("until_ms", [nan], "the column until_ms has a value that is not a number"),
-        ("what", ["king"] * 3_000, "has 'king' in the column what"),
+        ("what", ["leader"] * 3_000, "has 'leader' in the column what"),
+        ("what", ["x" * 1_000], "the column what has the invalid value 'xxx"),  # in an event that does not use the column
         ("source", ["C1"] * 3_000, "comes from C1, and clients send only a ClientRequest"),
         ("server", [None] * 3_000, "has no value in the column server"),
         ("rest", [None] * 3_000, "has no value in the column rest"),

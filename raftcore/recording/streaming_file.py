@@ -29,7 +29,9 @@ from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.parquet_file import Header, read_unchecked
 from raftcore.recording.validation import check_columns, damage_as_file_error
-from raftcore.vocabulary.errors import FileError
+from raftcore.vocabulary.errors import CommandError, ConfigError, FileError
+from raftcore.vocabulary.keywords import shortened
+from raftcore.vocabulary.scenario import check_scenario
 
 _LOG = logging.getLogger(__name__)
 
@@ -256,4 +258,8 @@ def from_part_file(data: bytes, name: str) -> tuple[pa.Table, Header]:
     check_columns(table, header.now_ms, name)
     with damage_as_file_error(name):
         scenario = replace(header.scenario, actions=EventRows(table).actions())
+    try:
+        check_scenario(scenario)
+    except (ConfigError, CommandError) as error:
+        raise FileError(f"{name} is a damaged recording: {shortened(error)}") from None
     return table, replace(header, scenario=scenario, events=len(table))

@@ -10,8 +10,11 @@ import pytest
 from helpers.paths import ROOT
 
 from raftcore import Cluster
-from raftcore.recording import Recording, streaming_file
+from raftcore.recording import InMemorySource, Recording, streaming_file
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import FileError
+from raftcore.vocabulary.events import Acted
 
 
 @pytest.fixture(autouse=True)
@@ -138,3 +141,11 @@ def test_the_warning_about_a_hole_has_no_exponent_in_a_long_run(tmp_path):
     (tmp_path / "left.part").write_bytes(frame + bytes(2 * SECTOR_BYTES) + b"later")
     with pytest.warns(UserWarning, match="only up to 1,234,567 ms"):
         Recording.load(tmp_path / "left.part")
+
+
+@pytest.mark.parametrize("action, why", [(Crash(1.0, "S77"), "names 'S77'"), (Crash(-5.0, "S1"), "can't act at -5.0 ms")])
+def test_an_impossible_action_is_refused(tmp_path, action, why):
+    """Its actions are among the events, not in a header."""
+    run = Recording(InMemorySource(Trace(("S1",), [Acted(1.0, action)]), Cluster(size=1).scenario))
+    with run.stream_to(tmp_path / "run.parquet") as stream, pytest.raises(FileError, match=f"part is a damaged recording: .*{why}"):
+        Recording.load(stream.part)

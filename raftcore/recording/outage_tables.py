@@ -3,8 +3,11 @@
 A leader can commit while a majority of its configuration can append, sync and answer in time. By the paper's timing requirement (§5.6),
 a sync or a message that takes as long as an election timeout is too slow, although entries may still be committed late.
 On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the leader, that begins an outage.
+A link that loses so much that most election timeouts pass without an answered heartbeat is too slow as well.
+A full disk counts from the write that fails, since the trace does not say how much room is left.
 """
 
+import math
 from collections.abc import Mapping
 from statistics import median
 from typing import Any
@@ -159,14 +162,24 @@ class _Cluster:
         return "majority's disks stuck" if is_quorum(configuration, connected) else "links too slow"
 
     def _connected(self, leader: ServerId, follower: ServerId) -> bool:
-        return self._carries(leader, follower, is_reply=False) and self._carries(follower, leader, is_reply=True)
+        in_time = self._carries(leader, follower, is_reply=False) and self._carries(follower, leader, is_reply=True)
+        return in_time and not self._loses_too_much(leader, follower)
+
+    def _loses_too_much(self, leader: ServerId, follower: ServerId) -> bool:
+        """Whether it is more likely than not that no heartbeat of an election timeout is answered."""
+        answered = (1 - self._link(leader, follower).loss) * (1 - self._link(follower, leader).loss)
+        heartbeats = self.config.election_timeout_ms[1] / self.config.heartbeat_ms
+        return math.pow(1 - answered, heartbeats) > 0.5
+
+    def _link(self, source: ServerId, target: ServerId) -> Link:
+        return self.links.get((source, target), self.config.healthy_link)
 
     def _server(self, name: ServerId) -> _Server:
         return self.servers.setdefault(name, _Server())
 
     def _carries(self, source: ServerId, target: ServerId, is_reply: bool) -> bool:
         """Whether most messages arrive in time. The shortest delay says little, since a message waits for those before it."""
-        link = self.links.get((source, target), self.config.healthy_link)
+        link = self._link(source, target)
         return link.carries and self._delay_ms(link, is_reply) * self._server(target).clock_rate < self.config.election_timeout_ms[1]
 
     def _delay_ms(self, link: Link, is_reply: bool) -> float:

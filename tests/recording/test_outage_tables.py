@@ -298,3 +298,20 @@ def test_replies_that_are_mostly_late_are_no_outage_since_others_overtake_them()
     began_ms = cluster.now_ms
     assert cluster.client("C1").set("x", "1").ok
     assert outage_ms(cluster, began_ms) == 0
+
+
+@pytest.mark.parametrize("loss, stuck_ms", [(0.5, 0), (0.999, 3_000)])
+@pytest.mark.parametrize("only_replies", [False, True])
+def test_heavy_loss_is_an_outage_although_the_leader_stays(loss: float, stuck_ms: float, only_replies: bool) -> None:
+    cluster = led_by(config=Config(check_quorum=False))
+    began_ms, leader, committed = cluster.now_ms, cluster.leader, cluster.totals.commit_index
+    if only_replies:
+        for follower in sorted({"S1", "S2", "S3"} - {leader}):
+            cluster.link(follower, leader, loss=loss)
+    else:
+        cluster.set_config(loss=loss)
+    cluster.submit("C1", "SET x 1", through=leader)
+    cluster.run_for(3_000)
+    assert [server.id for server in cluster.view.leaders] == [leader]
+    assert (cluster.totals.commit_index == committed) == bool(stuck_ms)
+    assert outage_ms(cluster, began_ms) == pytest.approx(stuck_ms)

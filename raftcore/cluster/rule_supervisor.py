@@ -22,6 +22,9 @@ MAX_SCHEDULED = 200_000
 SCHEDULED_AT_FIRST, SCHEDULED_PER_CAUSE = 20_000, 20
 """The lower limit of a small run. It takes a minute to reach MAX_SCHEDULED, and correct rules need that much only with many causes."""
 
+PER_CATCH_UP_MESSAGE = 10
+"""How many more calls each entry or chunk allows that a follower may lack. Without delays, it receives all of them in one instant."""
+
 RUNAWAY = "Endless messages"
 """The name of this problem in hunts."""
 
@@ -68,11 +71,12 @@ class _CallCounter:
 class RuleSupervisor:
     """Reports what custom rules do wrong as a RuleError.
 
-    rules: all custom rules of the run, by title; more may be added.
+    rules: all custom rules of the run, by title; more may be added. catch_up_messages: the most that followers could need now.
     """
 
-    def __init__(self, rules: Mapping[str, Callable[..., Any]]) -> None:
+    def __init__(self, rules: Mapping[str, Callable[..., Any]], catch_up_messages: Callable[[], int] = lambda: 0) -> None:
         self._rules = rules
+        self._catch_up_messages = catch_up_messages
         self._in_instant, self._in_interval = _CallCounter(), _CallCounter()
 
     def explain(self, error: BaseException) -> BaseException:
@@ -91,13 +95,17 @@ class RuleSupervisor:
             return
         in_instant = self._in_instant.add((clock.now_ms, causes), limit)  # without delays, any number of commands fit into one instant
         in_interval = self._in_interval.add(clock.now_ms // heartbeat_ms, limit)
-        if in_instant > MAX_PER_INSTANT:
+        if self._exceeds(in_instant, MAX_PER_INSTANT):
             raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
-        if in_interval > (most := MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes):
+        if self._exceeds(in_interval, most := MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes):
             raise self._runaway_error(f"{most:,} things happened within one heartbeat interval, and time hardly passes")
         most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
         if len(clock.queue) > most and in_interval > min(most, PER_INTERVAL_AND_CAUSE * causes):
             raise self._runaway_error(f"{most:,} messages and timers are pending")
+
+    def _exceeds(self, calls: int, most: int) -> bool:
+        """Whether there are more calls than that, apart from those for followers that catch up. Counting these is slow, so it is last."""
+        return calls > most and calls > most + PER_CATCH_UP_MESSAGE * self._catch_up_messages()
 
     def _runaway_error(self, fact: str) -> RuleError:
         failure = RuleError(runaway_sentence(self._rules, fact))

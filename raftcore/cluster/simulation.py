@@ -9,6 +9,7 @@ from _thread import RLock
 from collections.abc import Callable, Iterable
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
+from functools import partial
 from heapq import heappop, heappush
 from typing import Any, TypeAlias, TypeVar
 
@@ -57,6 +58,13 @@ def one_by_one(run_one: RunClock) -> RunClock:
     return run
 
 
+def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
+    """The messages for all servers to receive the largest snapshot, and an entry for each action. A faulty rule may fill the logs."""
+    snapshots = [server.node.state.snapshot for server in world.servers.values()]
+    chunks = max((len(snapshot.data) for snapshot in snapshots if snapshot), default=0) // world.config.snapshot_chunk_bytes
+    return len(world.servers) * (chunks + len(actions))
+
+
 class GivenAction(Struct, gc=False):
     """An action that a run was given at `given_ms`, and takes at its own `at_ms`, which may be later.
 
@@ -91,12 +99,12 @@ class Simulation:
         with StepGuard(VirtualClock(), RuleSupervisor(rules.custom_code()).explain):  # a server class runs while it starts
             self.world: SimWorld = create_world()
         self.checks.observe(self.world.servers, self.world.disks)
-        self._supervisor = RuleSupervisor(self.world.custom_rules)
+        self.actions: list[Action] = []
+        self._supervisor = RuleSupervisor(self.world.custom_rules, partial(_catch_up_messages, self.world, self.actions))
         self.step_guard = StepGuard(self.world.clock, self._supervisor.explain)
         self._run_clock: RunClock = self.checks.run if rules.server is Server else one_by_one(rules.with_server_limits(self.checks.run))
         self._apply_action: Handler = rules.with_server_limits(apply_action)
         self.run_lock = RLock()
-        self.actions: list[Action] = []
         self.given: list[GivenAction] = []
         self.scheduled: list[tuple[float, int, GivenAction]] = []
         self._scheduled_count = 0

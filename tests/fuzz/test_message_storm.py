@@ -96,3 +96,28 @@ def test_commands_that_take_no_time_are_no_storm(monkeypatch: pytest.MonkeyPatch
     for _ in range(100):
         cluster.client("C1").set("x", "1")
     assert cluster.now_ms == 1_000
+
+
+@pytest.mark.parametrize("limit", ["MAX_PER_INSTANT", "MAX_PER_INTERVAL"])
+def test_a_snapshot_in_many_chunks_is_no_storm(limit: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_supervisor, limit, 300)
+    config = Config(delay_ms=(0, 0), snapshot_every=4, snapshot_chunk_bytes=1)
+    catch_up(Cluster(3, config=config, rules=answering(0)), [f"{number:2000}" for number in range(8)])
+
+
+def test_entries_that_are_sent_one_by_one_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_supervisor, "MAX_PER_INSTANT", 300)
+    config = Config(delay_ms=(0, 0), sync_ms=0, max_entries_per_message=1)
+    catch_up(Cluster(3, config=config, rules=answering(0)), ["1"] * 500)
+
+
+def catch_up(cluster: Cluster, values: list[str]) -> None:
+    """Let a follower miss these writes, and then receive them."""
+    leader = cluster.run_until_elected()
+    follower = next(name for name in cluster.server_ids if name != leader)
+    cluster.crash(follower)
+    for number, value in enumerate(values):
+        cluster.client("C1").set(f"key{number}", value)
+    cluster.restart(follower)
+    cluster.run_for(500)
+    assert len(cluster.view.servers[follower].kv_store) == len(values)

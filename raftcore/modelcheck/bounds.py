@@ -34,7 +34,7 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     - rules, config: of all servers; a Rulebook can also replace the server class
 
     A model has only what Figure 2 has: no membership changes, snapshots or pre-vote. There is no clock: timeouts and deliveries happen in
-    every possible order. Raises ConfigError.
+    every possible order. So a timer that is too short, or that a vote or a heartbeat does not reset, goes unnoticed. Raises ConfigError.
     """
 
     size: int = 3

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from typing import TypeAlias
 
-from raftcore.consensus.node_io import Stimulus
+from raftcore.consensus.node_io import DeadlineReached, Stimulus
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.state import SYNC, Packet
 from raftcore.vocabulary.basic_types import Address, ServerId
@@ -79,6 +79,8 @@ class ServerHarness:
             self.disk.finish_sync()
         else:
             assert not isinstance(stimulus, str)
+            if isinstance(stimulus, DeadlineReached):  # no time passes here, and a rule that starts no new timeout must be noticed
+                self.server.node.state.deadline_ms = self.now_ms
             self.server.receive(stimulus)
 
     # ---- the environment of the server

@@ -37,9 +37,10 @@ def test_a_random_run_names_the_timer() -> None:
     assert run_seed(0, forgetful("start_election"), config=FIGURE_2).verdict == "Election timer not reset"
 
 
-def test_the_model_checker_names_the_timer() -> None:
+@pytest.mark.parametrize("rules", [forgetful("start_election"), Rules(start_election=start_and_expire)], ids=["forgotten", "expired"])
+def test_the_model_checker_names_the_timer(rules: Rules) -> None:
     with pytest.raises(RuleError, match=SENTENCE):
-        explore(Bounds(size=2, terms=1, commands=0, rules=Rules(start_election=start_and_expire)))
+        explore(Bounds(size=2, terms=1, commands=0, rules=rules))
 
 
 @pytest.mark.parametrize("name, pre_vote", [("start_election", False), ("start_pre_vote", True)])

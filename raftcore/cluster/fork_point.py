@@ -1,9 +1,8 @@
 """Where a run was forked from another one, and the check that both have the same past."""
 
-from collections.abc import Collection
 from typing import NamedTuple
 
-from raftcore.cluster.rule_determinism import nondeterminism_message
+from raftcore.cluster.rule_determinism import Suspects, nondeterminism_message
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.errors import RuleError
@@ -16,9 +15,9 @@ class ForkPoint(NamedTuple):
     at_ms: float
     given: int
 
-    def check_past(self, fork: Trace, custom_rules: Collection[str]) -> None:
+    def check_past(self, fork: Trace, custom_rules: Suspects) -> None:
         """Raise RuleError if a fork differs from its origin before `at_ms`. Only custom rules can cause that."""
         origin = self.cluster.trace
         past = origin[: origin.position_before(self.at_ms)] if custom_rules else ()
         if past and fork[: len(past)] != past:
-            raise RuleError(nondeterminism_message(" or ".join(custom_rules)))
+            raise RuleError(nondeterminism_message(custom_rules))

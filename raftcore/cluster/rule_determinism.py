@@ -3,7 +3,7 @@
 Two repetitions of one run first differ at a call of such a rule.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import wraps
 from itertools import zip_longest
 from typing import Any
@@ -15,6 +15,7 @@ from raftcore.consensus.custom_rules.errors import rule_title
 from raftcore.consensus.custom_rules.inferred_events import reported_state
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.source_lines import definition_place
 
 NONDETERMINISTIC = "Nondeterministic rule"
 """The name of this problem in hunts and in the model checker."""
@@ -25,25 +26,26 @@ REPETITIONS = 10
 RuleCall = tuple[str, int]
 """The rule, and a hash of its result."""
 
+Suspects = Mapping[str, Callable[..., Any]]
+"""Custom rules by title, of which one is not deterministic."""
 
-def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> str:
-    """The first rule with another result when the same run is repeated, as "the rule start_election (mine)"; "" if there is none."""
+
+def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> Suspects:
+    """The first rule with another result when the same run is repeated; empty if there is none."""
     first = _recorded_calls(rules, repeat)
     for _ in range(REPETITIONS):
         for one, other in zip_longest(first, _recorded_calls(rules, repeat)):
             if one != other:
-                return str((one or other)[0])
-    return ""
+                title = (one or other)[0]
+                return {title: rules.custom_code()[title]}
+    return {}
 
 
-def custom_rules_in(rules: Rulebook) -> str:
-    """All custom rules, for errors that can't name a single one."""
-    return " or ".join(rules.custom_code())
-
-
-def nondeterminism_message(rule: str) -> str:
-    """The sentence about such a rule."""
-    return f"{rule} is not deterministic, so this run can't be repeated; a rule may depend only on its arguments"
+def nondeterminism_message(suspects: Suspects) -> str:
+    """The sentence about such a rule, with the place of its definition."""
+    sentence = f"{' or '.join(suspects)} is not deterministic, so this run can't be repeated; a rule may depend only on its arguments"
+    places = " and ".join(filter(None, map(definition_place, suspects.values())))
+    return f"{sentence} (defined in {places})" if places else sentence
 
 
 def _recorded_calls(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> list[RuleCall]:
@@ -64,8 +66,11 @@ def _recording_rule(name: str, rule: Callable[..., Any], answers: list[RuleCall]
     def call_rule(*arguments: Any) -> Any:
         answer = rule(*arguments)
         me = arguments[0]
-        state = (reported_state(me), me.commit_index, me.log.last_index, me.log.last_term, me.outbox) if isinstance(me, NodeState) else ()
-        answers.append((title, hash(repr((answer, state)))))
+        answers.append((title, hash(repr((answer, _effects(me) if isinstance(me, NodeState) else ())))))
         return answer
 
     return call_rule
+
+
+def _effects(me: NodeState) -> tuple[object, ...]:
+    return reported_state(me), me.commit_index, me.log.last_index, me.log.last_term, me.deadline_ms, me.outbox

@@ -13,7 +13,7 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.codegen import INDENT, as_code
-from raftcore.cluster.rule_determinism import NONDETERMINISTIC, custom_rules_in, nondeterminism_message, nondeterministic_rule
+from raftcore.cluster.rule_determinism import NONDETERMINISTIC, Suspects, nondeterminism_message, nondeterministic_rule
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.custom_rules.errors import hide_wrapper_frames
 from raftcore.fuzz.failure import Failure
@@ -170,30 +170,34 @@ def minimize(seed: int, failure: Failure, rules: Rulebook, on_progress: Callable
     actions = len(failure.full_scenario.actions)
     if failure.is_timeout:
         short = replay_without_actions(failure, rules) or failure
-    elif rule := _nondeterministic_rule(failure, rules):
-        return _nondeterministic(seed, failure, rules, rule)
+    elif not _fails_again(failure, rules):
+        return _nondeterministic(seed, failure, rules, _nondeterministic_rule(failure, rules))
     else:
         short = shrink(failure, rules, on_progress)
-        if rule := _nondeterministic_rule(short, rules):  # the first replay had failed in the same way by chance
+        rule = _nondeterministic_rule(short, rules)  # replays may have failed in the same way by chance
+        if rule or not _fails_again(short, rules):
             return _nondeterministic(seed, failure, rules, rule)
     return Counterexample(seed, short.full_scenario.until(short.violation.at_ms), short.violation, actions, rules)
 
 
-def _nondeterministic(seed: int, failure: Failure, rules: Rulebook, rule: str) -> Counterexample:
-    violation = RuleFailure(NONDETERMINISTIC, failure.violation.at_ms, nondeterminism_message(rule), (), ())
+def _nondeterministic(seed: int, failure: Failure, rules: Rulebook, rule: Suspects) -> Counterexample:
+    violation = RuleFailure(NONDETERMINISTIC, failure.violation.at_ms, nondeterminism_message(rule or rules.custom_code()), (), ())
     return Counterexample(seed, failure.full_scenario.until(violation.at_ms), violation, len(failure.full_scenario.actions), rules)
 
 
-def _nondeterministic_rule(failure: Failure, rules: Rulebook) -> str:
-    """The custom rules that make a replay of this failure differ; "" where the replay fails again."""
-    if not rules.names() or replay(failure.scenario, rules, failure.violation.property, failure.faults_end_ms):
-        return ""
+def _fails_again(failure: Failure, rules: Rulebook) -> bool:
+    """Whether a replay fails in the same way. With Raft's own rules it always does."""
+    return not rules.names() or replay(failure.scenario, rules, failure.violation.property, failure.faults_end_ms) is not None
+
+
+def _nondeterministic_rule(failure: Failure, rules: Rulebook) -> Suspects:
+    """The custom rule whose results differ between replays of this failure; empty if there is none."""
 
     def repeat(book: Rulebook) -> None:
         with suppress(Exception):  # the rule may raise, as it did in the failure
             Cluster.from_scenario(failure.full_scenario, book, checks=False).run_to(failure.violation.at_ms)
 
-    return nondeterministic_rule(rules, repeat) or custom_rules_in(rules)
+    return nondeterministic_rule(rules, repeat) if rules.names() else {}
 
 
 def _check_property(wanted: str | None) -> None:

@@ -11,7 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.checks.violation import RuleFailure, Violation
-from raftcore.cluster.rule_determinism import NONDETERMINISTIC, custom_rules_in, nondeterminism_message
+from raftcore.cluster.rule_determinism import NONDETERMINISTIC, nondeterminism_message
 from raftcore.consensus.custom_rules.errors import hide_wrapper_frames
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.model import Model, Successor
@@ -171,7 +171,7 @@ class BreadthFirstSearch:
                 self._path = (*self._path_to(number), index)
                 self._violation = ModelPath(self._model.bounds, self._path).violation
                 if self._violation is None:
-                    raise NondeterministicRule(nondeterminism_message(custom_rules_in(self._model.bounds.rulebook)))
+                    raise NondeterministicRule(nondeterminism_message(self._model.bounds.rulebook.custom_code()))
                 return False
             if not is_stuttering(state, step):
                 self._visit(number, index, step.state, level)

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from raftcore.checks.state_invariants.base import StateViolation
 from raftcore.checks.state_invariants.single_server import check_server
 from raftcore.checks.state_invariants.two_state import ServerSummary, summarize_server
-from raftcore.cluster.rule_determinism import custom_rules_in, nondeterminism_message, nondeterministic_rule
+from raftcore.cluster.rule_determinism import nondeterminism_message, nondeterministic_rule
 from raftcore.cluster.rule_supervisor import blame, needs_blame
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.node_io import Stimulus
@@ -173,7 +173,7 @@ class TransitionTable:
             for earlier in me.replay_key.stimuli:
                 harness.apply(earlier)
 
-        return nondeterminism_message(nondeterministic_rule(self._bounds.rulebook, repeat) or custom_rules_in(self._bounds.rulebook))
+        return nondeterminism_message(nondeterministic_rule(self._bounds.rulebook, repeat) or self._custom_code)
 
     def _transition(self, me: ServerState, server_state: int, output: list[Output]) -> Transition:
         sends = tuple([self._packet_id(packet) for packet in output if isinstance(packet, Packet)])

@@ -293,8 +293,8 @@ class NodeState:
             return
         self.deadline_ms = now_ms  # the followers' timers run from now, and may not last for an interval and a delay
         self.leader_state.check_quorum_from_ms = now_ms + self.max_timeout_ms
-        if self.leader_state.change:
-            self.leader_state.change.began_ms = now_ms
+        if change := self.leader_state.change:  # the round of catching up begins again
+            change.target_index, change.began_ms = self.log.last_index, now_ms
         if self.leader_state.transfer:
             self.leader_state.transfer = replace(self.leader_state.transfer, deadline_ms=now_ms + self.max_timeout_ms)
 

@@ -121,6 +121,21 @@ def test_a_new_server_gets_the_whole_new_time_to_catch_up() -> None:
     assert "S6" in cluster.view.configuration.voters
 
 
+def test_a_slow_round_of_catching_up_does_not_count_as_fast_after_a_change() -> None:
+    cluster = Cluster(1, 1, Config(max_entries_per_message=1, max_messages_in_flight=1, snapshot_every=0))
+    cluster.run_for(500)
+    cluster.create_server("S2")
+    cluster.pause("S2")
+    cluster.add_server("S2")
+    for number in range(60):
+        cluster.submit("C1", f"SET x {number}")
+    cluster.run_for(2_500)
+    cluster.set_config(heartbeat_ms=49)
+    cluster.resume("S2")
+    cluster.run_until(lambda view: "S2" in view.servers["S1"].configuration.voters)
+    assert cluster.view.servers["S2"].log.last_index > 60
+
+
 def test_an_isolated_leader_steps_down_a_timeout_after_the_change() -> None:
     cluster = led()
     leader, changed_ms = cluster.leader, cluster.now_ms

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
 from raftcore.bugs.sessions import lose_reply
 from raftcore.cluster.cluster import Cluster
+from raftcore.consensus.reads import has_lost_majority
 from raftcore.consensus.replication import answer_client_request
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
@@ -15,12 +16,29 @@ from raftcore.vocabulary.persistent_state import Session
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.sessions import answer_repeated_command
 
+GUARANTEED_LEADER = replace(
+    MANUAL_ELECTIONS,
+    election_timeout_ms=(1_000.0, 2_000.0),
+    pre_vote=True,
+    check_quorum=True,
+    leader_guard=True,
+    client_sessions=True,
+    client_retry_ms=500.0,
+    client_limit_ms=60_000.0,
+)
+"""All that guarantees a leader while some quorum stays connected, and clients that wait for it."""
+
 # ---- wrong rules
 
 
 def never_lose_a_majority(me: NodeState) -> bool:
     """Whether this leader must step down because it has lost its majority."""
     return False  # wrong: without a majority a leader must step down, or its followers elect no other (thesis 6.2)
+
+
+def keep_leading_while_joint(me: NodeState) -> bool:
+    """Whether this leader must step down because it has lost its majority."""
+    return not me.configuration.is_joint and has_lost_majority(me)  # wrong: another leader can complete the change (§6)
 
 
 def refuse_everything(me: NodeState, request: ClientRequest) -> ClientReply:
@@ -61,6 +79,18 @@ def connect_leader_to_bridge_only(cluster: Cluster) -> None:
     cluster.run_for(30_000)
 
 
+def cut_replies_during_change(cluster: Cluster) -> None:
+    """The leader S1 appends a joint configuration, and from then on receives no messages from other servers."""
+    cluster.run_for(1_000)
+    elect(cluster, "S1")
+    settle(cluster)
+    for name in ("S2", "S3", "S4", "S5"):
+        cluster.link(name, "S1", up=False)
+    cluster.change_membership(["S1", "S2", "S3"])
+    cluster.submit("C1", "SET x 1", through="S2")
+    cluster.run_for(30_000)
+
+
 def submit_to_leader(cluster: Cluster) -> None:
     """Submit a command to the leader S1."""
     elect(cluster, "S1")
@@ -87,16 +117,7 @@ AVAILABILITY = (
         rules=Rules(has_lost_majority=never_lose_a_majority),
         trigger=connect_leader_to_bridge_only,
         size=5,
-        config=replace(
-            MANUAL_ELECTIONS,
-            election_timeout_ms=(1_000.0, 2_000.0),
-            pre_vote=True,
-            check_quorum=True,
-            leader_guard=True,
-            client_sessions=True,
-            client_retry_ms=500.0,
-            client_limit_ms=60_000.0,
-        ),
+        config=GUARANTEED_LEADER,
     ),
     PlantedBug(
         number="35",
@@ -135,5 +156,16 @@ AVAILABILITY = (
         rules=Rules(answer_repeated_command=refuse_repeated_command),
         trigger=lose_reply,
         config=replace(MANUAL_ELECTIONS, client_sessions=True, client_retry_ms=500.0),
+    ),
+    PlantedBug(
+        number="47",
+        name="No check-quorum in a joint configuration",
+        description="A leader that no longer hears from a majority does not step down while its configuration is joint.",
+        property="Answered",
+        seen_in="tests of this project",
+        rules=Rules(has_lost_majority=keep_leading_while_joint),
+        trigger=cut_replies_during_change,
+        size=5,
+        config=GUARANTEED_LEADER,
     ),
 )

@@ -122,5 +122,7 @@ FUZZ_CONFIGS: Mapping[str, FuzzConfig] = {
     "43": FuzzConfig(10),
     "44": FuzzConfig(30),
     "45": FuzzConfig(10),
+    "46": FuzzConfig(30, only_faults(snapshots=1, crashes=1), 3, Config(snapshot_chunk_bytes=7)),
+    "47": FuzzConfig(60, only_faults(membership=1, partial_partitions=1), 5, Config()),
 }
 """By the number of the bug. The bugs that are missing need more than a random run of this length; their triggers expose them."""

@@ -37,6 +37,13 @@ def compact_while_sending(me: NodeState, index: Index, data: bytes) -> None:
         me.log.compact(index - kept)  # wrong: the follower needs the entries after the snapshot that is being sent
 
 
+def never_lower_offset(me: NodeState, reply: InstallSnapshotReply) -> None:
+    """Send the chunk after the last one that the follower has ever acknowledged."""
+    progress = me.progress.get(reply.follower_id)
+    offset = max(reply.offset, progress.offset if progress else 0)  # wrong: a follower that restarts has lost its chunks
+    snapshotting.handle_install_snapshot_reply(me, replace(reply, offset=offset))
+
+
 # ---- triggers
 
 
@@ -97,6 +104,22 @@ def restart_follower_under_load(cluster: Cluster) -> None:
     cluster.run_for(60)
 
 
+def restart_follower_between_chunks(cluster: Cluster) -> None:
+    """S3 restarts after it has received the first chunks of a snapshot."""
+    elect(cluster, "S1")
+    settle(cluster)
+    cluster.crash("S3")
+    for client in ("C1", "C2", "C3", "C4"):
+        cluster.submit(client, "SET x 1", through="S1")
+    settle(cluster)
+    cluster.take_snapshot("S1")
+    cluster.restart("S3")
+    cluster.run_for(150)
+    cluster.crash("S3")
+    cluster.restart("S3")
+    cluster.run_for(2_000)
+
+
 SNAPSHOTS = (
     PlantedBug(
         number="16",
@@ -132,5 +155,15 @@ SNAPSHOTS = (
             max_entries_per_message=2,
             max_messages_in_flight=2,
         ),
+    ),
+    PlantedBug(
+        number="46",
+        name="Snapshot never sent from the start again",
+        description="A leader continues with the next chunk of a snapshot, although the follower has restarted and lost the earlier ones.",
+        property="Convergence",
+        seen_in="tests of this project",
+        rules=Rules(handle_install_snapshot_reply=never_lower_offset),
+        trigger=restart_follower_between_chunks,
+        config=replace(MANUAL_ELECTIONS, snapshot_chunk_bytes=2),
     ),
 )

@@ -14,6 +14,7 @@ from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.fuzz.fault_injector import WRITERS, FaultInjector
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.initial_logs import random_logs
+from raftcore.fuzz.last_faults import LastFaults
 from raftcore.fuzz.partial_partition import keep_one_quorum_connected
 from raftcore.fuzz.split_brain_nemesis import SplitBrainNemesis
 from raftcore.trace.view import LEADERSHIP, ClusterView
@@ -57,7 +58,7 @@ class RandomRun(FaultInjector):
         logs, term = random_logs(Random(f"random run {seed} logs"), size) if mix.initial_logs else ({}, 0)
         super().__init__(Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term), random)
         self._actions = self._weighted_actions(mix)
-        self._ends_partitioned = mix.partial_partitions
+        self._mix = mix
 
     def run_faults(self, stop: Callable[[], object] = bool, rounds: int = STEPS_PER_RUN) -> None:
         """Apply `rounds` random actions, with random pauses, until `stop` returns something true."""
@@ -69,10 +70,22 @@ class RandomRun(FaultInjector):
                 return
 
     def run(self, stop: Callable[[], object] = bool) -> None:
-        """Run with faults; then, if the mix has partial partitions and a leader is guaranteed, cut all links but those of one quorum."""
+        """Run with faults; then, if the mix has partial partitions and a leader is guaranteed, cut all links but those of one quorum.
+
+        Some runs end in the middle of a membership change or of sending a snapshot, if the mix has these kinds.
+        """
         self.run_faults(stop)
-        if self._ends_partitioned and guarantees_leader(self.cluster.scenario.config) and not stop():
+        if stop():
+            return
+        mix, scenario = self._mix, self.cluster.scenario
+        last = LastFaults(self.cluster, Random(f"random run {scenario.seed} last faults"))
+        is_interrupted = last.random.random() < 0.4
+        if mix.partial_partitions and guarantees_leader(scenario.config):
+            if mix.membership and is_interrupted:
+                last.stall_joint_configuration()
             keep_one_quorum_connected(self.cluster, self.random)
+        elif mix.snapshots and mix.crashes and is_interrupted:
+            last.restart_during_snapshot()
 
     # ---- actions
 

@@ -1,0 +1,69 @@
+"""Faults that interrupt an operation of several steps at the end of a random run.
+
+Earlier in a run, the next election would start the operation anew, and hide that it can't continue.
+"""
+
+from contextlib import suppress
+
+from raftcore.fuzz.fault_injector import FaultInjector
+from raftcore.fuzz.liveness_after_heal import heal_all
+from raftcore.trace.view import LEADERSHIP, ClusterView
+from raftcore.vocabulary.basic_types import SNAPSHOT, ServerId
+from raftcore.vocabulary.errors import ConditionNotReached, ControlError
+from raftcore.vocabulary.events import ProgressChanged
+
+SNAPSHOTS = 5
+"""Snapshots after which a leader has compacted what a follower lacks. It keeps up to half of its log each time."""
+
+
+class LastFaults(FaultInjector):
+    """Each method heals the cluster first, and gives up where the cluster does not reach the state that it needs."""
+
+    def restart_during_snapshot(self) -> None:
+        """Let a follower fall behind the leader's snapshot, and restart it after it has received some chunks (Figure 13)."""
+        cluster = self.cluster
+        with suppress(ConditionNotReached, ControlError):
+            leader = self._healthy_leader()
+            followers = sorted(cluster.view.servers[leader].progress)
+            if not followers:
+                return
+            follower = self.random.choice(followers)
+            cluster.crash(follower)
+            self._write_and_compact(leader)
+            cluster.restart(follower)
+            cluster.run_until(lambda view: _sends_snapshot(view, leader, follower), self.election_wait_ms, {ProgressChanged})
+            cluster.run_for(cluster.config.heartbeat_ms + 6 * self.round_ms * self.random.random())
+            cluster.crash(follower)
+            cluster.restart(follower)
+
+    def stall_joint_configuration(self) -> None:
+        """Let the followers receive a joint configuration, while their leader hears no reply and so can't leave it (§6)."""
+        cluster = self.cluster
+        with suppress(ConditionNotReached, ControlError):
+            leader = self._healthy_leader()
+            voters = list(cluster.view.servers[leader].configuration.voters)
+            self.random.shuffle(voters)
+            cluster.change_membership(voters[2:], learners=voters[:2])
+            self.block_incoming(leader)
+            cluster.run_for(self.round_ms)
+
+    def _healthy_leader(self) -> ServerId:
+        """Heal the cluster, and wait for a leader and its first commit. Raises ConditionNotReached."""
+        heal_all(self.cluster)
+        self.cluster.run_until(lambda view: view.leader is not None, self.election_wait_ms, LEADERSHIP)
+        leader = self.latest_leader()
+        self.cluster.run_for(6 * self.round_ms)
+        return leader
+
+    def _write_and_compact(self, leader: ServerId) -> None:
+        cluster = self.cluster
+        for _ in range(SNAPSHOTS):
+            self.write(leader, "x")
+            cluster.run_for(8 * self.round_ms + 1)
+            with suppress(ControlError):  # nothing new may have been applied
+                cluster.take_snapshot(leader)
+
+
+def _sends_snapshot(view: ClusterView, leader: ServerId, follower: ServerId) -> bool:
+    progress = view.servers[leader].progress.get(follower)
+    return progress is not None and progress.state is SNAPSHOT

@@ -22,7 +22,7 @@ from raftcore.checks.violation import Violation
 from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.parquet_pages import unpacked_bytes
-from raftcore.recording.validation import check_columns
+from raftcore.recording.validation import check_actions, check_columns
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
@@ -176,11 +176,12 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     """The columns and the header of a file. name: of the file, for errors. Raises FileError if the data is invalid."""
     table, header = read_unchecked(data, name)
     check_columns(table, header.now_ms, name)
+    check_actions(table, header.scenario.actions, name)
     return table, header
 
 
 def read_unchecked(data: bytes, name: str, is_part: bool = False) -> tuple[pa.Table, Header]:
-    """The same without `check_columns`, for a part of a recording: its events refer to entries and messages in earlier parts."""
+    """The same without checking the events, for a part of a recording: its events refer to entries and messages in earlier parts."""
     if not data.startswith(PARQUET):
         raise FileError(f"{name} is not a recording of this lab, which is a Parquet file")
     if len(data) < 12 or not data.endswith(PARQUET):

@@ -15,8 +15,10 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from raftcore.recording.event_columns import EVENT_TYPES, NUMERIC_COLUMNS, column_layout, dictionary_codes
+from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import EVENTS
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import is_client_name, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT
 from raftcore.vocabulary.errors import FileError, RaftLabError
@@ -25,6 +27,7 @@ from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.messages import Message
 
 _BATCH_EVENTS = 1 << 17
+_MOST_CREATED = 100  # a live cluster may have more servers than a simulated one
 _MAY_BE_NEGATIVE = {"sequence_num"}  # negative in requests for a session
 _WITH_ANY_INDEX = (ev.MessageSent, ev.ProgressChanged, ev.Committed, ev.AppendRefused)
 _MESSAGES = frozenset(kind.__name__ for kind in get_args(Message))
@@ -71,11 +74,24 @@ def check_columns(table: pa.Table, now_ms: float, name: str) -> None:
         raise FileError(f"{name} is damaged: {problem}")
 
 
+def check_actions(table: pa.Table, actions: tuple[Action, ...], name: str) -> None:
+    """Raise FileError unless the events have these actions, which are those of the header. name: of the file, for errors."""
+    with damage_as_file_error(name):
+        found = tuple(action for part in _parts(table) for action in EventRows(part).actions())
+    if found != actions:
+        raise FileError(f"{name} is damaged: its events have other actions than its scenario")
+
+
+def _parts(table: pa.Table) -> Iterator[pa.Table]:
+    """The table in parts. Copies of whole columns would take as much memory as the table."""
+    return (pa.Table.from_batches([batch]) for batch in table.to_batches(_BATCH_EVENTS) if len(batch))
+
+
 def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
     yield from _names(table)  # not for each batch: all batches share one dictionary, which may be long
     before_ms, most_entries = 0.0, table.column("rest").nbytes  # a leader appended each entry, which takes at least one byte of `rest`
-    for batch in filter(len, table.to_batches(_BATCH_EVENTS)):  # copies of the whole columns would take as much memory as the table
-        part = pa.Table.from_batches([batch])
+    created = 0
+    for part in _parts(table):
         for field in table.schema:
             if not field.nullable and part.column(field.name).null_count:
                 yield f"an event has no {field.name}"
@@ -85,6 +101,9 @@ def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
         yield from _numbers(part, most_entries)
         yield from _missing_values(part)
         yield from _what(part)
+        created += len(EventRows(part).where(ev.Created))
+        if created > _MOST_CREATED:
+            yield f"its events create more than {_MOST_CREATED} servers"
 
 
 def _times(at_ms: Any, before_ms: float, now_ms: float) -> Iterator[str]:

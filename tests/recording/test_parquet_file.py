@@ -7,6 +7,7 @@ from math import inf, nan
 from pathlib import Path
 from random import Random
 
+import msgspec
 import numpy as np
 import pandas as pd
 import pyarrow as pa
@@ -22,8 +23,9 @@ from raftcore.recording.event_columns import SCHEMA
 from raftcore.recording.parquet_file import from_parquet, sealed
 from raftcore.recording.table_schemas import TABLES
 from raftcore.trace.trace import Trace
+from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import FileError
-from raftcore.vocabulary.events import SnapshotInstalled
+from raftcore.vocabulary.events import Created, SnapshotInstalled
 from widgets import Replay, to_html
 
 
@@ -263,7 +265,8 @@ def test_an_invalid_value_in_a_column_is_named(name, values, why, good, tmp_path
 
 def test_an_invalid_value_in_rest_is_found_when_it_is_decoded(good, tmp_path):
     def junk(table):
-        rest = [None if it is None else b"\xc1junk" for it in table.column("rest").to_pylist()]
+        rows = table.select(["kind", "rest"]).to_pylist()
+        rest = [row["rest"] if row["rest"] is None or row["kind"] == "Acted" else b"\xc1junk" for row in rows]  # `load` decodes actions
         return with_column("rest", *rest)(table)
 
     (tmp_path / "run.parquet").write_bytes(forged(good, junk, violations=None))
@@ -271,6 +274,21 @@ def test_an_invalid_value_in_rest_is_found_when_it_is_decoded(good, tmp_path):
     for look in (lambda: loaded.trace, lambda: loaded.log, lambda: loaded.operations, lambda: loaded.violations, lambda: loaded.view):
         with pytest.raises(FileError, match="is damaged: its events are inconsistent"):
             look()
+
+
+@pytest.mark.parametrize("action", [Crash(1.0, "S77"), Crash(-5.0, "S1"), "junk"])
+def test_an_impossible_action_among_the_events_is_refused(action, good, tmp_path):
+    kinds, rest = (from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "rest"))
+    rest[kinds.index("Acted")] = msgspec.msgpack.encode([action])
+    assert "is damaged: its events" in refused(tmp_path / "run.parquet", forged(good, with_column("rest", *rest)))
+
+
+def test_a_file_that_creates_thousands_of_servers_is_refused(tmp_path):
+    """A page of it would take quadratic time."""
+    trace = Trace(("S1",), [Created(1.0, f"S{number}") for number in range(2, 3_000)])
+    Recording(InMemorySource(trace, Cluster(size=1).scenario), find_violations=tuple).save(tmp_path / "run.parquet")
+    with pytest.raises(FileError, match="its events create more than 100 servers"):
+        Recording.load(tmp_path / "run.parquet")
 
 
 def test_an_answer_without_its_command_is_refused(good, tmp_path):

@@ -94,17 +94,17 @@ class LogView(Struct, frozen=True):
 
     def append(self, entries: tuple[Entry, ...]) -> "LogView":
         """The log with these entries appended."""
-        chunks, last_index = self.chunks, self.last_index
-        while entries:
+        chunks, last_index, done = self.chunks, self.last_index, 0
+        while done < len(entries):
             chunk, filled = divmod(last_index, CHUNK)
             storage = chunks.get(chunk)
             if storage is None or len(storage) != filled:
                 storage = storage[:filled] if storage else []
                 storage += [_ABSENT] * (filled - len(storage))  # covered by a snapshot
                 chunks = chunks.set(chunk, storage)
-            fitting, entries = entries[: CHUNK - filled], entries[CHUNK - filled :]
-            storage.extend(fitting)
-            last_index += len(fitting)
+            storage.extend(entries[done : done + CHUNK - filled])
+            done += len(storage) - filled
+            last_index = self.last_index + done
         return LogView(last_index, chunks, self.base_index, self.base_term)
 
 

@@ -248,6 +248,19 @@ def test_appending_to_a_long_log_shares_its_storage() -> None:
     assert (longer[len(longer)].term, other[len(other)].term) == (2, 3)
 
 
+def test_appending_many_entries_copies_each_once() -> None:
+    copied = []
+
+    class Counted(tuple):
+        __slots__ = ()
+
+        def __getitem__(self, part):
+            copied.append(len(entries := super().__getitem__(part)))
+            return Counted(entries)
+
+    assert len(LogView().append(Counted([Entry(1)] * 10 * CHUNK))) == sum(copied)
+
+
 def test_random_reads_of_a_log_agree_with_its_window() -> None:
     random = Random(1)
     log = LogView().append(tuple(Entry(1, None, "", number) for number in range(1, 1_000)))

@@ -8,6 +8,7 @@ import sys
 from collections.abc import Callable, Iterable, Iterator
 from importlib.metadata import version
 from io import BytesIO
+from math import ceil
 from tempfile import SpooledTemporaryFile
 from typing import IO
 from zlib import crc32
@@ -32,7 +33,7 @@ FORMAT = "raftlab recording"
 VERSION = 3
 
 PARQUET = b"PAR1"
-_HEADER, _CHECKSUM = b"raftlab", b"raftlab_checksum"
+_HEADER, _PADDING, _CHECKSUM = b"raftlab", b"raftlab_padding", b"raftlab_checksum"
 _UNSEALED = b"0" * 8  # stands in for the checksum, a hexadecimal CRC-32, while that is computed
 
 ROW_GROUP_EVENTS = 1 << 16
@@ -45,10 +46,11 @@ ROWS_PER_BYTE = 0.5
 """The limit on events per byte of a file; normal files have one in ten bytes."""
 
 UNPACKED_PER_BYTE = 64
-UNPACKED_ALWAYS = 1 << 28
+UNPACKED_ALWAYS = 1 << 22
 """The limits on the unpacked size of the columns, per byte of the file and in total; the higher one counts.
 
-Only the first applies to a part of a recording, since a file can have any number of parts.
+Only the first applies to a part of a recording, since a file can have any number of parts. The second is low, since a byte of
+`rest` can become 50 bytes of objects.
 """
 
 _ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms": 15}
@@ -93,16 +95,17 @@ def versions() -> dict[str, str]:
 def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header], is_part: bool = False) -> bytes:
     """The bytes of a file. make_header: called after the last part.
 
-    The columns are not compressed if a reader would refuse them because of their unpacked size.
+    The file is padded if a reader would refuse it as too small for its columns.
     """
     with Uninterrupted() as block:  # pyarrow's writer loses an interrupt, or turns it into a ValueError
         groups = _interruptible(block, _row_groups(parts))
-        data = _written(groups, lambda: block.run_interruptible(_encoded, make_header), "zstd")
+        data = _written(groups, lambda: {_HEADER: block.run_interruptible(_encoded, make_header)})
         file = pq.ParquetFile(pa.BufferReader(data))
         if _fits(file.metadata, data, is_part):
             return data
         groups = _interruptible(block, map(file.read_row_group, range(file.num_row_groups)))
-        return _written(groups, lambda: file.metadata.metadata[_HEADER], "none")
+        padding = b" " * ceil(max(file.metadata.num_rows / ROWS_PER_BYTE, unpacked_bytes(data) / UNPACKED_PER_BYTE))
+        return _written(groups, lambda: {_HEADER: file.metadata.metadata[_HEADER], _PADDING: padding})
 
 
 def _encoded(make_header: Callable[[], Header]) -> bytes:
@@ -128,19 +131,19 @@ def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:
         yield pa.concat_tables(found).unify_dictionaries()
 
 
-def _written(tables: Iterable[pa.Table], encode_header: Callable[[], bytes], compression: str) -> bytes:
+def _written(tables: Iterable[pa.Table], make_metadata: Callable[[], dict[bytes, bytes]]) -> bytes:
     with SpooledTemporaryFile(SPOOLED_BYTES) as file:
-        _write(file, tables, encode_header, compression)
+        _write(file, tables, make_metadata)
         file.seek(0)
         return sealed(BytesIO(file.read()))
 
 
-def _write(file: IO[bytes], tables: Iterable[pa.Table], encode_header: Callable[[], bytes], compression: str) -> None:
+def _write(file: IO[bytes], tables: Iterable[pa.Table], make_metadata: Callable[[], dict[bytes, bytes]]) -> None:
     with pq.ParquetWriter(
         file,
         _TYPED,
-        compression=compression,
-        compression_level=_ZSTD_LEVELS if compression == "zstd" else None,
+        compression="zstd",
+        compression_level=_ZSTD_LEVELS,
         use_dictionary=list(STRING_COLUMNS),
         data_page_version="1.0",  # parquet_pages.py reads no other
         write_statistics=False,  # nothing filters these files
@@ -148,7 +151,7 @@ def _write(file: IO[bytes], tables: Iterable[pa.Table], encode_header: Callable[
         for table in tables:
             writer.write_table(table.cast(_TYPED))
         # metadata of the schema would be written twice
-        writer.add_key_value_metadata({_HEADER: encode_header(), _CHECKSUM: _UNSEALED})
+        writer.add_key_value_metadata(make_metadata() | {_CHECKSUM: _UNSEALED})
 
 
 def sealed(file: BytesIO) -> bytes:

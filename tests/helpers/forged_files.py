@@ -10,6 +10,7 @@ import pyarrow.parquet as pq
 import pytest
 
 from raftcore.recording import Recording
+from raftcore.recording.event_columns import STRING_COLUMNS
 from raftcore.recording.parquet_file import from_parquet, sealed
 from raftcore.vocabulary.errors import FileError
 
@@ -22,12 +23,18 @@ def refused(path, data: bytes) -> str:
     return str(caught.value)
 
 
-def forged(data: bytes, change: Callable[[pa.Table], pa.Table] = lambda table: table, group_rows: int | None = None, **changes) -> bytes:
+def forged(
+    data: bytes,
+    change: Callable[[pa.Table], pa.Table] = lambda table: table,
+    group_rows: int | None = None,
+    in_dictionary=STRING_COLUMNS,
+    **changes,
+) -> bytes:
     """The same file with other columns and another header, sealed as if the lab had written it so."""
     table, header = from_parquet(data, "good")
     said = json.dumps(json.loads(msgspec.json.encode(header)) | changes).encode()
     file = BytesIO()
-    with pq.ParquetWriter(file, table.schema, compression="zstd", write_statistics=False) as writer:
+    with pq.ParquetWriter(file, table.schema, compression="zstd", use_dictionary=list(in_dictionary), write_statistics=False) as writer:
         writer.write_table(change(table), group_rows)
         writer.add_key_value_metadata({b"raftlab": said, b"raftlab_checksum": b"0" * 8})
     return sealed(file)

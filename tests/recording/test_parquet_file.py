@@ -229,12 +229,12 @@ def test_a_name_that_is_no_utf_8_is_refused(good, tmp_path):
     assert "UTF8" in refused(tmp_path / "run.parquet", forged(good, change))
 
 
-def test_columns_that_compress_too_well_are_saved_uncompressed(monkeypatch, tmp_path):
-    monkeypatch.setattr(parquet_file, "UNPACKED_ALWAYS", 0)
+def test_columns_that_compress_too_well_are_saved_with_padding(tmp_path):
     cluster = Cluster(size=3, seed=7)
     for number in range(3):
         cluster.client("C1").set(f"k{number}", "x" * 300_000)
     cluster.recording.save(tmp_path / "run.parquet")
+    assert 100_000 < (tmp_path / "run.parquet").stat().st_size < 2_000_000
     assert Recording.load(tmp_path / "run.parquet").trace.to_bytes() == cluster.trace.to_bytes()
 
 

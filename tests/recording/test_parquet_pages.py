@@ -8,6 +8,7 @@ import pytest
 from helpers.forged_files import forged, refused, with_column
 from helpers.recorded_runs import run_of
 
+from raftcore import Cluster
 from raftcore.recording import parquet_file
 from raftcore.recording.event_columns import SCHEMA
 from raftcore.recording.parquet_file import from_parquet, sealed
@@ -33,7 +34,8 @@ def test_a_long_value_that_a_dictionary_repeats_is_refused_before_it_is_unpacked
     table, _ = from_parquet(good, "good")
     texts = pa.chunked_array([pa.array([b"x" * 500_000], pa.binary())] * 600)
     many = pa.concat_tables([table.slice(0, 1)] * 600).set_column(len(SCHEMA) - 1, SCHEMA.field("rest"), texts)
-    assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", forged(good, lambda _: many, events=600))
+    data = forged(good, lambda _: many, in_dictionary=SCHEMA.names, events=600)
+    assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", data)
 
 
 def test_the_unpacked_size_is_not_taken_from_the_index(good, tmp_path, monkeypatch):
@@ -56,3 +58,15 @@ def test_a_damaged_index_entry_does_not_abort_the_process(good, tmp_path):
     length = int.from_bytes(data[-8:-4], "little") + len(histogram)
     damaged = changed.replace(checksum, b"0" * 8) + length.to_bytes(4, "little") + b"PAR1"
     assert "histogram" in refused(tmp_path / "run.parquet", sealed(BytesIO(damaged)))
+
+
+def test_a_small_file_with_millions_of_entries_in_one_event_is_refused(tmp_path):
+    """Each entry takes two bytes in `rest`, and a hundred as an object."""
+    entries = b"\x91\xdd" + (5_000_000).to_bytes(4, "big") + b"\x91\x01" * 5_000_000
+    cluster = Cluster(size=1)
+    cluster.run_until_elected()
+    cluster.recording.save(tmp_path / "run.parquet")
+    sound = (tmp_path / "run.parquet").read_bytes()
+    kinds, rest = (from_parquet(sound, "sound")[0].column(name).to_pylist() for name in ("kind", "rest"))
+    rest[kinds.index("EntriesAppended")] = entries
+    assert "unpacked bytes are too many for a file of" in refused(tmp_path / "run.parquet", forged(sound, with_column("rest", *rest)))

@@ -379,7 +379,7 @@ def test_an_open_stream_is_closed_at_the_end_of_the_process(tmp_path):
     assert Recording.load(tmp_path / "run.parquet").trace.to_bytes() == cluster.trace.to_bytes()
 
 
-def test_frames_that_compress_too_well_are_written_uncompressed_or_refused(tmp_path, monkeypatch):
+def test_frames_that_compress_too_well_are_padded_or_refused(tmp_path, monkeypatch):
     cluster = Cluster(size=1)
     cluster.client("C1").set("x", "x" * 500_000)
     with cluster.recording.stream_to(tmp_path / "run.parquet") as stream:

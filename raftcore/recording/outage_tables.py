@@ -4,21 +4,25 @@ A leader can commit while a majority of its configuration can append, sync and a
 a sync or a message that takes as long as an election timeout is too slow, although entries may still be committed late.
 On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the leader, that begins an outage.
 A link that loses so much that most election timeouts pass without an answered heartbeat is too slow as well.
+A follower that receives a snapshot can't append until it has all of it (§7).
 A full disk counts from the write that fails, since the trace does not say how much room is left.
 """
 
 import math
 from collections.abc import Mapping
+from operator import itemgetter
 from statistics import median
 from typing import Any
 
+import numpy as np
 import pandas as pd
 from msgspec import Struct
 
+from raftcore.recording.event_columns import decode_events
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import OUTAGES, rows_to_frame
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import LEADER, Address, Role, ServerId, Term
+from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT, Address, Role, ServerId, Term
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
@@ -37,6 +41,7 @@ _OF_THE_LEADER: Mapping[type, str] = {
     ev.RoleChanged: "leader stepped down",
     ev.ConfigurationChanged: "membership changed",
     ev.DiskChanged: "leader's disk stuck",
+    ev.ProgressChanged: "majority waits for a snapshot",
 }
 _OF_OTHERS: Mapping[type, str] = {
     ev.Crashed: "majority down",
@@ -55,7 +60,7 @@ def outages_frame(rows: EventRows, config: Config) -> pd.DataFrame:
     leader: ServerId | None = None
     if len(rows):
         found.append({"from_ms": 0.0, "cause": "start"})
-    for _, event in rows.events(*_RELEVANT):
+    for _, event in sorted(rows.events(*_RELEVANT) + _snapshot_progress(rows), key=itemgetter(0)):
         cluster.absorb(event)
         able = cluster.leader_that_can_commit()
         if leader is None and able is not None:
@@ -69,6 +74,17 @@ def outages_frame(rows: EventRows, config: Config) -> pd.DataFrame:
     return rows_to_frame(OUTAGES, found)
 
 
+def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
+    """The ProgressChanged events with which sending a snapshot begins or ends, and their positions. All others are too many to decode."""
+    if SNAPSHOT.value not in rows.words("what"):
+        return []
+    positions = rows.where(ev.ProgressChanged)
+    positions = positions[np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))]
+    is_sending = rows.codes("what")[positions] == rows.words("what").index(SNAPSHOT.value)
+    positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])
+    return list(zip(positions.tolist(), decode_events(ev.ProgressChanged, rows.table, positions, {}), strict=True))
+
+
 def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
     if type(event) is ev.ConfigChanged and not event.config.healthy_link.carries:
         return "links cut"
@@ -80,7 +96,7 @@ def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
 
 
 class _Server(Struct):
-    """A server. disk: None if it was never changed. clock_rate: at most 1."""
+    """A server. disk: None if it was never changed. clock_rate: at most 1. sends_snapshot_to: while it leads."""
 
     alive: bool = True
     paused: bool = False
@@ -89,6 +105,7 @@ class _Server(Struct):
     role: Role = Role.FOLLOWER
     term: Term = 0
     configuration: Configuration = Configuration()
+    sends_snapshot_to: set[ServerId] = set()
 
 
 class _Cluster:
@@ -124,7 +141,11 @@ class _Cluster:
         server = self._server(event.server)
         match event:
             case ev.RoleChanged():
-                server.role, server.term = event.role, event.term
+                server.role, server.term, server.sends_snapshot_to = event.role, event.term, set()
+            case ev.ProgressChanged() if event.state is SNAPSHOT:
+                server.sends_snapshot_to.add(event.follower)
+            case ev.ProgressChanged():
+                server.sends_snapshot_to.discard(event.follower)
             case ev.ConfigurationChanged():
                 server.configuration = event.configuration
             case ev.Crashed() | ev.Halted():
@@ -150,8 +171,9 @@ class _Cluster:
     def _reach(self, leader: ServerId, name: ServerId) -> bool:
         if name == leader:
             return True
-        server = self._server(name)
-        return self._connected(leader, name) and self._answers(server) and server.term <= self.servers[leader].term
+        server, leading = self._server(name), self.servers[leader]
+        can_append = server.term <= leading.term and name not in leading.sends_snapshot_to
+        return can_append and self._connected(leader, name) and self._answers(server)
 
     def what_is_too_slow(self, leader: ServerId) -> str:
         """What keeps this leader from committing since the election timeouts are shorter, a clock faster, or the links slower."""

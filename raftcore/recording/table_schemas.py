@@ -142,7 +142,7 @@ ELECTIONS: Columns = {
 
 CAUSES = (
     "start", "leader crashed", "leader halted", "leader paused", "leader stepped down", "leader's disk stuck", "membership changed",
-    "majority down", "majority in a later term", "majority's disks stuck", "links cut", "links too slow",
+    "majority down", "majority in a later term", "majority's disks stuck", "majority waits for a snapshot", "links cut", "links too slow",
 )  # fmt: skip
 
 PRE_VOTES: Columns = {
@@ -193,7 +193,7 @@ OUTAGES: Columns = {
     "duration_ms": Column(TIME, "the duration"),
     "leader": Column(TEXT, "the leader before"),
     "next_leader": Column(TEXT, "the leader after"),
-    "cause": category("the cause: the start of the run, the leader, a majority that was down or in a later term, disks, or links", CAUSES),
+    "cause": category("the start of the run, the leader, a majority that was down, in a later term or far behind, disks, or links", CAUSES),
 }
 
 VIOLATIONS: Columns = {

@@ -8,6 +8,7 @@ from helpers.recorded_runs import SEEDS, every_run, run_of
 
 from raftcore import Cluster, Config
 from raftcore.trace.view import ServerView
+from raftcore.vocabulary.basic_types import SNAPSHOT
 
 DEFAULTS = Config()
 
@@ -44,6 +45,8 @@ def can_commit(cluster: Cluster, at_ms: float) -> bool:
         return server.alive and not server.paused and works
 
     def hear_each_other(leader: ServerView, other: ServerView) -> bool:
+        if other.id in leader.progress and leader.progress[other.id].state is SNAPSHOT:
+            return False
         return other.id == leader.id or (
             answers(other) and other.current_term <= leader.current_term and carries(leader.id, other.id) and carries(other.id, leader.id)
         )
@@ -315,3 +318,19 @@ def test_heavy_loss_is_an_outage_although_the_leader_stays(loss: float, stuck_ms
     assert [server.id for server in cluster.view.leaders] == [leader]
     assert (cluster.totals.commit_index == committed) == bool(stuck_ms)
     assert outage_ms(cluster, began_ms) == pytest.approx(stuck_ms)
+
+
+def test_a_majority_that_waits_for_a_snapshot_is_an_outage() -> None:
+    cluster = led_by(config=Config(snapshot_chunk_bytes=16))
+    leader = cluster.leader
+    behind, other = (name for name in cluster.server_ids if name != leader)
+    cluster.crash(behind)
+    for number in range(12):
+        cluster.client("C1").set(f"k{number}", "v" * 100)
+    cluster.take_snapshot(leader)
+    cluster.crash(other)
+    cluster.restart(behind)
+    answer = cluster.client("C1").set("x", "1")
+    last = cluster.recording.outages.iloc[-1]
+    assert (last["cause"], last["next_leader"]) == ("majority waits for a snapshot", leader)
+    assert 2_000 < answer.latency_ms - 200 < last["duration_ms"] < answer.latency_ms

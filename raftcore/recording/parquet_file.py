@@ -23,7 +23,7 @@ from raftcore.checks.violation import Violation
 from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.parquet_pages import unpacked_bytes
-from raftcore.recording.validation import check_actions, check_columns
+from raftcore.recording.validation import check_columns, scenario_of_events
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
@@ -179,7 +179,7 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     """The columns and the header of a file. name: of the file, for errors. Raises FileError if the data is invalid."""
     table, header = read_unchecked(data, name)
     check_columns(table, header.now_ms, name)
-    check_actions(table, header.scenario.actions, name)
+    scenario_of_events(table, header.scenario, name)  # raises if an event has an impossible action
     return table, header
 
 

@@ -26,12 +26,9 @@ from msgspec.structs import replace
 
 from raftcore.atomic_files import copy_permissions, file_to_replace
 from raftcore.interrupts import Uninterrupted
-from raftcore.recording.event_rows import EventRows
 from raftcore.recording.parquet_file import Header, read_unchecked
-from raftcore.recording.validation import check_columns, damage_as_file_error
-from raftcore.vocabulary.errors import CommandError, ConfigError, FileError
-from raftcore.vocabulary.keywords import shortened
-from raftcore.vocabulary.scenario import check_scenario
+from raftcore.recording.validation import check_columns, scenario_of_events
+from raftcore.vocabulary.errors import FileError
 
 _LOG = logging.getLogger(__name__)
 
@@ -256,10 +253,4 @@ def from_part_file(data: bytes, name: str) -> tuple[pa.Table, Header]:
         warnings.warn(f"{name} has a hole of zeros, as after a power loss; it is loaded only up to {header.now_ms:,.0f} ms", stacklevel=4)
     table = pa.concat_tables(tables).unify_dictionaries().combine_chunks()
     check_columns(table, header.now_ms, name)
-    with damage_as_file_error(name):
-        scenario = replace(header.scenario, actions=EventRows(table).actions())
-    try:
-        check_scenario(scenario)
-    except (ConfigError, CommandError) as error:
-        raise FileError(f"{name} is a damaged recording: {shortened(error)}") from None
-    return table, replace(header, scenario=scenario, events=len(table))
+    return table, replace(header, scenario=scenario_of_events(table, header.scenario, name), events=len(table))

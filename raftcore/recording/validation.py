@@ -13,18 +13,19 @@ import msgspec
 import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
+from msgspec.structs import replace
 
 from raftcore.recording.event_columns import EVENT_TYPES, NUMERIC_COLUMNS, column_layout, dictionary_codes
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import EVENTS
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import is_client_name, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT
-from raftcore.vocabulary.errors import FileError, RaftLabError
+from raftcore.vocabulary.errors import CommandError, ConfigError, FileError, RaftLabError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.messages import Message
+from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 _BATCH_EVENTS = 1 << 17
 _MOST_CREATED = 100  # a live cluster may have more servers than a simulated one
@@ -74,12 +75,16 @@ def check_columns(table: pa.Table, now_ms: float, name: str) -> None:
         raise FileError(f"{name} is damaged: {problem}")
 
 
-def check_actions(table: pa.Table, actions: tuple[Action, ...], name: str) -> None:
-    """Raise FileError unless the events have these actions, which are those of the header. name: of the file, for errors."""
+def scenario_of_events(table: pa.Table, checked: Scenario, name: str) -> Scenario:
+    """The header's scenario with the actions among the events. Raises FileError if one is impossible. name: of the file, for errors."""
     with damage_as_file_error(name):
-        found = tuple(action for part in _parts(table) for action in EventRows(part).actions())
-    if found != actions:
-        raise FileError(f"{name} is damaged: its events have other actions than its scenario")
+        scenario = replace(checked, actions=tuple(action for part in _parts(table) for action in EventRows(part).actions()))
+    if scenario.actions != checked.actions:
+        try:
+            check_scenario(scenario)
+        except (ConfigError, CommandError) as error:
+            raise FileError(f"{name} is a damaged recording: {shortened(error)}") from None
+    return scenario
 
 
 def _parts(table: pa.Table) -> Iterator[pa.Table]:

@@ -276,11 +276,11 @@ def test_an_invalid_value_in_rest_is_found_when_it_is_decoded(good, tmp_path):
             look()
 
 
-@pytest.mark.parametrize("action", [Crash(1.0, "S77"), Crash(-5.0, "S1"), "junk"])
-def test_an_impossible_action_among_the_events_is_refused(action, good, tmp_path):
+@pytest.mark.parametrize("action, why", [(Crash(1.0, "S77"), "names 'S77'"), (Crash(-5.0, "S1"), "at -5.0 ms"), ("junk", "is damaged")])
+def test_an_impossible_action_among_the_events_is_refused(action, why, good, tmp_path):
     kinds, rest = (from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "rest"))
     rest[kinds.index("Acted")] = msgspec.msgpack.encode([action])
-    assert "is damaged: its events" in refused(tmp_path / "run.parquet", forged(good, with_column("rest", *rest)))
+    assert why in refused(tmp_path / "run.parquet", forged(good, with_column("rest", *rest)))
 
 
 def test_a_file_that_creates_thousands_of_servers_is_refused(tmp_path):

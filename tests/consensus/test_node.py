@@ -16,6 +16,7 @@ from raftcore.vocabulary.events import (
     EntriesAppended,
     Event,
     LogTruncated,
+    PreVoteWithdrawn,
     RoleChanged,
     VoteDenied,
     VoteGranted,
@@ -205,3 +206,29 @@ def test_snapshot_is_saved_once() -> None:
     node.step(AppendEntries(2, "S2", 4, 2, (), 4), 1.0)
     stimuli = [RequestVote(3, "S2", 9, 9), SnapshotReady(4, b""), RequestVote(4, "S2", 9, 9)]
     assert [[type(record) for record in node.step(stimulus, 2.0).save] for stimulus in stimuli] == [[HardState], [Checkpoint], [HardState]]
+
+
+def test_a_new_leader_has_sent_its_first_round_and_waits_for_a_heartbeat_interval() -> None:
+    node = new_node()
+    node.step(DeadlineReached(), 1_000.0)
+    ready = node.step(RequestVoteReply(1, "S2", vote_granted=True), 1_020.0)
+    assert ready.deadline_ms == 1_020.0 + FIGURE_2_CONFIG.heartbeat_ms
+    assert node.state.leader_state.round_is_sent
+
+
+def node_in_term_4() -> RaftNode:
+    node = RaftNode("S2", THREE, Config(), lambda: 0.5, Rules(), HardState(4), None, [])
+    node.start(0.0)
+    return node
+
+
+def test_a_withdrawn_pre_vote_names_the_term_that_was_asked_for() -> None:
+    node = node_in_term_4()
+    node.step(DeadlineReached(), 1_000.0)
+    assert PreVoteWithdrawn(1_010.0, "S2", "S1", 5) in node.step(PreVote(5, "S1", 0, 0), 1_010.0).events
+
+
+def test_a_pre_vote_for_the_term_of_a_leader_that_is_heard_is_denied() -> None:
+    node = node_in_term_4()
+    node.step(AppendEntries(4, "S3", 0, 0, (), 0), 10.0)
+    assert VoteDenied(20.0, "S2", "S1", 4, Reason.LEADER_HEARD, pre_vote=True) in node.step(PreVote(4, "S1", 0, 0), 20.0).events

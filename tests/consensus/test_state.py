@@ -180,6 +180,7 @@ def test_new_timeouts_restart_a_leaders_timers() -> None:
     assert me.leader_state
     assert (me.deadline_ms, me.leader_state.transfer) == (1_010.0, LeaderTransfer("S2", 1_410.0))
     assert me.leader_state.quorum_heard_ms == 1_010.0 - 2 * 10
+    assert me.leader_state.check_quorum_from_ms == 1_410.0
 
 
 def test_new_server_has_the_initial_values_of_figure_2() -> None:
@@ -203,3 +204,12 @@ def test_server_that_an_uncommitted_configuration_removes_may_campaign(commit_in
     for me in servers:
         me.commit_to(commit_index)
     assert [me.id for me in servers if me.can_campaign] == campaigning
+
+
+@pytest.mark.parametrize("rounds, later_ms, is_recorded", [(2, 10.0, False), (3, 10.0, True), (2, 11.0, True)])
+def test_a_round_is_skipped_only_if_it_is_close_in_number_and_in_time(rounds: int, later_ms: float, is_recorded: bool) -> None:
+    """Close means within a hundredth of the recorded rounds, which here are 200 in 1,000 ms."""
+    leader_state = LeaderState(0.0, round=700 + rounds)
+    leader_state.sent.extend([(500, 4_000.0), (700, 5_000.0)])
+    leader_state.remember_round(5_000.0 + later_ms)
+    assert len(leader_state.sent) == 2 + is_recorded

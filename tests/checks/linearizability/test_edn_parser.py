@@ -22,7 +22,7 @@ def values(text: str) -> list[Any]:
     "text, value",
     [
         ("nil", None), ("true", True), ("false", False), ("17", 17), ("-3", -3), ("+4N", 4), ("1.5", 1.5), ("2e3", 2000.0), ("1.25M", 1.25),
-        ("##-Inf", -inf), ("0x1F", 31), ("1/2", Symbol("1/2")), ("#object[a.B 0x2a]", (Symbol("a.B"), 42)),
+        ("##-Inf", -inf), ("0x1F", 31), ("0x1FN", 31), ("1/2", Symbol("1/2")), ("#object[a.B 0x2a]", (Symbol("a.B"), 42)),
         (":invoke", Keyword("invoke")), (":a/b.c", Keyword("a/b.c")), ("foo", Symbol("foo")), ("-", Symbol("-")), (r"\\c", "c"),
         (r"\\newline", "\n"),
         ('"a b"', "a b"), (r'"\\n\\t\\"\\\\"', '\n\t"\\'), (r'"\\u00e9"', "é"), (r'"\\ud83d\\ude00"', "😀"), ('"é;#{"', "é;#{"),

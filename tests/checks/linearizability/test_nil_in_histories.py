@@ -6,6 +6,9 @@ from pathlib import Path
 import pytest
 
 from raftcore.checks.linearizability import REGISTER, Verdict, check, read_edn, read_kv
+from raftcore.checks.linearizability.client_history import Operation
+from raftcore.checks.linearizability.models import IMPOSSIBLE, Nil
+from raftcore.vocabulary.commands import Cas
 from raftcore.vocabulary.errors import FileError
 
 
@@ -56,3 +59,25 @@ def test_nil_and_its_text_are_not_confused(tmp_path: Path) -> None:
 def test_the_empty_text_is_compared_as_absent_where_it_is_read_so(tmp_path: Path) -> None:
     history = read_kv(file_of(tmp_path, 'ok cas ["" "a"]; ok cas ["a" ""]; ok read ""'))
     assert check(history, REGISTER).verdict is Verdict.LINEARIZABLE
+
+
+@pytest.mark.parametrize(
+    "held, command, ok, after",
+    [
+        (None, Cas("x", Nil.NIL, "1"), True, "1"),
+        (None, Cas("x", Nil.NIL, "1"), False, IMPOSSIBLE),
+        ("0", Cas("x", Nil.NIL, "1"), True, IMPOSSIBLE),
+        ("0", Cas("x", Nil.NIL, "1"), False, "0"),
+        ("0", Cas("x", "0", Nil.NIL), True, None),
+    ],
+)
+def test_a_step_of_the_model_takes_nil_for_absent(held: str | None, command: Cas, ok: bool, after: object) -> None:
+    assert REGISTER.step(held, Operation("C1", command, 0, 1, ok)) == after
+
+
+@pytest.mark.parametrize("opening, closing", [("[", "]"), ("#{", "}")])
+def test_a_malformed_operation_at_the_edge_of_a_collection_is_shown(tmp_path: Path, opening: str, closing: str) -> None:
+    path = tmp_path / "history.edn"
+    path.write_text(f"\n{opening}{{:process 0, :type :invoke, :f :cas, :value nil}}{closing}", encoding="utf-8")
+    with pytest.raises(FileError, match=r"line 2: .\{:process 0"):
+        read_edn(path)

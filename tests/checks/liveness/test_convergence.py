@@ -3,6 +3,7 @@
 import pytest
 from helpers.recorded_runs import run_of
 from helpers.view_builders import cluster_view, server
+from immutables import Map
 from msgspec.structs import replace
 
 from raftcore import Config
@@ -16,16 +17,17 @@ from raftcore.checks.liveness.convergence import (
     catches_up,
     check_answered,
     check_convergence,
+    check_not_refused,
     convergence_limit_ms,
     makes_progress,
     snapshot_ms,
     still_catches_up,
 )
 from raftcore.trace.fold import apply_event, empty_view
-from raftcore.trace.view import OperationView, ServerView
+from raftcore.trace.view import OperationView, ServerView, SessionView
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.events import SnapshotTaken
+from raftcore.vocabulary.events import Completed, SnapshotTaken
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -154,3 +156,15 @@ def test_received_entries_are_progress_if_a_leader_of_then_or_now_had_more(led_b
 def test_nobody_catches_up_while_all_members_are_down() -> None:
     down = cluster_view(server("S1", 1, alive=False))
     assert not still_catches_up(down, down, Config())
+
+
+@pytest.mark.parametrize(
+    "changes, is_refused",
+    [({}, True), ({"ok": True}, False), ({"latency_ms": 10_000.0}, False), ({"client": "C2"}, False), ({"sequence_num": 5}, False)],
+    ids=["refused", "answered", "the client gave up", "no session", "not applied"],
+)
+def test_an_outcome_that_a_session_stores_must_not_be_unknown(changes: dict[str, object], is_refused: bool) -> None:
+    view = cluster_view(server("S1"), server("S2", last_applied=9, sessions=Map({2: SessionView("C1", 4, 0.0)})))
+    outcome = replace(Completed(900.0, "C1", 4, Set("x", "1"), None, None, 0, 2, 600.0), **changes)
+    refused = NotConverged("refused", "a retry of C1 was refused while its session had the answer to its command 4", ANSWERED)
+    assert check_not_refused(view, outcome, Config()) == (refused if is_refused else None)

@@ -265,3 +265,17 @@ def test_a_change_without_a_step_is_overdue_later_if_a_learner_may_catch_up(conf
     assert is_overdue(NOW_MS - limit_ms)
     assert not is_overdue(NOW_MS - limit_ms + 0.5)
     assert not is_overdue(NOW_MS - limit_ms, commit_index=0)  # the leader must wait until its configuration is committed
+
+
+@pytest.mark.parametrize("early_ms, is_overdue", [(0, True), (1, False)])
+def test_a_slow_clock_delays_the_time_limit_by_what_two_timeouts_take_longer(early_ms: float, is_overdue: bool) -> None:
+    now = view(*(server(name, 1, entries=(Entry(1),), clock_rate=rate) for name, rate in (("S1", 0.25), ("S2", 1), ("S3", 1))))
+    since_ms = NOW_MS - WAIT_MS - 2 * 3 * CONFIG.election_timeout_ms[1] + early_ms
+    assert (found(now, since_ms=since_ms) is not None) is is_overdue
+
+
+@pytest.mark.parametrize("limit_ms, is_overdue", [(WAIT_MS, True), (WAIT_MS - 1, False)])
+def test_a_client_must_outlast_an_election_if_a_server_may_lead_badly(limit_ms: float, is_overdue: bool) -> None:
+    last = replace(GAVE_UP, at_ms=NOW_MS, latency_ms=limit_ms)
+    missing = found(view(member("S3", clock_rate=0.9), completed=(last,)), config=Config(client_limit_ms=limit_ms))
+    assert (missing is not None) is is_overdue

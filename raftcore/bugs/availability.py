@@ -16,6 +16,8 @@ from raftcore.vocabulary.persistent_state import Session
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.sessions import answer_repeated_command
 
+RETRYING_CLIENTS = replace(MANUAL_ELECTIONS, client_sessions=True, client_retry_ms=500.0)
+
 GUARANTEED_LEADER = replace(
     MANUAL_ELECTIONS,
     election_timeout_ms=(1_000.0, 2_000.0),
@@ -136,7 +138,7 @@ AVAILABILITY = (
         seen_in="tests of this project",
         rules=Rules(answer_client_request=ignore_repeated_request),
         trigger=lose_reply,
-        config=replace(MANUAL_ELECTIONS, client_sessions=True, client_retry_ms=500.0),
+        config=RETRYING_CLIENTS,
     ),
     PlantedBug(
         number="44",
@@ -155,7 +157,7 @@ AVAILABILITY = (
         seen_in="tests of this project",
         rules=Rules(answer_repeated_command=refuse_repeated_command),
         trigger=lose_reply,
-        config=replace(MANUAL_ELECTIONS, client_sessions=True, client_retry_ms=500.0),
+        config=RETRYING_CLIENTS,
     ),
     PlantedBug(
         number="47",

@@ -158,7 +158,7 @@ SNAPSHOTS = (
     ),
     PlantedBug(
         number="46",
-        name="Snapshot never sent from the start again",
+        name="Snapshot offset never lowered",
         description="A leader continues with the next chunk of a snapshot, although the follower has restarted and lost the earlier ones.",
         property="Convergence",
         seen_in="tests of this project",

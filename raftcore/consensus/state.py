@@ -291,7 +291,7 @@ class NodeState:
         if self.leader_state is None:
             self.reset_election_timer()
             return
-        self.deadline_ms = now_ms  # the followers' timers run from now, and may not last for an interval and a delay
+        self.deadline_ms = now_ms  # a heartbeat one interval later could arrive after a follower's new timeout
         self.leader_state.check_quorum_from_ms = now_ms + self.max_timeout_ms
         if change := self.leader_state.change:  # the round of catching up begins again
             change.target_index, change.began_ms = self.log.last_index, now_ms

@@ -48,7 +48,7 @@ class LastFaults(FaultInjector):
             cluster.run_for(self.round_ms)
 
     def _healthy_leader(self) -> ServerId:
-        """Heal the cluster, and wait for a leader and its first commit. Raises ConditionNotReached."""
+        """Heal the cluster, wait for a leader, and give it time for its first commit. Raises ConditionNotReached."""
         heal_all(self.cluster)
         self.cluster.run_until(lambda view: view.leader is not None, self.election_wait_ms, LEADERSHIP)
         leader = self.latest_leader()

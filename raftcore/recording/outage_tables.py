@@ -81,7 +81,7 @@ def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
     positions = rows.where(ev.ProgressChanged)
     positions = positions[np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))]
     is_sending = rows.codes("what")[positions] == rows.words("what").index(SNAPSHOT.value)
-    positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])
+    positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])  # and the next event about the same follower
     return list(zip(positions.tolist(), decode_events(ev.ProgressChanged, rows.table, positions, {}), strict=True))
 
 

@@ -15,6 +15,7 @@ from raftcore.checks.liveness.convergence import (
 from raftcore.checks.liveness.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.cluster.cluster import Cluster
 from raftcore.fuzz.availability import NOT_APPLICABLE, LivenessResult, check_clients_answered, check_retry_answered, check_while_connected
+from raftcore.fuzz.operator_requests import check_requests_carried_out
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.actions import FlipBit
 from raftcore.vocabulary.basic_types import ServerId
@@ -76,7 +77,9 @@ def check_after_heal(cluster: Cluster) -> LivenessResult:
     result = _check_stable_convergence(cluster)
     if result.checked and result.not_live is None:
         answered = check_clients_answered(cluster, lambda _: "all faults were healed")
-        not_live = answered.not_live or (check_retry_answered(cluster) if answered.checked else None)
+        not_live = answered.not_live
+        if answered.checked and not_live is None:
+            not_live = check_retry_answered(cluster) or check_requests_carried_out(cluster)
         result = LivenessResult(result.checked + answered.checked, not_live)
     has_guarantee = has_reliable_network(cluster.config) and not has_disruptive_server(cluster.view, cluster.config)
     return NOT_APPLICABLE if result.not_live and not has_guarantee else result

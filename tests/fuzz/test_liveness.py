@@ -17,17 +17,10 @@ from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Append, Cas, ReadMode
 from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest
 from raftcore.vocabulary.reasons import Reason
+from tests.helpers.led_clusters import led
 
 REFUSING = Rules(answer_client_request=refuse_everything, answer_read=refuse_everything)
 ONLY_PARTIAL_PARTITIONS = FaultMix(**dict.fromkeys(FaultMix.__struct_fields__, 0) | {"commands": 1, "partial_partitions": 1})
-
-
-def led(size: int = 5, seed: int = 4, config: Config | None = None, rules: Rules | None = None) -> Cluster:
-    """A cluster that has had a leader for a while."""
-    cluster = Cluster(size, seed, config or Config(), rules)
-    cluster.run_until(lambda view: view.leader is not None)
-    cluster.run_for(500)
-    return cluster
 
 
 def connect_by_bridge_only(cluster: Cluster) -> tuple[str, str]:

@@ -2,16 +2,10 @@
 
 import pytest
 
-from raftcore import Cluster, Config, Rules
+from raftcore import Config, Rules
 from raftcore.bugs.availability import ignore_repeated_request, refuse_repeated_command
 from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
-
-
-def led(size: int = 5, config: Config | None = None, rules: Rules | None = None) -> Cluster:
-    cluster = Cluster(size, 4, config or Config(), rules)
-    cluster.run_until(lambda view: view.leader is not None)
-    cluster.run_for(500)
-    return cluster
+from tests.helpers.led_clusters import led
 
 
 @pytest.mark.parametrize("config", [Config(), Config(client_retry_ms=60), Config(delay_ms=(55, 65)), Config(client_limit_ms=1e9)])
@@ -35,7 +29,7 @@ def test_a_retry_must_not_be_refused_while_its_session_lasts() -> None:
 
 
 def test_a_retry_may_be_refused_after_its_session_has_expired() -> None:
-    cluster = led(3, Config(session_timeout_ms=2_000, client_retry_ms=3_000))
+    cluster = led(3, config=Config(session_timeout_ms=2_000, client_retry_ms=3_000))
     assert why_not_live_after_heal(cluster) is None
     last = cluster.view.completed[-1]
     assert last.ok is None

@@ -1,0 +1,99 @@
+"""Checks that a healthy cluster does what an operator asks: it takes a snapshot, changes its membership and transfers leadership.
+
+A rule that ignores such requests breaks no invariant, and clients do not notice it. Only a run that replaces one of the rules for a request
+makes that request, so that other runs stay short, and contain no change of membership or leader that their faults exclude.
+"""
+
+from collections.abc import Callable, Iterator
+
+from msgspec import Struct
+
+from raftcore.checks.liveness.convergence import ANSWERED, NotConverged, check_convergence, convergence_limit_ms
+from raftcore.cluster.cluster import Cluster
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.custom_rule import SERVER_CLASS
+from raftcore.vocabulary.errors import ControlError
+
+ATTEMPTS = 3
+"""How often a request is made. A message that was delayed before the heal may still depose the leader that works on it."""
+
+
+class Request(Struct, frozen=True):
+    """What an operator asks for. what: the words after "a request to"."""
+
+    what: str
+    make: Callable[[], object]
+    is_done: Callable[[ClusterView], bool]
+
+
+def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
+    """Make each request for which a rule is custom, in a cluster that has converged and has no faults. None if all are carried out."""
+    custom = {it.rule for it in cluster.scenario.rules}
+    for kind, requests, rules in _KINDS:
+        leader = cluster.view.leader
+        if leader is None or custom.isdisjoint({SERVER_CLASS, *rules}):
+            continue
+        for request in requests(cluster, cluster.view.servers[leader]):
+            if why := _why_not_done(cluster, request):
+                return NotConverged(kind, f"all faults were healed, but {ATTEMPTS} requests to {request.what} {why}", ANSWERED)
+    return None
+
+
+def _why_not_done(cluster: Cluster, request: Request) -> str:
+    """Make the request until it is carried out, and the cluster has converged again. Returns "" then."""
+    why = ""
+    for _ in range(ATTEMPTS):
+        try:
+            request.make()
+            why = "had no effect"
+        except ControlError as refusal:
+            why = f"were refused: {refusal}"
+        end_ms = cluster.now_ms + convergence_limit_ms(cluster.config)
+        while cluster.now_ms < end_ms:
+            cluster.run_for(cluster.config.heartbeat_ms)
+            if request.is_done(cluster.view) and check_convergence(cluster.view) is None:
+                return ""
+    return "" if request.is_done(cluster.view) else why
+
+
+def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
+    """The leader takes a snapshot of all that it has applied (§7)."""
+
+    def is_taken(view: ClusterView) -> bool:
+        return max((it.last_included_index for it in view.servers[leader.id].snapshots), default=0) >= leader.last_applied
+
+    yield Request(f"take a snapshot on {leader.id}", lambda: cluster.take_snapshot(leader.id), is_taken)
+
+
+def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
+    """One follower becomes a learner and a voter again, in single steps (thesis 4.1). Then all do, through joint configurations (§6)."""
+    now = leader.configuration
+
+    def change_to(voters: list[ServerId]) -> Request:
+        return Request(
+            f"change the voters to {', '.join(voters)}",
+            lambda: cluster.change_membership(voters, set(now.members) - set(voters)),
+            lambda view: set(view.configuration.all_voters) == set(voters),
+        )
+
+    if all(cluster.view.servers[name].alive for name in now.voters):  # a server whose log was corrupted can't catch up
+        followers = [name for name in now.voters if name != leader.id]
+        for demoted in (followers[:1], followers)[: len(followers)]:
+            yield change_to([name for name in now.voters if name not in demoted])
+            yield change_to(list(now.voters))
+
+
+def _transfers(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
+    """The leader transfers its leadership to another running voter, if there is one (thesis 3.10)."""
+    target = next((name for name in leader.configuration.voters if name != leader.id and cluster.view.servers[name].alive), None)
+    if target:
+        yield Request(f"transfer leadership to {target}", lambda: cluster.transfer_leadership(target), lambda view: view.leader == target)
+
+
+_KINDS = (
+    ("no snapshot", _snapshots, ("take_snapshot",)),
+    ("no membership change", _membership_changes, ("why_no_change", "advance_change", "is_removed")),
+    ("no transfer", _transfers, ("advance_transfer", "answer_timeout_now", "hears_leader")),
+)
+"""The kind of failure, the requests, and the rules that carry them out."""

@@ -1,0 +1,92 @@
+"""After a heal, a cluster with custom rules must still take snapshots, change its membership and transfer leadership."""
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from raftcore import Cluster, Config, Rules
+from raftcore.consensus import election, membership_change, snapshotting
+from raftcore.consensus.state import NodeState
+from raftcore.fuzz.hunt import hunt
+from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
+from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
+from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import TimeoutNow
+from tests.helpers.led_clusters import led
+
+
+def as_custom(rule: Callable[..., Any]) -> Callable[..., Any]:
+    def mine(*arguments: Any) -> Any:
+        return rule(*arguments)
+
+    return mine
+
+
+CORRECT = Rules(
+    why_no_change=as_custom(membership_change.why_no_change),
+    answer_timeout_now=as_custom(election.answer_timeout_now),
+    take_snapshot=as_custom(snapshotting.take_snapshot),
+)
+
+
+def refuse_joint_changes(me: NodeState, wanted: Configuration) -> str:
+    return "too many" if len(set(wanted.voters) ^ set(me.configuration.voters)) > 1 else membership_change.why_no_change(me, wanted)
+
+
+def never_promote(me: NodeState) -> None:
+    change = me.leader_state.change if me.leader_state else None
+    if change and set(change.wanted.voters) - set(me.configuration.all_voters):
+        membership_change.end_change(me, "too slow")
+    else:
+        membership_change.advance_change(me)
+
+
+def ignore_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
+    return False
+
+
+def requests_in(cluster: Cluster) -> list[type]:
+    return [type(it) for it in cluster.scenario.actions if isinstance(it, TakeSnapshot | ChangeMembership | TransferLeadership)]
+
+
+@pytest.mark.parametrize(
+    "rules, expected",
+    [
+        (Rules(take_snapshot=lambda *_: None), r"take a snapshot on S\d had no effect"),
+        (Rules(why_no_change=lambda *_: "never"), r"change the voters to S\d, S\d were refused: never"),
+        (Rules(why_no_change=refuse_joint_changes), r"change the voters to S\d were refused: too many"),
+        (Rules(advance_change=never_promote), "change the voters to S1, S2, S3 had no effect"),
+        (Rules(answer_timeout_now=ignore_timeout_now), r"transfer leadership to S\d had no effect"),
+        (Rules(advance_transfer=lambda _: None), r"transfer leadership to S\d were refused: .* already transferring .*"),
+    ],
+)
+def test_a_request_that_is_never_carried_out_is_reported(rules: Rules, expected: str) -> None:
+    not_live = why_not_live_after_heal(led(3, rules=rules))
+    assert not_live is not None
+    assert re.fullmatch(f"all faults were healed, but 3 requests to {expected}", not_live.sentence)
+
+
+@pytest.mark.parametrize("config", [Config(), FIGURE_2, replace(FIGURE_2, delay_ms=(20.0, 30.0))])
+@pytest.mark.parametrize("size, changes, transfers", [(1, 0, 0), (2, 2, 1), (5, 4, 1)])
+def test_correct_rules_carry_out_each_request_at_once(config: Config, size: int, changes: int, transfers: int) -> None:
+    cluster = led(size, config=config, rules=CORRECT)
+    assert why_not_live_after_heal(cluster) is None
+    assert requests_in(cluster) == [TakeSnapshot] + [ChangeMembership] * changes + [TransferLeadership] * transfers
+    assert len(cluster.view.configuration.voters) == size
+
+
+def test_only_requests_with_a_custom_rule_are_made() -> None:
+    cluster = led(3, rules=Rules(take_snapshot=CORRECT.take_snapshot))
+    assert why_not_live_after_heal(cluster) is None
+    assert requests_in(cluster) == [TakeSnapshot]
+
+
+def test_hunt_finds_and_shrinks_a_rule_that_ignores_timeout_now() -> None:
+    found = hunt(Rules(answer_timeout_now=ignore_timeout_now), "commands", seeds=1, cores=1, size=3, config=Config())
+    assert found is not None
+    assert found.violation.property == "Answered"
+    assert "transfer leadership" in found.violation.sentence

@@ -188,6 +188,7 @@ UNMADE: dict[str, tuple[Callable[[], object], type[RaftLabError], str]] = {
     "a rulebook with functions": (lambda: Rulebook(by_server={"S1": len}), ConfigError, "must be tables by server"),
     "a server class that is none": (lambda: Rulebook(server=int), ConfigError, "must be a subclass of Server"),
     "no time for a rule": (lambda: Rulebook(timeout_s=0), ConfigError, "timeout_s=0 must be a number of seconds above 0"),
+    "a reference that is no table": (lambda: Cluster(1).fork(reference=0), ConfigError, "must be one table"),
     "rules without names": (lambda: Rulebook(functions=[len]), ConfigError, "must be functions by name"),
     "no rules by name": (lambda: Cluster(3, rules={"S1": len}), ConfigError, r"must be one table, Rules\(…\), or tables by server"),
     "longer timeout first": (lambda: Config(election_timeout_ms=(300, 150)), ConfigError, r"longer time first; .*\(150, 300\)"),

@@ -118,8 +118,9 @@ class Cluster:
         at_ms = check_time("fork at", at_ms)
         if at_ms > self.now_ms:
             raise ConfigError(f"can't fork at {at_ms:,g} ms: it is {self.now_ms:,g} ms, and only the past can be forked")
+        reference = self._rules.reference if reference is None else reference
         with self._lock:  # another thread may act, and swap the rules
-            rules = replace(self._rules, functions=self._world.rules.functions, reference=reference or self._rules.reference)
+            rules = replace(self._rules, functions=self._world.rules.functions, reference=reference)
             given = [one.in_fork(at_ms, place in without) for place, one in enumerate(self.given_actions) if one.given_ms <= at_ms]
         fork = self.from_scenario(self._world.scenario, rules, self._trace is not None, self.checks)
         fork._simulation.repeat(given)  # noqa: SLF001  of the same class
@@ -206,7 +207,7 @@ class Cluster:
     def scenario(self) -> Scenario:
         """Configuration, seed and the actions so far, which repeat this run."""
         with self._lock:
-            return replace(self._world.scenario, actions=tuple(self._simulation.actions))
+            return replace(self._world.scenario, actions=self._world.rules.as_taken(self._simulation.actions))
 
     @property
     def given_actions(self) -> Sequence[GivenAction]:

@@ -4,8 +4,9 @@ The run may come from a file that somebody else wrote. So its values are written
 accepts (CustomRule), or in comments of printable characters; rules of other packages are not imported unless they are trusted.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from importlib import import_module
+from inspect import signature
 from itertools import chain, count
 from operator import attrgetter
 from typing import Any, TypeAlias
@@ -13,6 +14,7 @@ from typing import Any, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
+from raftcore.consensus.rule_table import Rules
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions as act
@@ -85,9 +87,18 @@ def is_definition_of(rule: CustomRule, found: object) -> bool:
     return callable(found) and (getattr(found, "__module__", None), getattr(found, "__qualname__", None)) == (rule.module, rule.name)
 
 
+def is_written_as_rule(rule: CustomRule, function: Callable[..., Any]) -> bool:
+    """Whether its first parameter has the type of that of Raft's own rule. Other functions of this package may fork or end the process."""
+    return rule.rule not in Rules.__struct_fields__ or _first_type(function) == _first_type(getattr(Rules(), rule.rule))
+
+
+def _first_type(function: Callable[..., Any]) -> object:
+    return next((parameter.annotation for parameter in signature(function).parameters.values()), None)
+
+
 def _is_defined_in_package(rule: CustomRule) -> bool:
     try:
-        return rule.is_builtin and is_definition_of(rule, resolve_rule(rule))
+        return rule.is_builtin and is_definition_of(rule, found := resolve_rule(rule)) and is_written_as_rule(rule, found)
     except (ImportError, AttributeError, ValueError):
         return False
 

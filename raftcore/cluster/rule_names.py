@@ -1,13 +1,13 @@
 """Converts custom rules to names and back: a scenario contains names, and a run functions.
 
-A scenario file may come from anybody, so only functions of this package are imported by name.
+A scenario file may come from anybody, so only rules of this package are imported by name.
 """
 
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from typing import Any
 
-from raftcore.cluster.codegen import RuleNames, is_definition_of, resolve_rule, rules_code
+from raftcore.cluster.codegen import RuleNames, is_definition_of, is_written_as_rule, resolve_rule, rules_code
 from raftcore.consensus.rule_table import Rules
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
@@ -39,6 +39,8 @@ def import_rule(name: CustomRule) -> Any:
         raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not a subclass of Server; {_ADVICE}")
     if not is_definition_of(name, found) or (name.rule != SERVER_CLASS and isinstance(found, type)):
         raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not a function defined there; {_ADVICE}")
+    if not is_written_as_rule(name, found):
+        raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not such a rule; {_ADVICE}")
     return found
 
 

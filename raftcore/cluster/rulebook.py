@@ -14,6 +14,7 @@ from raftcore.consensus.custom_rules.errors import rule_title
 from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.rule_table import Rules
 from raftcore.server import Server
+from raftcore.vocabulary.actions import Action, SwapRules
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import SERVER_CLASS, CustomRule
 from raftcore.vocabulary.errors import ConfigError
@@ -175,6 +176,16 @@ class Rulebook(Struct, frozen=True):
             check_place(name)
         refuse_foreign([name for name in names if name.function not in self.functions], swapped=True)
         return Rules(**{name.rule: self.functions.get(name.function) or import_rule(name) for name in names})
+
+    def as_taken(self, actions: Iterable[Action]) -> tuple[Action, ...]:
+        """These actions, in which a name is not importable if another function took its place. Else copied code would import it."""
+        if not self.functions:
+            return tuple(actions)
+        return tuple(replace(it, rules=tuple(map(self._as_used, it.rules))) if type(it) is SwapRules else it for it in actions)
+
+    def _as_used(self, name: CustomRule) -> CustomRule:
+        used = self.functions.get(name.function)
+        return name if used is None or name_rule(None, name.rule, used).function == name.function else replace(name, importable=False)
 
 
 CORRECT = Rulebook()

@@ -1,7 +1,6 @@
 """A scenario: configuration, seed and actions. The same scenario produces the same trace, byte for byte."""
 
 from collections.abc import Mapping
-from functools import reduce
 from pathlib import Path
 
 import msgspec
@@ -17,7 +16,16 @@ from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, 
 from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly, short_repr, shortened
 from raftcore.vocabulary.scalars import as_float, as_int
-from raftcore.vocabulary.validation import ACTION_TYPES, changed_config, check_action, check_path, is_valid_name, names_in_action
+from raftcore.vocabulary.validation import (
+    ACTION_TYPES,
+    TIMING,
+    changed_config,
+    check_action,
+    check_path,
+    given_fields,
+    is_valid_name,
+    names_in_action,
+)
 
 MAX_SERVERS = 9
 LONGEST_SEED = 256  # bits
@@ -74,8 +82,9 @@ class Scenario(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid
     @property
     def latest_config(self) -> Config:
         """The configuration after all actions."""
-        changes = (action for action in self.actions if isinstance(action, SetConfig))
-        return reduce(changed_config, changes, self.config)
+        changes = (given_fields(action, TIMING) for action in self.actions if isinstance(action, SetConfig))
+        latest = {name: value for change in changes for name, value in change.items()}
+        return replace(self.config, **latest) if latest else self.config
 
     # ---- files
 
@@ -127,7 +136,7 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
     Actions must be in order of time and name only servers that exist by then.
     """
     servers, at_ms, sound = {f"S{number}" for number in range(1, scenario.size + 1)}, 0.0, []
-    config = scenario.config
+    config = replace(scenario.config, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=())  # else each SetConfig checks them again
     for number, asked in enumerate(scenario.actions, 1):
         try:
             action = check_action(asked)

@@ -231,6 +231,35 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
             exec(text + "\n" + text.partition("def ")[2].partition("(")[0] + "()" * (what == "test"), {})
 
 
+@pytest.mark.parametrize(
+    "function", ["raftcore.grading.submissions.grading_process:_work", "raftcore.grading.submissions.isolation:isolate"]
+)
+def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(function: str) -> None:
+    """These would close the standard streams of the process, limit its processor time, and fork it."""
+    scenario = sent(function)
+    with pytest.raises(UnknownRulesError, match="which is not such a rule"):
+        Cluster.from_scenario(scenario)
+    assert "from raftcore.grading" not in as_code(scenario, 0.0)
+
+
+@pytest.mark.usefixtures("strangers")
+def test_copied_code_does_not_import_a_swapped_rule_that_the_user_replaced() -> None:
+    scenario = Scenario(size=3, seed=1, actions=(act.SwapRules(0.0, sent("sent_along:vote").rules),))
+    cluster = Cluster.from_scenario(scenario, Rulebook(functions={"sent_along:vote": refuse_all}))
+    for text in (cluster.as_code(), cluster.as_test(), share.run_as_code(cluster.recording, 0.0, "code")):
+        assert "from sent_along" not in text
+
+
+def test_quantiles_are_not_checked_again_for_each_action(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A file of one megabyte would take minutes to load."""
+    changes = tuple(act.SetConfig(0.0, heartbeat_ms=float(ms)) for ms in range(1, 21))
+    text = Scenario(size=3, seed=1, config=Config(late_replies_ms=(0.0,) * 100), actions=changes).to_json()
+    checked: list[float] = []
+    monkeypatch.setattr("raftcore.vocabulary.config._as_quantiles", lambda values: checked.extend(values) or values)
+    assert Scenario.from_json(text).latest_config.heartbeat_ms == 20
+    assert len(checked) <= 200
+
+
 STATEMENTS = [
     "math import floor\nprint('PWNED')\nfrom math:floor",
     "a:b\nprint('PWNED')",

@@ -65,31 +65,38 @@ def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
             continue
         if (ended := running.pop(event.server, None)) is not None:
             ended |= {
-                "outcome": _outcome(event),
+                "outcome": _outcome(event, ended["term"]),
                 "ended_at_ms": event.at_ms,
                 "duration_ms": event.at_ms - ended["started_at_ms"],
             }
         if type(event) is ev.PreVoteStarted:
             running[event.server] = {
-                "server": event.server, "term": event.term, "started_at_ms": event.at_ms, "granted": 0, "denied": 0, "outcome": "running",
+                "server": event.server, "term": event.term, "started_at_ms": event.at_ms, "outcome": "running",
+                "granted": 0, "denied_by": set(),
             }  # fmt: skip
             rounds.append(running[event.server])
-    return rows_to_frame(PRE_VOTES, rounds)
+    return rows_to_frame(PRE_VOTES, [round_ | {"denied": len(round_["denied_by"])} for round_ in rounds])
 
 
 def _count(round_: dict[str, Any] | None, event: ev.VoteCounted | ev.VoteDenied) -> None:
     """Count a pre-vote that was granted or denied in this round."""
-    if round_ is not None and event.pre_vote and event.term == round_["term"]:
-        round_["granted" if type(event) is ev.VoteCounted else "denied"] += 1
+    if round_ is None or not event.pre_vote or event.term != round_["term"]:
+        return
+    if type(event) is ev.VoteCounted:
+        round_["granted"] += 1
+    else:
+        round_["denied_by"].add(event.server)  # a server refuses each copy of a duplicated request
 
 
-def _outcome(event: Any) -> str:
-    """The outcome of a round, by the next event of its server."""
+def _outcome(event: Any, term: Term) -> str:
+    """The outcome of a round for this term, by the next event of its server."""
     match event:
         case ev.PreVoteStarted():
             return "asked again"
         case ev.PreVoteWithdrawn():
             return "withdrew"
+        case ev.RoleChanged() if event.term < term:  # it asked as a candidate, and that election is decided after all
+            return "won the previous election" if event.role is LEADER else "heard a leader"
         case ev.RoleChanged():
             return "stood for election" if event.role is CANDIDATE else "later term"
         case ev.LeaderRecognized():

@@ -145,15 +145,21 @@ CAUSES = (
     "majority down", "majority in a later term", "majority's disks stuck", "majority waits for a snapshot", "links cut", "links too slow",
 )  # fmt: skip
 
+PRE_VOTE_OUTCOMES = (
+    "stood for election", "asked again", "withdrew", "heard a leader", "won the previous election", "later term", "crashed", "halted",
+    "running",
+)  # fmt: skip
+
 PRE_VOTES: Columns = {
     "server": Column(TEXT, "the server that asked for pre-votes"),
     "term": Column(COUNT, "the term of the election that it wants to start"),
     "started_at_ms": Column(TIME, "when it asked"),
     "granted": Column(COUNT, "the number of pre-votes received, including its own"),
-    "denied": Column(COUNT, "the number of refusals"),
+    "denied": Column(COUNT, "the number of servers that refused"),
     "outcome": category(
-        "stood for election, asked again, withdrew, heard a leader, later term, crashed, halted, or running when the recording ends",
-        ("stood for election", "asked again", "withdrew", "heard a leader", "later term", "crashed", "halted", "running"),
+        "stood for election, asked again, withdrew, heard a leader, won the previous election, later term, crashed, halted, "
+        "or running when the recording ends",
+        PRE_VOTE_OUTCOMES,
     ),
     "ended_at_ms": Column(TIME, "when the round ended"),
     "duration_ms": Column(TIME, "the duration of the round"),

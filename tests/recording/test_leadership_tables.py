@@ -28,7 +28,7 @@ def test_pre_vote_rounds_equal_the_trace(seed: int) -> None:
     table = cluster.recording.pre_votes
     started = [(event.server, event.term, event.at_ms) for event in cluster.trace if isinstance(event, ev.PreVoteStarted)]
     assert plain(table[["server", "term", "started_at_ms"]]) == started
-    granted, denied = defaultdict(int), defaultdict(int)
+    granted, denied = defaultdict(int), defaultdict(set)
     latest: dict[str, int] = {}
     numbers = itertools.count()  # a server that restarts at once may ask twice in one instant
     for event in cluster.trace:
@@ -39,9 +39,10 @@ def test_pre_vote_rounds_equal_the_trace(seed: int) -> None:
         elif isinstance(event, ev.VoteDenied) and event.pre_vote and event.candidate in latest:
             row = latest[event.candidate]
             ended_ms = table["ended_at_ms"][row]
-            denied[row] += event.term == started[row][1] and not event.at_ms > ended_ms
+            if event.term == started[row][1] and not event.at_ms > ended_ms:
+                denied[row].add(event.server)
     assert table["granted"].tolist() == [granted[row] for row in range(len(table))]
-    assert table["denied"].tolist() == [denied[row] for row in range(len(table))]
+    assert table["denied"].tolist() == [len(denied[row]) for row in range(len(table))]
 
 
 @every_run
@@ -60,6 +61,32 @@ def test_every_candidate_had_a_pre_vote_round_or_a_forced_timeout(seed: int) -> 
 def test_every_outcome_of_a_pre_vote_round_occurs() -> None:
     outcomes = pd.concat([run_of(seed).recording.pre_votes for seed in range(16)])["outcome"]
     assert {"stood for election", "asked again", "heard a leader", "later term", "crashed"} <= set(outcomes)
+
+
+@pytest.mark.parametrize("winner, outcome", [("S1", "won the previous election"), ("S2", "heard a leader")])
+def test_a_candidates_pre_vote_round_ends_when_its_election_is_decided(winner: str, outcome: str) -> None:
+    cluster = Cluster(size=3, seed=1, config=Config(delay_ms=(10, 10), leader_guard=False))
+    cluster.set_timers({"S1": 3, winner: 2})
+    cluster.cut("S1", "S2")
+    cluster.run_until(lambda view: view.servers["S1"].role is Role.CANDIDATE)
+    cluster.heal()
+    cluster.run_for(15)
+    cluster.time_out("S1")
+    cluster.run_for(100)
+    assert (cluster.leader, cluster.view.servers["S1"].current_term) == (winner, 1)
+    assert plain(cluster.recording.pre_votes[["server", "term", "outcome"]])[-1] == ("S1", 2, outcome)
+
+
+def test_a_server_that_refuses_a_duplicated_request_counts_once() -> None:
+    cluster = Cluster(size=3, seed=1)
+    leader = cluster.run_until_elected()
+    cluster.run_for(200)
+    asking, other = (server for server in cluster.server_ids if server != leader)
+    cluster.link(leader, asking, up=False)
+    cluster.link(asking, other, duplication=1)
+    cluster.time_out(asking)
+    cluster.run_for(100)
+    assert plain(cluster.recording.pre_votes[["server", "granted", "denied"]])[-1] == (asking, 1, 2)
 
 
 # ---- elections

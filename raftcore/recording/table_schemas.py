@@ -199,7 +199,7 @@ OUTAGES: Columns = {
     "duration_ms": Column(TIME, "the duration"),
     "leader": Column(TEXT, "the leader before"),
     "next_leader": Column(TEXT, "the leader after"),
-    "cause": category("the start of the run, the leader, a majority that was down, in a later term or far behind, disks, or links", CAUSES),
+    "cause": category("the start, the leader, a majority (down, in a later term, or receiving a snapshot), disks, or links", CAUSES),
 }
 
 VIOLATIONS: Columns = {

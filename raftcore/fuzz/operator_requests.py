@@ -5,11 +5,13 @@ makes that request, so that other runs stay short, and contain no change of memb
 """
 
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 
 from msgspec import Struct
 
 from raftcore.checks.liveness.convergence import ANSWERED, NotConverged, check_convergence, convergence_limit_ms
 from raftcore.cluster.cluster import Cluster
+from raftcore.fuzz.availability import check_clients_answered
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
@@ -37,6 +39,25 @@ def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
         for request in requests(cluster, cluster.view.servers[leader]):
             if why := _why_not_done(cluster, request):
                 return NotConverged(kind, f"all faults were healed, but {ATTEMPTS} requests to {request.what} {why}", ANSWERED)
+    return None if custom.isdisjoint({SERVER_CLASS, "advance_transfer", "answer_client_request"}) else _check_failed_transfers(cluster)
+
+
+def _check_failed_transfers(cluster: Cluster) -> NotConverged | None:
+    """Crash a follower for good and transfer leadership to it. The leader must give up and answer clients again (thesis 3.10).
+
+    Random runs seldom end with such a leader, since the next election ends the transfer too.
+    """
+    view = cluster.view
+    voters = view.configuration.voters
+    if view.leader is None or len(voters) < 3 or not all(view.servers[name].alive for name in voters):
+        return None
+    target = next(name for name in voters if name != view.leader)
+    cluster.crash(target)
+    for _ in range(2):  # the target's log is complete the first time, and lacks the probes the second time
+        with suppress(ControlError):
+            cluster.transfer_leadership(target)
+        if not_live := check_clients_answered(cluster, lambda _: f"a transfer to {target}, which is down, must end").not_live:
+            return not_live
     return None
 
 

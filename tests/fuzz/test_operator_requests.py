@@ -1,35 +1,27 @@
 """After a heal, a cluster with custom rules must still take snapshots, change its membership and transfer leadership."""
 
 import re
-from collections.abc import Callable
-from typing import Any
+from functools import partial
 
 import pytest
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules
-from raftcore.consensus import election, membership_change, snapshotting
+from raftcore.consensus import election, membership_change, replication, snapshotting, transfer
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.hunt import hunt
 from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import TimeoutNow
+from raftcore.vocabulary.messages import ClientReply, ClientRequest, TimeoutNow
+from raftcore.vocabulary.reasons import Reason
 from tests.helpers.led_clusters import led
 
-
-def as_custom(rule: Callable[..., Any]) -> Callable[..., Any]:
-    def mine(*arguments: Any) -> Any:
-        return rule(*arguments)
-
-    return mine
-
-
 CORRECT = Rules(
-    why_no_change=as_custom(membership_change.why_no_change),
-    answer_timeout_now=as_custom(election.answer_timeout_now),
-    take_snapshot=as_custom(snapshotting.take_snapshot),
+    why_no_change=partial(membership_change.why_no_change),
+    answer_timeout_now=partial(election.answer_timeout_now),
+    take_snapshot=partial(snapshotting.take_snapshot),
 )
 
 
@@ -47,6 +39,18 @@ def never_promote(me: NodeState) -> None:
 
 def ignore_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
     return False
+
+
+def refuse_after_timeout_now(me: NodeState, request: ClientRequest) -> ClientReply | None:
+    if me.leader_state and me.leader_state.transferred:
+        return ClientReply(request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.TRANSFERRING)
+    return replication.answer_client_request(me, request)
+
+
+def wait_for_the_target(me: NodeState) -> None:
+    current = me.leader_state.transfer if me.leader_state else None
+    if current and me.progress[current.target].match_index == me.log.last_index:
+        transfer.advance_transfer(me)
 
 
 def requests_in(cluster: Cluster) -> list[type]:
@@ -77,6 +81,21 @@ def test_correct_rules_carry_out_each_request_at_once(config: Config, size: int,
     assert why_not_live_after_heal(cluster) is None
     assert requests_in(cluster) == [TakeSnapshot] + [ChangeMembership] * changes + [TransferLeadership] * transfers
     assert len(cluster.view.configuration.voters) == size
+
+
+@pytest.mark.parametrize("rules", [Rules(answer_client_request=refuse_after_timeout_now), Rules(advance_transfer=wait_for_the_target)])
+def test_a_leader_that_refuses_commands_after_a_failed_transfer_is_reported(rules: Rules) -> None:
+    not_live = why_not_live_after_heal(led(3, rules=rules))
+    assert not_live is not None
+    assert re.search(r"no answer to SET .* although a transfer to S\d, which is down, must end", not_live.sentence)
+
+
+@pytest.mark.parametrize("config", [Config(), FIGURE_2])
+@pytest.mark.parametrize("size, transfers", [(1, 0), (2, 0), (3, 2)])
+def test_correct_rules_answer_after_a_failed_transfer(config: Config, size: int, transfers: int) -> None:
+    cluster = led(size, config=config, rules=Rules(answer_client_request=partial(replication.answer_client_request)))
+    assert why_not_live_after_heal(cluster) is None
+    assert requests_in(cluster) == [TransferLeadership] * transfers
 
 
 def test_only_requests_with_a_custom_rule_are_made() -> None:

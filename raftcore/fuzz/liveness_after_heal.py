@@ -82,7 +82,7 @@ def check_after_heal(cluster: Cluster) -> LivenessResult:
             not_live = check_retry_answered(cluster) or check_requests_carried_out(cluster)
         result = LivenessResult(result.checked + answered.checked, not_live)
     has_guarantee = has_reliable_network(cluster.config) and not has_disruptive_server(cluster.view, cluster.config)
-    return NOT_APPLICABLE if result.not_live and not has_guarantee else result
+    return result if has_guarantee else NOT_APPLICABLE  # a check that can't fail was not exercised
 
 
 def _check_stable_convergence(cluster: Cluster) -> LivenessResult:

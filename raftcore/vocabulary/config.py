@@ -47,7 +47,8 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
         Leases need it as well: without it, ReadMode.LEASE works as ReadMode.READ_INDEX.
         Safety needs none of pre_vote, check_quorum and leader_guard. Availability does: with one of them off, a leader and answers are
         guaranteed only while all links work, since a server behind a cut link may depose one leader after another, or lead unheard.
-        With neither pre_vote nor leader_guard, a removed server that still runs can do the same (thesis 4.2.3).
+        With neither pre_vote nor leader_guard, a removed server that still runs can do the same (thesis 4.2.3). The guard alone
+        prevents that only if a heartbeat interval and a round trip together are shorter than the shortest election timeout.
     snapshot_every: entries that a server applies between two snapshots (§7); 0: only on request.
     snapshot_chunk_bytes: size of the snapshot chunk in one InstallSnapshot.
     reads: how reads are answered that do not specify it (thesis ch. 6).

@@ -368,3 +368,18 @@ def test_hunt_finds_a_membership_change_that_never_ends() -> None:
     found = hunt(Rules(advance_change=take_no_step), faults, seeds=5, cores=1, on_progress=silent)
     assert found is not None
     assert "has neither completed nor given up the membership change" in found.violation.sentence
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_the_guard_of_a_leader_with_rare_heartbeats_need_not_stop_a_removed_server(seed: int) -> None:
+    cluster = led(3, seed, Config(pre_vote=False, heartbeat_ms=120, delay_ms=(40, 40)))
+    removed = next(name for name in cluster.server_ids if name != cluster.leader)
+    cluster.isolate(removed)
+    cluster.remove_server(removed)
+    cluster.run_for(1_000)
+    assert check_after_heal(cluster) == NOT_APPLICABLE
+
+
+def test_liveness_is_not_exercised_where_a_failure_would_not_count() -> None:
+    assert check_after_heal(led(3)).checked == ("Convergence", "Answered")
+    assert check_after_heal(led(3, config=Config(loss=0.01))).checked == ()

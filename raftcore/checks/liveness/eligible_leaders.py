@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from msgspec.structs import replace
 
 from raftcore.checks.explain.connectivity import is_running
-from raftcore.checks.explain.timing import timeouts_differ, timing_problem
+from raftcore.checks.explain.timing import broadcast_ms, timeouts_differ, timing_problem
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.config import Config
@@ -78,10 +78,14 @@ def all_healthy(view: ClusterView, config: Config) -> bool:
 
 
 def has_disruptive_server(view: ClusterView, config: Config) -> bool:
-    """Whether a removed server is running that can disturb the others (thesis 4.2.3)."""
+    """Whether a removed server is running that can disturb the others (thesis 4.2.3).
+
+    A leader's own guard lasts for the shortest election timeout after it sent a heartbeat that a majority has answered.
+    """
     members = view.configuration.members
     removed = any(server.alive and server.id not in members for server in view.servers.values())
-    return removed and not config.pre_vote and not config.leader_guard
+    is_guarded = config.leader_guard and config.heartbeat_ms + broadcast_ms(config) < config.election_timeout_ms[0]
+    return removed and not config.pre_vote and not is_guarded
 
 
 def with_fastest_clock(view: ClusterView, config: Config) -> Config | None:

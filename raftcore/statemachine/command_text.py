@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from msgspec import Struct
+from msgspec.structs import astuple
 
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.errors import CommandError
@@ -79,8 +80,8 @@ def format_command(command: Command) -> str:
     """
     if not isinstance(command, Command):
         raise CommandError(f"{short_repr(command)} is not a command; give one, for example {Set('x', '1')!r}")
-    values = [getattr(command, field) for field in command.__struct_fields__]
-    return " ".join([_VERBS.get(type(command), "OPEN SESSION"), *(_format_word(value) for value in values if value is not None)])
+    words = [_format_word(value) for value in astuple(command) if value is not None]
+    return " ".join([_VERBS.get(type(command), "OPEN SESSION"), *words])
 
 
 def _read_mode(word: str) -> ReadMode:
@@ -114,8 +115,8 @@ def _read_json(word: str) -> str:
 
 
 def _format_word(word: str | ReadMode) -> str:
-    if isinstance(word, ReadMode):
-        return word.name
-    if not isinstance(word, str):
+    if isinstance(word, str):
+        return word if _NEEDS_NO_QUOTES.fullmatch(word) else _TO_JSON(word)
+    if not isinstance(word, ReadMode):
         raise CommandError(f"{short_repr(word)} is not text; write {short_repr(word)!r}")
-    return word if _NEEDS_NO_QUOTES.fullmatch(word) else _TO_JSON(word)
+    return word.name

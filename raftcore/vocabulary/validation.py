@@ -54,6 +54,8 @@ def check_command(command: Command) -> Command:
     """The command. Raises CommandError if clients may not send it, or the store does not accept its keys and values."""
     if type(command) is Set and _is_plain(command.key, MAX_KEY_BYTES) and _is_plain(command.value, MAX_VALUE_BYTES):  # most commands
         return command
+    if type(command) is Get and _is_plain(command.key, MAX_KEY_BYTES) and command.mode is None:  # most of the others
+        return command
     if isinstance(command, OpenSession):
         raise CommandError("a client opens its sessions by itself when it needs one; give it the command that it is to carry out")
     if type(command) not in EXAMPLES:
@@ -100,8 +102,9 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
 
     at_ms: a valid time in place of the action's own.
     """
-    if type(action) is act.Submit and at_ms is not None and type(action.client) is str and action.through is None:  # most actions
-        return act.Submit(at_ms, action.client, check_command(action.command))
+    if type(action) is act.Submit and type(action.client) is str and action.through is None:  # most actions
+        command = check_command(action.command)
+        return act.Submit(check_time("act at", action.at_ms) if at_ms is None else at_ms, action.client, command)
     if type(action) not in ACTION_TYPES:
         raise ConfigError(f"{short_repr(action)} is not an action; give one of raftcore.vocabulary.actions, for example Crash(at_ms, 'S1')")
     changes = _CHECKS.get(type(action), _nothing)(action)

@@ -326,8 +326,36 @@ def column_to_list(column: pa.ChunkedArray) -> list[Any]:
 
 def filled(numbers: pa.Array | pa.ChunkedArray, missing: int) -> np.ndarray[Any, Any]:
     """These numbers, with this value for the missing ones."""
-    values: np.ndarray[Any, Any] = (numbers.fill_null(missing) if numbers.null_count else numbers).to_numpy()  # fill_null is slow to call
+    values: np.ndarray[Any, Any]
+    if not numbers.null_count:
+        values = numbers.to_numpy()
+    elif pa.types.is_floating(numbers.type):
+        values = numbers.fill_null(missing).to_numpy()
+    else:  # fill_null branches at each value, and takes three times as long
+        values = slots(numbers) - missing
+        values *= is_present(numbers)
+        values += missing
     return values
+
+
+def slots(numbers: pa.Array | pa.ChunkedArray) -> np.ndarray[Any, Any]:
+    """These numbers as they are in memory. The slot of a missing one may hold anything."""
+    one = _in_one_piece(numbers)
+    values: np.ndarray[Any, Any] = pa.Array.from_buffers(one.type, len(one), [None, one.buffers()[1]], offset=one.offset).to_numpy()
+    return values
+
+
+def is_present(values: pa.Array | pa.ChunkedArray) -> np.ndarray[Any, Any]:
+    """Which values are not missing. NumPy unpacks the bits ten times as fast as Arrow."""
+    valid = _in_one_piece(values).is_valid()
+    bits = np.unpackbits(np.frombuffer(valid.buffers()[1], np.uint8), bitorder="little")
+    return bits[valid.offset : valid.offset + len(valid)].view(bool)
+
+
+def _in_one_piece(values: pa.Array | pa.ChunkedArray) -> pa.Array:
+    if isinstance(values, pa.Array):
+        return values
+    return values.chunk(0) if values.num_chunks == 1 else values.combine_chunks()  # which would copy a single chunk
 
 
 def dictionary_codes(column: pa.ChunkedArray) -> tuple[np.ndarray[Any, np.dtype[np.int32]], list[str]]:

@@ -6,7 +6,7 @@ from typing import Any, TypeAlias
 import numpy as np
 import pyarrow as pa
 
-from raftcore.recording.event_columns import decode_events, dictionary_codes, filled
+from raftcore.recording.event_columns import decode_events, dictionary_codes, filled, is_present
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.events import Acted, Event
 
@@ -37,8 +37,7 @@ class EventRows:
 
     def present(self, column: str) -> Array:
         """Which values of a numeric column are not missing."""
-        valid: Array = self.table.column(column).is_valid().to_numpy()
-        return valid
+        return is_present(self.table.column(column))
 
     def codes(self, column: str) -> Array:
         """A string column as indexes into `words`; -1 for missing values."""

@@ -39,6 +39,9 @@ _UNSEALED = b"0" * 8  # stands in for the checksum, a hexadecimal CRC-32, while 
 ROW_GROUP_EVENTS = 1 << 16
 """The events that are in memory as columns while a file is written."""
 
+READ_AT_ONCE_EVENTS = 1_500_000
+"""The columns of a longer file are copied into the system's memory. That is slower, but Arrow's allocator keeps 40 % more than it needs."""
+
 SPOOLED_BYTES = 1 << 24
 """A larger file waits on the disk while it is written, since the writer needs ten times the size of the header at the end."""
 
@@ -205,11 +208,14 @@ def read_unchecked(data: bytes, name: str, is_part: bool = False) -> tuple[pa.Ta
 
 
 def _read_column(file: pq.ParquetFile, name: str) -> pa.ChunkedArray:
-    """A column in one piece of the system's memory. Arrow's own allocator would keep 40 % more than the pieces that it reads."""
-    groups = [file.read_row_group(number, [name], use_threads=False) for number in range(file.num_row_groups)]
-    table = pa.concat_tables(groups or [file.read([name])])
+    """A column in one piece."""
+    if file.metadata.num_rows <= READ_AT_ONCE_EVENTS:
+        table, pool = file.read([name], use_threads=False), pa.default_memory_pool()
+    else:
+        groups = [file.read_row_group(number, [name], use_threads=False) for number in range(file.num_row_groups)]
+        table, pool = pa.concat_tables(groups), pa.system_memory_pool()
     table.validate(full=True)  # the reader checks neither UTF-8 nor the indexes into dictionaries
-    return table.combine_chunks(pa.system_memory_pool()).column(0)
+    return table.combine_chunks(pool).column(0)
 
 
 _NOT_AS_WRITTEN = "its checksum is wrong"

@@ -272,6 +272,8 @@ def _series(values: Any, column: Column) -> Any:
         return pd.arrays.IntegerArray(values.values, ~values.present)
     if dtype == COUNT and isinstance(values, np.ndarray):
         return pd.arrays.IntegerArray(values, np.zeros(len(values), dtype=bool))
+    if dtype == COUNT:
+        return pa.array(values, pa.int64()).to_pandas(types_mapper=lambda _: pd.Int64Dtype()).array  # four times as fast as pd.array
     if dtype == TIME:
         return np.asarray(values, dtype=np.float64)  # None is NaN
     return pd.array(values, dtype=dtype)
@@ -286,11 +288,13 @@ def encode_categories(values: Iterable[str | None]) -> CategoryValues:
 
 def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
     """A categorical column with these categories, and any other values from files of older versions."""
-    used = np.flatnonzero(np.bincount(column.codes[column.codes >= 0], minlength=len(column.words))).tolist()
-    categories = list(dict.fromkeys([*words, *(column.words[number] for number in used)]))
+    categories = list(words)
+    if not set(column.words) <= set(words):  # only then it matters which words the rows use
+        used = np.flatnonzero(np.bincount(column.codes[column.codes >= 0], minlength=len(column.words))).tolist()
+        categories = list(dict.fromkeys([*words, *(column.words[number] for number in used)]))
     number_of = {category: number for number, category in enumerate(categories)}
     places = np.array([*(number_of.get(name, -1) for name in column.words), -1], dtype=np.int32)  # -1 is the last, and stays
-    return pd.Categorical.from_codes(places[column.codes], categories=pd.Index(categories, dtype="str"))
+    return pd.Categorical.from_codes(places.take(column.codes), categories=pd.Index(categories, dtype="str"))
 
 
 def _text(column: CategoryValues) -> Any:

@@ -15,7 +15,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 from msgspec.structs import replace
 
-from raftcore.recording.event_columns import EVENT_TYPES, NUMERIC_COLUMNS, column_layout, dictionary_codes
+from raftcore.recording.event_columns import EVENT_TYPES, NUMERIC_COLUMNS, column_layout, dictionary_codes, slots
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import EVENTS
 from raftcore.vocabulary import events as ev
@@ -30,6 +30,7 @@ from raftcore.vocabulary.scenario import Scenario, check_scenario
 _BATCH_EVENTS = 1 << 17
 _MOST_CREATED = 100  # a live cluster may have more servers than a simulated one
 _MAY_BE_NEGATIVE = {"sequence_num"}  # negative in requests for a session
+_OF_LOGS = ("index", "entries")
 _WITH_ANY_INDEX = (ev.MessageSent, ev.ProgressChanged, ev.Committed, ev.AppendRefused)
 _MESSAGES = frozenset(kind.__name__ for kind in get_args(Message))
 
@@ -139,10 +140,13 @@ def _numbers(table: pa.Table, most_entries: int) -> Iterator[str]:
             if pc.any(pc.is_nan(values)).as_py():
                 yield f"the column {name} has a value that is not a number"
             continue
+        in_memory = slots(values)  # skipping the missing values takes six times as long, and matters only if a slot is out of range
+        if in_memory.min() >= 0 and in_memory.max() <= (min(most_entries, MAX_COUNT) if name in _OF_LOGS else MAX_COUNT):
+            continue
         least, most = (number or 0 for number in pc.min_max(values).as_py().values())  # None if all are missing
         if most > MAX_COUNT or least < (-MAX_COUNT if name in _MAY_BE_NEGATIVE else 0):
             yield f"the column {name} has impossible numbers, from {least:,} to {most:,}"
-        if name in ("index", "entries") and most > most_entries:
+        if name in _OF_LOGS and most > most_entries:
             most = pc.max(values.filter(_has_log_index(table.column("kind")))).as_py() or 0
             if most > most_entries:
                 yield f"the column {name} has impossible numbers, up to {most:,}"

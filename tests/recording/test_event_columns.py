@@ -4,6 +4,7 @@ from enum import Enum
 from types import UnionType
 from typing import Any, Union, get_args, get_origin, get_type_hints
 
+import numpy as np
 import pyarrow as pa
 import pyarrow.compute
 import pytest
@@ -15,7 +16,7 @@ from msgspec import UNSET, Struct, UnsetType, msgpack
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.recording.event_columns import EVENT_TYPES, SCHEMA, EventEncoder, column_layout, to_events
+from raftcore.recording.event_columns import EVENT_TYPES, SCHEMA, EventEncoder, column_layout, filled, is_present, masked_array, to_events
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import CustomRule
@@ -156,3 +157,13 @@ def test_rest_is_message_pack() -> None:
     assert link == {"delay_ms": [10.0, 20.0], "up": True, "loss": 0.5, "duplication": 0.0, "reordering": 0.0}
     (action,) = msgpack.decode(rest["Acted"][0])
     assert action["type"] == "Submit"
+
+
+@pytest.mark.parametrize("pieces", [[], [(0, 0)], [(0, 20)], [(3, 13)], [(1, 2)], [(9, 5), (0, 0), (2, 11)]])
+@pytest.mark.parametrize("missing", [0, -1])
+def test_what_is_in_the_slots_of_missing_numbers_never_shows(pieces, missing):
+    absent = np.arange(20) % 3 == 0
+    numbers = masked_array(np.where(absent, np.iinfo(np.int64).max, np.arange(20)), absent)
+    column = pa.chunked_array([numbers.slice(*piece) for piece in pieces], pa.int64())
+    assert filled(column, missing).tolist() == column.fill_null(missing).to_pylist()
+    assert is_present(column).tolist() == column.is_valid().to_pylist()

@@ -34,6 +34,8 @@ def test_a_recording_survives_a_round_trip(seed, tmp_path, monkeypatch):
     """In several parts, as a long one."""
     monkeypatch.setattr(incremental, "CHUNK_EVENTS", 300)
     monkeypatch.setattr(parquet_file, "ROW_GROUP_EVENTS", 500)
+    if seed % 2:
+        monkeypatch.setattr(parquet_file, "READ_AT_ONCE_EVENTS", 0)
     cluster = run_of(seed)
     Recording(cluster).save(tmp_path / "run.parquet")
     assert pq.read_metadata(tmp_path / "run.parquet").num_row_groups > 1

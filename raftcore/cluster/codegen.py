@@ -8,13 +8,13 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from importlib import import_module
 from inspect import signature
 from itertools import chain, count
-from operator import attrgetter
 from typing import Any, TypeAlias
 
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
 from raftcore.consensus.rule_table import Rules
+from raftcore.server import Server
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions as act
@@ -78,18 +78,27 @@ USED_NAMES = {
 
 
 def resolve_rule(rule: CustomRule) -> Any:
-    """Import what has this name. Raises ImportError, AttributeError and ValueError."""
-    return attrgetter(rule.name)(import_module(rule.module))
+    """Import what has this name; None if it leads through anything but classes. Raises ImportError, AttributeError and ValueError."""
+    root, *members = rule.name.split(".")
+    found = getattr(import_module(rule.module), root)
+    for member in members:
+        found = getattr(found, member) if isinstance(found, type) else None  # a library may import a package when it is asked for it
+    return found
 
 
 def is_definition_of(rule: CustomRule, found: object) -> bool:
-    """Whether this was defined under the rule's name. A name such as raftcore.atomic_files:os.system leads out of its module."""
+    """Whether this was defined under the rule's name. A module also has the names that it imports from others."""
     return callable(found) and (getattr(found, "__module__", None), getattr(found, "__qualname__", None)) == (rule.module, rule.name)
 
 
 def is_written_as_rule(rule: CustomRule, function: Callable[..., Any]) -> bool:
-    """Whether its first parameter has the type of that of Raft's own rule. Other functions of this package may fork or end the process."""
-    return rule.rule not in Rules.__struct_fields__ or _first_type(function) == _first_type(getattr(Rules(), rule.rule))
+    """Whether it fits its place: a subclass of Server, or a function whose first parameter has the type of that of Raft's own rule.
+
+    Other functions of this package may fork or end the process.
+    """
+    if isinstance(function, type):
+        return rule.rule == SERVER_CLASS and issubclass(function, Server)
+    return rule.rule in Rules.__struct_fields__ and _first_type(function) == _first_type(getattr(Rules(), rule.rule))
 
 
 def _first_type(function: Callable[..., Any]) -> object:

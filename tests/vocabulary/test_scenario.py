@@ -242,6 +242,33 @@ def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(fun
     assert "from raftcore.grading" not in as_code(scenario, 0.0)
 
 
+@pytest.mark.parametrize(
+    "function, rule",
+    [
+        ("raftcore.vocabulary.keywords:KeywordsOnly", "is_quorum"),  # inspect.signature raises TypeError for it
+        ("raftcore.consensus.leader_state:ConfChange", "is_quorum"),
+        ("raftcore.grading.submissions.isolation:isolate", "server"),
+        ("raftcore.grading.submissions.isolation:isolate", "no_such_rule"),
+    ],
+)
+def test_copied_code_does_not_import_what_a_cluster_refuses(function: str, rule: str) -> None:
+    scenario = sent(function, rule)
+    with pytest.raises(UnknownRulesError):
+        Cluster.from_scenario(scenario)
+    assert f"# The rule {rule} was {function}" in as_code(scenario, 0.0)
+
+
+def test_a_name_does_not_reach_into_a_library_that_raftcore_imports(monkeypatch: pytest.MonkeyPatch) -> None:
+    """NumPy imports some of its packages, such as f2py, when they are first asked for."""
+    asked: list[str] = []
+    monkeypatch.setattr("numpy.__getattr__", asked.append)
+    scenario = sent("raftcore.recording.event_columns:np.lazy_package")
+    with pytest.raises(UnknownRulesError):
+        Cluster.from_scenario(scenario)
+    as_code(scenario, 0.0)
+    assert not asked
+
+
 @pytest.mark.usefixtures("strangers")
 def test_copied_code_does_not_import_a_swapped_rule_that_the_user_replaced() -> None:
     scenario = Scenario(size=3, seed=1, actions=(act.SwapRules(0.0, sent("sent_along:vote").rules),))

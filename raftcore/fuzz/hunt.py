@@ -30,13 +30,17 @@ from raftcore.vocabulary.scenario import Scenario
 
 
 class Counterexample(Struct, frozen=True):
-    """A shrunk failure. seed: of the run that failed. scenario: what reproduces it. actions: how many the run had before shrinking."""
+    """A shrunk failure. seed: of the run that failed. scenario: what reproduces it. actions: how many the run had before shrinking.
+
+    before_probes: for a violation of Answered, the scenario without the actions of the liveness checks, and the time when those began.
+    """
 
     seed: int
     scenario: Scenario
     violation: Violation
     actions: int
     rules: Rulebook
+    before_probes: tuple[Scenario, float] | None = None
 
     def cluster(self) -> Cluster:
         """A cluster at the moment of the violation; Lab(found.cluster()) shows it."""
@@ -54,17 +58,18 @@ class Counterexample(Struct, frozen=True):
     def _is_of_state_invariants(self) -> bool:
         return any(self.violation.property == invariant.name for invariant in STATE_INVARIANTS)
 
-    @property
-    def _code(self) -> str:
-        return as_code(self.scenario, self.violation.at_ms, True, self._is_of_state_invariants, self.rules.reference_names())
+    def _code(self, scenario: Scenario, until_ms: float) -> str:
+        return as_code(scenario, until_ms, True, self._is_of_state_invariants, self.rules.reference_names())
 
     def as_code(self) -> str:
         """Python code that reproduces the violation."""
-        return f"{self._code}# {self.violation}\n"
+        return f"{self._code(self.scenario, self.violation.at_ms)}# {self.violation}\n"
 
     def as_test(self) -> str:
         """A test for pytest that fails until the rules are corrected."""
-        imports, _, run = self._code.partition("\n\n")
+        # The assertion makes its own requests. Corrected rules may refuse the recorded ones, such as a second transfer to the same server.
+        scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
+        imports, _, run = self._code(scenario, until_ms).partition("\n\n")
         more, assertion = _ASSERTIONS.get(self.violation.property, ("", "assert not cluster.violations"))
         body = "\n".join(INDENT + line for line in (*run.splitlines(), f"{assertion}  # was: {self.violation.property}"))
         return f"{imports}\n{more}\n\ndef test_the_run_with_seed_{self.seed}() -> None:\n{body}\n"
@@ -177,7 +182,8 @@ def minimize(seed: int, failure: Failure, rules: Rulebook, on_progress: Callable
         rule = _nondeterministic_rule(short, rules)  # replays may have failed in the same way by chance
         if rule or not _fails_again(short, rules):
             return _nondeterministic(seed, failure, rules, rule)
-    return Counterexample(seed, short.full_scenario.until(short.violation.at_ms), short.violation, actions, rules)
+    before_probes = (short.scenario, short.faults_end_ms) if short.violation.property == ANSWERED else None
+    return Counterexample(seed, short.full_scenario.until(short.violation.at_ms), short.violation, actions, rules, before_probes)
 
 
 def _nondeterministic(seed: int, failure: Failure, rules: Rulebook, rule: Suspects) -> Counterexample:

@@ -2,6 +2,7 @@
 
 import re
 from functools import partial
+from typing import Any
 
 import pytest
 from msgspec.structs import replace
@@ -104,8 +105,14 @@ def test_only_requests_with_a_custom_rule_are_made() -> None:
     assert requests_in(cluster) == [TakeSnapshot]
 
 
-def test_hunt_finds_and_shrinks_a_rule_that_ignores_timeout_now() -> None:
+def test_counterexample_of_an_ignored_timeout_now_fails_until_the_rule_is_corrected() -> None:
     found = hunt(Rules(answer_timeout_now=ignore_timeout_now), "commands", seeds=1, cores=1, size=3, config=Config())
     assert found is not None
     assert found.violation.property == "Answered"
     assert "transfer leadership" in found.violation.sentence
+    names: dict[str, Any] = {}
+    exec(found.as_test(), names)
+    with pytest.raises(AssertionError):
+        names["test_the_run_with_seed_0"]()
+    names["ignore_timeout_now"] = CORRECT.answer_timeout_now
+    names["test_the_run_with_seed_0"]()

@@ -138,3 +138,18 @@ def test_numbers_of_numpy_are_numbers_in_questions_too(run: Cluster) -> None:
     assert figures.log_grid(run, from_index=np.uint8(255)) == figures.log_grid(run, from_index=255)
     assert figures.space_time(run, 0, 300, np.int64(1)) == figures.space_time(run, 0, 300, 1)
     assert explore(Bounds(terms=1, commands=0), limit=np.uint8(200)).distinct_states > 0
+
+
+@pytest.mark.parametrize("name", ["trace", "checks"])
+@pytest.mark.parametrize("junk", [np.array([1, 2]), "no", None])
+def test_a_switch_of_a_cluster_must_be_true_or_false(name: str, junk: object) -> None:
+    with pytest.raises(RaftLabError, match=f"{name}=.* must be True"):
+        Cluster(**{name: junk})
+
+
+@pytest.mark.parametrize("method", ["client", "files", "remove_server"])
+def test_a_name_that_numpy_can_not_hash_is_refused_and_the_run_continues(method: str) -> None:
+    cluster = Cluster(size=3, seed=1)
+    with pytest.raises(RaftLabError):
+        getattr(cluster, method)(np.timedelta64(3))
+    cluster.run_for(1)

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import action_method
 from raftcore.cluster.client_api import Client
-from raftcore.cluster.cluster_checks import CheckLevel
+from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint
 from raftcore.cluster.rulebook import Rulebook
@@ -76,7 +76,7 @@ class Cluster:
     ) -> None:
         self._rules = Rulebook.of(rules)
         scenario = Scenario(size=size, seed=seed, config=config, rules=self._rules.names(), logs=logs, term=term)
-        self._trace = Trace([f"S{number}" for number in range(1, scenario.size + 1)], config=config) if trace else None
+        self._trace = new_trace(trace, scenario)
         self.checks: CheckLevel = checks
         self._simulation = Simulation(scenario, self._rules, self._trace, checks)
         self._world = self._simulation.world
@@ -283,7 +283,7 @@ class Cluster:
     # ---- actions
 
     def act(self, action: Action) -> SubmittedCommand | None:
-        """Take an action now, or at a later `action.at_ms`. A refused action changes nothing.
+        """Take an action now, or at a later `action.at_ms`. Events that are due now come first. A refused action changes nothing else.
 
         Raises ServerNotFound, ClientNotFound, ControlError, ConfigError or CommandError.
         """

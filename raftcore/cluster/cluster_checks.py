@@ -15,12 +15,21 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.scalars import as_bool
+from raftcore.vocabulary.scenario import Scenario
 
 CheckLevel: TypeAlias = bool | Literal["full"]
 """Whether a run is checked; "full" includes the state invariants."""
 
 CHECK_BATCH = 16_384
 """Events that wait for the invariants at most. Large batches are faster than frequent small ones."""
+
+
+def new_trace(is_wanted: bool, scenario: Scenario) -> Trace | None:
+    """An empty trace for this scenario, if one is wanted. Raises ConfigError."""
+    if as_bool(is_wanted) is None:
+        raise ConfigError(f"trace={short_repr(is_wanted)} must be True or False")
+    return Trace([f"S{number}" for number in range(1, scenario.size + 1)], config=scenario.config) if is_wanted else None
 
 
 class ClusterChecks:
@@ -30,7 +39,7 @@ class ClusterChecks:
     """
 
     def __init__(self, checks: CheckLevel, config: Config, trace: Trace | None, reference: Rules | None) -> None:
-        if checks not in (True, False, "full"):
+        if as_bool(checks) is None and not (isinstance(checks, str) and checks == "full"):
             raise ConfigError(f'checks={short_repr(checks)} must be True, False or "full", which includes the state invariants')
         self._config, self._trace = config, trace
         self._watch = Monitor(trace.server_ids, config) if trace is not None and checks else None

@@ -208,7 +208,7 @@ class SimWorld:
         """The server of this name, or ServerNotFound."""
         try:
             return self.servers[name]
-        except (KeyError, TypeError):
+        except (KeyError, TypeError, ValueError):  # NumPy raises ValueError for some values that it can't hash
             raise self.server_not_found(name) from None
 
     def server_not_found(self, name: object) -> ServerNotFound:
@@ -225,7 +225,7 @@ class SimWorld:
         """The client of this name, created on first use, or ClientNotFound."""
         try:
             return self.clients[name]
-        except (KeyError, TypeError):
+        except (KeyError, TypeError, ValueError):  # NumPy raises ValueError for some values that it can't hash
             if not is_client_name(name):
                 raise client_not_found(name) from None
             name = as_plain_str(name)

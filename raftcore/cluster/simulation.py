@@ -261,7 +261,7 @@ class Simulation:
             self.run_to(self.world.now_ms)
 
     def act(self, action: Action) -> SubmittedCommand | None:
-        """Take an action now, or schedule it for a later `at_ms`. A refused action changes nothing."""
+        """Take an action now, or schedule it for a later `at_ms`. Events that are due now come first, also if it is refused."""
         action = check_action(action)
         world = self.world
         with self.lock:

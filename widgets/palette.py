@@ -1,6 +1,6 @@
-"""The colours of terms, read from runtime.css, where they are defined.
+"""The colours of terms and servers, read from runtime.css, where they are defined.
 
-They repeat after a few terms, so a term's number is always shown with its colour.
+Those of terms repeat after twelve, so a term's number is always shown with its colour.
 """
 
 import re
@@ -10,7 +10,8 @@ from widgets.assets import read_assets
 
 STYLE = read_assets("js/runtime.css")
 
-NO_TERM, *TERMS = re.findall(r"\.rl-t\d \{\s*--term: (#\w{6});\s*--term-ink: (#\w{6});\s*\}", STYLE)
+NO_TERM, *TERMS = re.findall(r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*--term-ink: (#\w{6});\s*\}", STYLE)
+SERVERS = re.findall(r"--server: (#\w{6});", STYLE)
 
 
 def term_colours(term: Term) -> tuple[str, str]:
@@ -21,3 +22,9 @@ def term_colours(term: Term) -> tuple[str, str]:
     """
     fill, ink = TERMS[(term - 1) % len(TERMS)] if term else NO_TERM
     return fill, ink
+
+
+def server_colour(position: int) -> str:
+    """The colour of a server's line in a plot. position: its place among the servers of the cluster, from 0."""
+    colour: str = SERVERS[position]
+    return colour

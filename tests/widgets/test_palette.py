@@ -1,11 +1,12 @@
-"""The colours of terms: neighbouring ones must differ clearly, and text on them must be readable."""
+"""The colours of terms and servers: neighbouring ones must differ clearly, and text on them must be readable."""
 
-from itertools import pairwise
+from itertools import combinations, pairwise, product
 
 import pytest
 
+from raftcore.vocabulary.scenario import MAX_SERVERS
 from widgets.assets import read_assets
-from widgets.palette import NO_TERM, TERMS
+from widgets.palette import NO_TERM, SERVERS, TERMS, term_colours
 
 MIN_DISTANCE = 40.0  # in CIELAB
 MIN_CONTRAST = 4.5  # WCAG 2, level AA
@@ -50,3 +51,19 @@ def test_the_text_on_each_colour_has_enough_contrast(fill, ink):
 
 def test_the_browser_takes_as_many_colours_in_turn():
     assert f"const TERM_COLOURS = {len(TERMS)};" in read_assets("js/nodes.js")
+
+
+def test_twelve_terms_in_a_row_have_different_colours():
+    fills = [term_colours(term)[0] for term in range(1, 13)]
+    assert [pair for pair in combinations(fills, 2) if distance(*pair) < MIN_DISTANCE / 2] == []
+
+
+def test_each_server_has_a_colour_that_no_other_server_and_no_term_has():
+    assert len(SERVERS) == MAX_SERVERS
+    pairs = [*combinations(SERVERS, 2), *product(SERVERS, [fill for fill, _ in TERMS])]
+    assert [pair for pair in pairs if distance(*pair) < MIN_DISTANCE / 2] == []
+
+
+@pytest.mark.parametrize("background", ["#ffffff", "#111111"])
+def test_the_lines_of_servers_are_visible_in_both_themes(background):
+    assert [colour for colour in SERVERS if contrast(colour, background) < 3] == []

@@ -2,7 +2,7 @@
 
 /** @typedef {Record<string, any>} Attributes */
 
-const TERM_COLOURS = 7;
+const TERM_COLOURS = 12;
 
 /** @template {HTMLElement | SVGElement} N @param {N} node @param {Attributes} attributes @param {(Node | string)[]} children */
 function setUpNode(node, attributes, children) {

@@ -84,9 +84,13 @@ $(NODE_TOOLS): package.json
 	@npm install --no-audit --no-fund --loglevel=error
 	@touch $@
 
+# The workspace has the file browser closed, which leaves more room for the lab.
+JUPYTERLAB = JUPYTERLAB_WORKSPACES_DIR=.venv/workspaces $(HERE)/python -m jupyterlab
+
 lab: $(READY)
 	@echo 'The lab opens in your browser. If it does not, open the address shown below. Press Ctrl-C twice to end it.'
-	@JUPYTERLAB_WORKSPACES_DIR=$(HERE)/../workspaces $(HERE)/python -m jupyterlab --ip=127.0.0.1 --port=$(PORT) $(AS_ROOT) $(SCREEN) \
+	@$(JUPYTERLAB) workspaces import widgets/jupyterlab_workspace.json >/dev/null
+	@$(JUPYTERLAB) --ip=127.0.0.1 --port=$(PORT) $(AS_ROOT) $(SCREEN) \
 	    --log-level=WARN --LabApp.default_url=/lab/tree/labs/00_tour.ipynb
 
 # If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait for ever.

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from raftcore.lazy_names import lazy_names
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
-from raftcore.vocabulary.config import FIGURE_2, Config
+from raftcore.vocabulary.config import BASIC, FIGURE_2, Config
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.scenario import Scenario
 
@@ -25,7 +25,7 @@ else:  # live servers and their clients are processes that need no simulated clu
         __name__, {"Cluster": "raftcore.cluster.cluster", "Rules": "raftcore.consensus.rule_table", "diff": "raftcore.trace.diff"}
     )
 
-__all__ = ["FIGURE_2", "Cluster", "Config", "ReadMode", "Reason", "Role", "Rules", "Scenario", "diff"]
+__all__ = ["BASIC", "FIGURE_2", "Cluster", "Config", "ReadMode", "Reason", "Role", "Rules", "Scenario", "diff"]
 
 
 def __dir__() -> set[str]:

@@ -7,6 +7,7 @@ from raftcore.interrupts import IMPORTS_S, Uninterrupted
 
 with Uninterrupted(patience_s=IMPORTS_S):  # IPython and ipywidgets
     from widgets.challenge import Challenge
+    from widgets.commit_plot.commit_plot import CommitPlot
     from widgets.lab import Lab
     from widgets.model_explorer import ModelExplorer
     from widgets.own_rules import try_it
@@ -28,6 +29,7 @@ with Uninterrupted(patience_s=IMPORTS_S):  # IPython and ipywidgets
 __all__ = [
     "Challenge",
     "CommandBar",
+    "CommitPlot",
     "EventFeed",
     "KvTable",
     "Lab",

@@ -3,6 +3,7 @@
 from functools import partial
 
 from widgets.boxes import Box, VBox, close_widgets
+from widgets.commit_plot.commit_plot import CommitPlot
 from widgets.play.frame import Frame
 from widgets.play.pane import FrameObserver
 from widgets.play.player import Player
@@ -11,6 +12,14 @@ from widgets.views.log.log_grid import LogGrid
 from widgets.views.ring.ring import Ring
 from widgets.views.run_title.run_title import RunTitle
 from widgets.views.stores.kv_table import KvTable
+
+
+class RunViews:
+    """The views of one run. `box` has them under the run's title: the servers beside the commit plot, then the logs beside the stores."""
+
+    def __init__(self) -> None:
+        title, self.ring, self.plot, logs, stores = self.all = RunTitle(), Ring(), CommitPlot(), LogGrid(), KvTable()
+        self.box = VBox([title, Box([self.ring, self.plot], "rl-lab-plots"), Box([logs, stores], "rl-lab-servers")], "rl-lab-run")
 
 
 class CompareLayout(FrameObserver):
@@ -41,15 +50,9 @@ class CompareLayout(FrameObserver):
 
     def _compared_views(self) -> Box:
         if self._second is None:
-            title, ring, logs, stores = RunTitle(), Ring(), LogGrid(), KvTable()
-            for part in (title, ring, logs, stores):
+            views = RunViews()
+            for part in views.all:
                 part.on_command(partial(handle_command, self._player, compared=True))
                 self._player.playhead.compared.attach(part)
-            self._second = run_layout(title, ring, VBox([logs, stores]))
+            self._second = views.box
         return self._second
-
-
-def run_layout(title: RunTitle, *columns: Box) -> Box:
-    """The views of a run under its title: in two columns, or in one if there is little room."""
-    two = Box(columns, "rl-lab-columns")
-    return VBox([title, two], "rl-lab-run")

@@ -15,10 +15,11 @@ from raftcore import Cluster
 from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords
 from widgets import cell_outputs
-from widgets.boxes import Box, VBox, close_children
-from widgets.compare_layout import CompareLayout, run_layout
+from widgets.boxes import Box, close_children
+from widgets.compare_layout import CompareLayout, RunViews
 from widgets.dock_pane import dock_pane
 from widgets.play.opening import skip_to_first_election
 from widgets.play.player import LIFECYCLE_LOCK, Player
@@ -30,13 +31,9 @@ from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import make_drawer
 from widgets.views.forks.fork_tree import ForkTree
 from widgets.views.lab_svg import lab_svg
-from widgets.views.log.log_grid import LogGrid
 from widgets.views.narration.narration import NarrationLine
-from widgets.views.ring.ring import Ring
-from widgets.views.run_title.run_title import RunTitle
 from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 from widgets.views.status.status_line import StatusLine
-from widgets.views.stores.kv_table import KvTable
 from widgets.views.svg import StaticPicture
 from widgets.views.transport.transport_bar import TransportBar
 
@@ -51,6 +48,8 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     """The interactive lab of a cluster. It plays at once, unless `playing=False` or the run has a violation already, until `close`.
 
     A new cluster's time passes at once up to 20 ms before its first election timeout, so that a leader appears within a few seconds.
+    introduction: the lab plays the first election slowly, lets a client set x to 1, and then invites to crash the leader. Any click or
+    action ends this. It needs a new cluster, else ConfigError.
 
     lab = Lab(cluster).dock()  # beside the notebook; `lab` at the end of a cell shows it below the cell
     lab.pause()
@@ -59,8 +58,10 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     """
 
     @checks_keywords
-    def __init__(self, run: Run, playing: bool = True) -> None:
+    def __init__(self, run: Run, playing: bool = True, *, introduction: bool = False) -> None:
         require_run(run)
+        if introduction and not (playing and isinstance(run, Cluster) and run.now_ms == 0):
+            raise ConfigError("introduction=True needs a new cluster, and a lab that plays: Lab(Cluster(), introduction=True)")
         run.trace.subscribe()  # refuses a cluster without a trace, before another lab is closed
         self._closed = False
         self._cells: set[str | None] = set()  # that have displayed it
@@ -74,6 +75,9 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
                 self._player = Player.of(run)
                 self._create_views(run)
                 open_run(self._player, run, playing=playing)
+                if introduction:
+                    self._player.introduce()
+                    self._player.note_shown(not cell_outputs.has_kernel())  # it begins when the browser shows it
         except BaseException:  # nobody has this lab, so nobody could close it
             self.close()
             raise
@@ -82,24 +86,18 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         player = self._player
         if isinstance(run, Cluster):
             player.guard(partial(skip_to_first_election, run))
-        ring, bar, status = Ring().follow(player), TransportBar().follow(player), StatusLine().follow(player)
-        narration = NarrationLine().follow(player)
-        logs, stores, commands = LogGrid().follow(player), KvTable().follow(player), CommandBar().follow(player)
-        ring.on_watch(self._watch)
-        self._timeline = Timeline().follow(player)
-        runs = CompareLayout(player, run_layout(RunTitle().follow(player), ring, VBox([logs, stores])))
-        self._player.attach(runs)
-        drawer = make_drawer(player)
+        views = RunViews()
+        bar, forks, narration, status, commands = controls = TransportBar(), ForkTree(), NarrationLine(), StatusLine(), CommandBar()
+        for view in (*views.all, *controls):
+            view.follow(player)
+        views.ring.on_watch(self._watch)
+        self._plot, self._timeline = views.plot, Timeline()
+        runs = CompareLayout(player, views.box)
+        player.attach(runs)
+        drawer = make_drawer(player, self._timeline)
         self._picture = StaticOutput(self._static_svg, "The lab")
         player.attach(self._picture)
-        rows = [
-            Box([bar, ForkTree().follow(player)]),
-            Box([narration, status], "rl-lab-narration"),
-            runs.box,
-            Box([commands]),
-            Box([self._timeline]),
-            drawer,
-        ]
+        rows = [Box([bar]), Box([narration, status], "rl-lab-narration"), runs.box, Box([commands, forks]), drawer]
         super().__init__([row.add_class("rl-lab-row") for row in rows])
         self.add_class("rl-lab")
 
@@ -186,7 +184,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         return StaticPicture(self._static_svg(self._player.playhead.view))
 
     def _static_svg(self, view: ClusterView) -> str:
-        return lab_svg(view, self._timeline.static_svg(view))
+        return lab_svg(view, self._plot.static_svg(view))
 
     def close(self) -> None:
         """Stop the lab, and release its run. The last frame stays. The cluster can continue in code, or in a new lab."""

@@ -41,7 +41,7 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
         KernelHeartbeat(*self._views)
         ring.on_command(self._handle)
         self._choices.on_command(self._handle)
-        super().__init__([VBox([Box([ring, VBox([logs, self._choices])], "rl-lab-columns")], "rl-lab-run")])
+        super().__init__([Box([ring, VBox([logs, self._choices])], "rl-lab-situation")])
         self.add_class("rl-lab")
         self._show()
         cell, execution = cell_outputs.current_execution()

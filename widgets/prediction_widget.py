@@ -117,8 +117,7 @@ def situation(prediction: Prediction) -> VBox:
     ring, logs = Ring(available_commands=()), LogGrid()
     for view in (ring, logs):
         view.show(Frame(view=prediction.view, end_ms=prediction.at_ms))
-    columns = Box([ring, VBox([logs])], "rl-lab-columns")
-    return VBox([VBox([columns], "rl-lab-run")], "rl-lab", "rl-situation")
+    return VBox([Box([ring, logs], "rl-lab-situation")], "rl-lab", "rl-situation")
 
 
 def _lab_with(cluster: Cluster | None) -> Lab | None:

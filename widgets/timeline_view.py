@@ -1,4 +1,4 @@
-"""The timeline of a run: who led in which term, what was committed, what was broken, and what clients asked for."""
+"""The timeline of a run: who led in which term, what was broken, and what clients asked for."""
 
 from IPython.display import DisplayHandle, display
 

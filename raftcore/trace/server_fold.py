@@ -172,7 +172,7 @@ def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
         ServerView(id=server.id, alive=False, current_term=server.current_term, voted_for=server.voted_for),
         log=server.log, synced_index=server.synced_index, snapshots=server.snapshots, configuration=server.configuration,
         configuration_index=server.configuration_index, clock_rate=server.clock_rate, disk=server.disk,
-        damage=server.damage,
+        damage=server.damage, lost_commit_index=server.known_committed,
     )  # fmt: skip
 
 

@@ -72,6 +72,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     """One server. After a crash, the log is as it was, and volatile state has its initial values.
 
     halted: why the server stopped by itself, or "".
+    lost_commit_index: while it is crashed, the commit index that it had; 0 while it runs.
     configuration, configuration_index: the configuration that it uses, and where that is in its log.
     timer_ms: when the current timer started and when it ends, in simulated milliseconds; None while crashed.
     votes, pre_votes: the voters that granted this candidate a vote or a pre-vote, in the order of arrival.
@@ -99,6 +100,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     log: LogView = LogView()
     synced_index: Index = 0
     commit_index: Index = 0
+    lost_commit_index: Index = 0
     last_applied: Index = 0
     kv_store: Map[str, str] = Map()
     sessions: Map[Index, SessionView] = Map()
@@ -123,6 +125,11 @@ class ServerView(Struct, frozen=True, kw_only=True):
     @property
     def snapshot(self) -> SnapshotView | None:
         return self.snapshots[-1] if self.snapshots else None
+
+    @property
+    def known_committed(self) -> Index:
+        """Up to where it knows that its entries are committed, or knew it when it crashed."""
+        return self.commit_index if self.alive else self.lost_commit_index
 
 
 class OperationView(Struct, frozen=True):

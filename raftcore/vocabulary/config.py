@@ -158,3 +158,6 @@ def _as_quantiles(values: object) -> tuple[float, ...] | None:
 
 FIGURE_2 = Config(pre_vote=False, check_quorum=False, leader_guard=False, snapshot_every=0, client_sessions=False)
 """Raft as in Figure 2 of the paper, without the extensions that production systems use."""
+
+BASIC = Config(pre_vote=False, check_quorum=False, leader_guard=False, snapshot_every=0)
+"""FIGURE_2 with client sessions (§8), so that a command that a client sends again is applied only once."""

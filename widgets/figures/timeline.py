@@ -6,14 +6,14 @@ import numpy as np
 import plotly.graph_objects as go
 
 from raftcore.trace.run import Run
-from raftcore.vocabulary.basic_types import Term
+from raftcore.vocabulary.basic_types import ServerId, Term
 from widgets.figures.canvas import CLEAR, GREY, RED, TIME_AXIS, Figure, canvas, plain
-from widgets.palette import term_colours
-from widgets.timeline.drawing import LOOKS, Bar, Drawing, Point, Steps, draw
-from widgets.timeline.series import series_of
+from widgets.palette import server_colour, term_colours
+from widgets.timeline.drawing import LOOKS, Bar, Drawing, Point, draw
+from widgets.timeline.series import Step, series_of
 
 SYMBOLS = {"disc": "circle", "cross": "x-thin", "diamond": "diamond-open"}
-DASHES = ("solid", "dash", "dot", "dashdot", "longdash", "longdashdot", "6px 2px", "2px 6px", "12px 3px 2px 3px")
+COMMITS_PX = 150
 STRETCH = 1.6
 """The figure is so much higher than the lab's timeline: plotly writes no text into a bar of 13 pixels."""
 
@@ -24,7 +24,7 @@ NARROW = 0.2
 def timeline(run: Run) -> Figure:
     """Who led in which term, what was broken, what clients asked for, and the commit index, in simulated milliseconds.
 
-    Bounded: at most 1,000 bands of each server, beginning with the first that is kept; 1,200 steps of each commit index and 1,000
+    Bounded: at most 1,000 bands of each server, beginning with the first that is kept; 2,000 steps of each commit index; 1,000
     operations, and of more every other one.
     """
     series = series_of(run)
@@ -32,22 +32,25 @@ def timeline(run: Run) -> Figure:
     end_ms = run.now_ms or 1.0
     traces = [
         bar_trace(drawing.bars, end_ms),
-        *(commit_trace(steps, dash, end_ms) for steps, dash in zip(drawing.steps, DASHES * len(drawing.steps), strict=False)),
+        *(commit_trace(name, place, list(it.commits.steps), end_ms) for place, (name, it) in enumerate(series.servers.items())),
         point_trace(drawing.points),
     ]
     return canvas(traces, "", barmode="overlay", **layout(drawing, end_ms))
 
 
 def layout(drawing: Drawing, end_ms: float) -> dict[str, object]:
-    """Time to the right, and pixels from the top, with the names of the lanes."""
+    """Time to the right, and pixels from the top, with the names of the lanes. Below them is the axis of the commit index."""
     names, middles = zip(*drawing.lanes, strict=True)
     still = {"fixedrange": True, "showgrid": False, "zeroline": False, "ticks": ""}
+    height = STRETCH * drawing.height + COMMITS_PX
+    lanes = {"range": [drawing.height, 0], "domain": [COMMITS_PX / height, 1]}
     return {
-        "height": STRETCH * drawing.height + 32,
+        "height": height + 32,
         "margin": {"l": 64, "r": 14, "t": 8, "b": 24},
         "uniformtext": {"minsize": 11, "mode": "hide"},  # a label that does not fit its bar is left out
-        "xaxis": {**TIME_AXIS, "range": [0, end_ms]},
-        "yaxis": {**still, "range": [drawing.height, 0], "tickvals": middles, "ticktext": [plain(name) for name in names]},
+        "xaxis": {**TIME_AXIS, "range": [0, end_ms], "anchor": "y2"},
+        "yaxis": {**still, **lanes, "tickvals": middles, "ticktext": [plain(name) for name in names]},
+        "yaxis2": {"title": {"text": "commit index"}, "domain": [0, 0.92 * COMMITS_PX / height], "rangemode": "tozero"},
     }
 
 
@@ -107,18 +110,17 @@ def point_trace(points: Iterable[Point]) -> go.Scatter:
     )
 
 
-def commit_trace(steps: Steps, dash: str, end_ms: float) -> go.Scatter:
-    """The cluster's commit index, or that of a server that is behind."""
-    last = steps.corners[-1]
-    corners = [*steps.corners, (end_ms, last[1], last[2])]
+def commit_trace(server: ServerId, position: int, steps: list[Step], end_ms: float) -> go.Scatter:
+    """A server's commit index, with a gap while it is down."""
+    times, indexes = zip(*steps, (end_ms, steps[-1][1]), strict=True)
     return go.Scatter(
-        name=f"commit index of {steps.name}",
+        name=server,
         mode="lines",
-        line={"shape": "hv", "dash": dash, "width": 1.3, "color": GREY},
-        x=np.array([at_ms for at_ms, _, _ in corners]),
-        y=np.array([np.nan if y is None else y for _, y, _ in corners]),
-        hoverinfo="text",
-        hovertext=[f"{plain(steps.name)} committed {index:,}" for _, _, index in corners],
+        yaxis="y2",
+        line={"shape": "hv", "width": 1.5, "color": server_colour(position)},
+        x=np.array(times),
+        y=np.array(indexes, dtype=float),
+        hovertemplate=f"{plain(server)} has committed %{{y:,}}<br>%{{x:,.0f}} ms<extra></extra>",
     )
 
 

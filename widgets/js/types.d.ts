@@ -215,6 +215,35 @@ interface RingState {
   available_commands?: string[] | null;
 }
 
+/** A server's commit index and its log's last index, as steps: (from this moment on, the index or None while it is down). */
+interface CommitLineState {
+  server: string;
+  commits: ([number, number | null])[];
+  log_ends: ([number, number | null])[];
+}
+
+/** What was wrong in a span of time. end_ms: None while it lasts. */
+interface FaultState {
+  begin_ms: number;
+  end_ms: number | null;
+  label: string;
+}
+
+/** The lines and the faults of a part of the run. span_ms: the longest time that the plot shows. */
+interface CommitLinesState {
+  span_ms: number;
+  lines: CommitLineState[];
+  faults: FaultState[];
+}
+
+/** The moment shown, the run's end, and the running servers' commit indexes at that moment. drawing: changes with the lines. */
+interface CommitPlotState {
+  at_ms: number;
+  end_ms: number;
+  commits: Record<string, number>;
+  drawing: number;
+}
+
 /** The compacted beginning of a log, up to `index`. size: in words, may be empty. */
 interface SnapshotState {
   index: number;
@@ -225,6 +254,7 @@ interface SnapshotState {
 
 /** One server's log, up to index `last`. cells: positions in the list of entries, from index `first` on.
 
+commit: its commit index; of a crashed server, the one that it had.
 match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends, in a word and in sentences. */
 interface LogRowState {
   id: string;
@@ -236,7 +266,6 @@ interface LogRowState {
   term: number;
   commit: number;
   synced: number;
-  applied: number;
   snapshot: SnapshotState | null;
   first: number;
   last: number;
@@ -247,15 +276,24 @@ interface LogRowState {
   sent: string;
 }
 
-/** A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one. */
+/** How many of the voters have the entry with this index and term. */
+interface CopiesState {
+  index: number;
+  term: number;
+  count: number;
+  voters: number;
+}
+
+/** A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.
+
+copies: for each index in the window that is not known to be committed. */
 interface LogState {
   begin: number;
   first: number;
   last: number;
   end: number;
   commit: number;
-  follow: boolean;
-  columns: number;
+  copies: CopiesState[];
   servers: LogRowState[];
   entries: [number, string, string, string][];
   can_ask?: boolean;
@@ -263,14 +301,14 @@ interface LogState {
   evidence?: Record<string, Record<string, string[]>>;
 }
 
-/** A server above its column. */
+/** A server before its row. */
 interface StoreHeading {
   id: string;
   alive: boolean;
   applied: number;
 }
 
-/** A key's row. cells: for each server a position in `values` ([short, full]), None where the key is absent. */
+/** A key's column. cells: for each server a position in `values` ([short, full]), None where the key is absent. */
 interface KeyState {
   key: string;
   title: string;
@@ -282,7 +320,7 @@ interface KeyState {
 /** The key-value stores. more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run. */
 interface StoresState {
   servers: StoreHeading[];
-  rows: KeyState[];
+  keys: KeyState[];
   more: number;
   filter: string;
   discontinuity: number;
@@ -351,13 +389,14 @@ interface ForkProgressState {
   text: string;
 }
 
-/** Notices, and the cluster's state in words. past: which earlier moment is shown, or "". unclear: whether one may ask why. */
+/** Notices, and the cluster's state in words. past: whether an earlier moment is shown. unclear: whether one may ask why. */
 interface StatusState {
   notice: string;
   confirmation: string;
   question: string;
   forking: ForkProgressState | null;
-  past: string;
+  past: boolean;
+  introducing: boolean;
   text: string;
   tone: "calm" | "notable" | "alarm";
   unclear: boolean;

@@ -22,6 +22,8 @@ from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.validation import check_path
 from widgets.assets import read_assets
+from widgets.commit_plot.commit_lines import commit_lines
+from widgets.commit_plot.commit_plot import CommitPlot
 from widgets.page.narration import narrations_of
 from widgets.page.patches import rounded
 from widgets.page.replay_data import ReplayData, build_replay_data, microseconds
@@ -43,7 +45,7 @@ from widgets.views.stores.kv_table import KvTable
 from widgets.views.transport.overview import Overview
 from widgets.views.transport.transport_bar import MAX_FAULTS, TransportBar, overview_state
 
-VIEWS: tuple[type[View], ...] = (Ring, LogGrid, KvTable, StatusLine, NarrationLine, Timeline, EventFeed, TransportBar)
+VIEWS: tuple[type[View], ...] = (Ring, CommitPlot, LogGrid, KvTable, StatusLine, NarrationLine, Timeline, EventFeed, TransportBar)
 SHOWN_BEFORE_VIOLATION_MS = 50.0
 """Simulated time: enough for a message and its answer."""
 POLICY = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'"
@@ -72,10 +74,12 @@ def page_html(run: Run) -> str:
     broken = tuple(it.violation for it in checked.first_violations)
     notable = NotableEvents(run.trace)
     notable.update(run.trace.position_at(run.now_ms), checked.first_violations)
-    shapes = {"timeline": browser_data(draw(series_of(run), broken), 0.0), "overview": overview_of(run, notable, checked)}
+    series = series_of(run)
+    shapes = {"timeline": browser_data(draw(series, broken), 0.0), "overview": overview_of(run, notable, checked)}
+    lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
     start_ms = max(min((it.at_ms for it in broken), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0)
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
-    replay_data = {**build_replay_data(run), **rounded(shapes), **moments}
+    replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments}
     return PAGE.format(
         policy=escape(POLICY),
         title=escape(title),
@@ -120,7 +124,7 @@ def violation_html(violation: Violation) -> str:
 
 def run_facts(run: Run) -> Iterator[str]:
     """The run in short: its length, configuration and custom rules."""
-    yield f"{run.now_ms / 1_000:,.6g} s of {'real' if run.scenario.live else 'simulated'} time"
+    yield f"{run.now_ms:,.0f} ms of {'real' if run.scenario.live else 'simulated'} time"
     yield counted(len(run.trace), "event")
     yield counted(len(run.scenario.actions), "action")
     defaults = asdict(Config())
@@ -149,7 +153,7 @@ def pack(replay_data: ReplayData) -> str:
 
 def style() -> str:
     """The styles of the views, and the page's own."""
-    return "\n".join([read_assets("js/runtime.css"), *(str(view._css) for view in VIEWS), read_assets("page/page.css")])  # noqa: SLF001  anywidget's name for it
+    return "\n".join([read_assets("js/runtime.css", "js/layout.css"), *(str(view._css) for view in VIEWS), read_assets("page/page.css")])  # noqa: SLF001  anywidget's name for it
 
 
 PAGE = """<!DOCTYPE html>
@@ -173,18 +177,17 @@ PAGE = """<!DOCTYPE html>
 <p data-wait role="status">Loading the run …</p>
 <div class="replay rl-lab" hidden>
 <div class="rl-lab-row"><div data-part="transport"></div></div>
-<div class="rl-lab-row"><div data-part="narration"></div></div>
-<div class="rl-lab-row rl-lab-columns">
-<div data-part="ring"></div>
-<div><div data-part="log"></div><div data-part="kv"></div></div>
-</div>
-<div class="rl-lab-row"><div>{broken}<div data-part="status"></div></div></div>
-<div class="rl-lab-row"><div data-part="timeline"></div></div>
+<div class="rl-lab-row rl-lab-narration"><div data-part="narration"></div><div data-part="status"></div></div>
+<div class="rl-lab-row rl-lab-runs"><div class="rl-lab-run">
+<div class="rl-lab-plots"><div data-part="ring"></div><div data-part="commit"></div></div>
+<div class="rl-lab-servers"><div data-part="log"></div><div data-part="kv"></div></div>
+</div></div>
+<div class="rl-lab-row"><div>{broken}<div data-part="timeline"></div></div></div>
 <div class="rl-lab-row"><div data-part="events"></div></div>
 </div>
 <div class="replay-details">
 <p>{invariants}</p>
-<p>Space: play, pause · ← →: one event · Home, End · 1–9: select a server · click the timeline to go there. {left_out}</p>
+<p>Space: play, pause · ← →: one event · Home, End · 1–9: select a server · click a plot to go there. {left_out}</p>
 <details {repeatable}>
 <summary>The scenario, which repeats this run exactly</summary>
 <p>Save it as run.json; in Python, with <code>from raftcore import Cluster, Scenario</code>: <code>{again}</code></p>

@@ -1,5 +1,6 @@
 // Plays a recorded run on an exported page: it gives the lab's own views their states in place of a kernel.
 
+import commit from "../commit_plot/commit_plot.js";
 import { setAttributes } from "../js/nodes.js";
 import { handlesKeysItself } from "../js/runtime.js";
 import { LAB_KEYS } from "../text/keys.js";
@@ -19,14 +20,14 @@ import { unpack } from "./replay_data.js";
 
 const UPDATE_MS = 100; // as in the lab: ten states a second, with animation in between
 const FIRST_SPEED = 1 / 10;
-const IGNORED = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss"]);
+const IGNORED = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss", "ScrollLog"]);
 
 /** Takes the place of a view's model in the kernel. */
 class ViewModel {
-  /** @param {Send} handle @param {ReplayData["run"]} run */
-  constructor(handle, run) {
+  /** @param {Send} handle @param {Record<string, object>} constants What the view gets besides its state. */
+  constructor(handle, constants) {
     this.handle = handle;
-    this.run = run;
+    this.constants = constants;
     /** @type {object} */
     this.state = {};
     /** @type {(() => void)[]} */
@@ -35,9 +36,7 @@ class ViewModel {
 
   /** @param {string} name */
   get(name) {
-    if (name === "drawing") return this.run.timeline;
-    if (name === "overview") return this.run.overview;
-    return name === "state" ? this.state : undefined;
+    return name === "state" ? this.state : this.constants[name];
   }
 
   /** @param {string} event @param {() => void} listener */
@@ -72,19 +71,20 @@ class ReplayController {
     this.animation = 0;
     this.update = 0;
     this.discontinuity = 0;
-    const addView = (/** @type {string} */ name, /** @type {typeof ring} */ view) => {
-      const model = new ViewModel((command) => this.handle(command), replayData.run);
+    const addView = (/** @type {string} */ name, /** @type {typeof ring} */ view, constants = {}) => {
+      const model = new ViewModel((command) => this.handle(command), constants);
       view.render({ model, el: find(page, `[data-part=${name}]`) });
       return model;
     };
     this.models = {
-      transport: addView("transport", transport),
+      transport: addView("transport", transport, { overview: replayData.run.overview }),
       ring: addView("ring", ring),
+      commit: addView("commit", commit, { drawing: replayData.run.commit_lines }),
       log: addView("log", log),
       kv: addView("kv", kv),
       status: addView("status", status),
       narration: addView("narration", narration),
-      timeline: addView("timeline", timeline),
+      timeline: addView("timeline", timeline, { drawing: replayData.run.timeline }),
       events: addView("events", events),
     };
     /** @type {WeakMap<object, LogState>} */
@@ -184,6 +184,8 @@ class ReplayController {
     const messages = { flights: replayData.flights(this.drawn, now), dropped: replayData.drops(this.drawn, now) };
     models.ring.show({ ...state.ring, ...messages, now_ms: now / 1000, discontinuity, speed, playing, available_commands: [] });
     models.log.show(this.logState(state.log));
+    const commits = Object.fromEntries(state.log.servers.filter((server) => server.alive).map((server) => [server.id, server.commit]));
+    models.commit.show({ at_ms: now / 1000, end_ms: replayData.end / 1000, commits, drawing: 0 });
     models.kv.show(state.kv);
     models.status.show(state.status);
     models.narration.show({ ...replayData.narrationAt(now), playing });

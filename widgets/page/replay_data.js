@@ -12,6 +12,7 @@
  *   start: number, end: number,
  *   narrations: { at_ms: number, text: string, servers: string[], entry: number }[],
  *   names: string[], texts: string[], marks: Mark[], kinds: string[], timeline: Drawing, overview: OverviewState,
+ *   commit_lines: CommitLinesState,
  *   messages: Track & { durations: number[], source: number[], target: number[], mark: number[], text: number[] },
  *   drops: Track & { message: number[], reason: number[] },
  *   lines: Track & { kind: number[], who: number[][], text: number[] },

@@ -58,6 +58,7 @@ class LabState(Struct, frozen=True, kw_only=True):
 
     speed: simulated milliseconds in a real one. autopilot: its strength. notice: the latest error. confirmation: what was done.
     question: what the person is asked; "" stands for none. clipboard: the latest text to be copied.
+    introducing: whether the introduction runs. invitation: what it proposes at its end, or "".
     branches: all runs. selected_run, compared_run: the numbers of those that are shown.
     first_difference: where the two runs shown first differ. why: the question that is open, with its answer.
     """
@@ -68,6 +69,8 @@ class LabState(Struct, frozen=True, kw_only=True):
     notice: str = ""
     confirmation: str = ""
     question: str = ""
+    introducing: bool = False
+    invitation: str = ""
     fork_progress: ForkProgress | None = None
     clipboard: ClipboardText = ClipboardText()
     branches: tuple[BranchInfo, ...] = ()

@@ -29,6 +29,7 @@ from raftcore.vocabulary.errors import ControlError
 from widgets.play.commands import ClusterCommand, Question
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, take_back
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
+from widgets.play.introduction import Introduction
 from widgets.play.known_violations import KnownViolations
 from widgets.play.pacer import start_pacer
 from widgets.play.pane import FrameObserver, Pane, RunMoment
@@ -72,6 +73,7 @@ class Player:
         self.clipboard = ClipboardText()
         self._forks = Forks()
         self._open_question: OpenQuestion | None = None
+        self._introduction: Introduction | None = None
         self._known_violations = KnownViolations()
         self._latest: tuple[object, ...] = ()  # what the latest frames were made of
         self._schedule = Schedule()
@@ -156,8 +158,21 @@ class Player:
 
     def set_speed(self, speed: float) -> None:
         """Change the speed, within its limits (speed.py). Raises ConfigError."""
+        self.end_introduction()
         self.speed = clamp_speed(speed)
         self._pacer.wake()
+
+    def introduce(self) -> None:
+        """Let an introduction set the speed and act while time passes (introduction.py)."""
+        with self._lock:
+            self._introduction = Introduction(self.playhead.main.branch, self.cluster)
+            self.speed = self._introduction.speed
+
+    def end_introduction(self) -> None:
+        """Leave the run to the person, at the usual speed."""
+        if self._introduction:
+            with self._lock:
+                self._introduction, self.speed = None, DEFAULT_SPEED
 
     def seek(self, move: Callable[[], None]) -> None:
         """Pause, and move the playhead."""
@@ -275,7 +290,7 @@ class Player:
         if not WATCHDOG.is_in_rule():  # the pacer may wait for that rule
             self._pacer.join()
         self._known_violations, self._latest, self._forks = KnownViolations(), (), Forks()
-        self._playhead = self._root = self._open_question = None
+        self._playhead = self._root = self._open_question = self._introduction = None
 
     def _end_views(self, reason: str) -> None:
         """Send the last frame and the reason. No frame follows, also if a fork is being made."""
@@ -316,11 +331,18 @@ class Player:
                     self._known_violations.accept(self.playhead.moments[0])
                 if not self.playhead.advance(span_ms):
                     self.playing = False
+                self._follow_introduction()
                 if violation := self._known_violations.accept(self.playhead.moments[0]):
                     self.playing, self.notice = False, violation
             except Exception as error:  # noqa: BLE001  a custom rule may raise anything
                 self.playing = False
                 self._report_error(error)
+
+    def _follow_introduction(self) -> None:
+        if self._introduction and self._introduction.follow(self.playhead.main.branch):
+            self.speed = self._introduction.speed
+        else:
+            self.end_introduction()
 
     def _add_fork(self, builder: ForkBuilder) -> None:
         branch = self.playhead.add_fork(builder)
@@ -373,6 +395,8 @@ class Player:
             notice=self.notice,
             confirmation=self.confirmation,
             question=self.question,
+            introducing=self._introduction is not None,
+            invitation=self._introduction.invitation if self._introduction else "",
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,
             branches=tuple(branch.info for branch in head.branches),

@@ -22,6 +22,7 @@ def handle_command(player: Player, data: commands.UiCommand, *, compared: bool =
     if player.closed:
         return
     player.notice = player.confirmation = ""
+    player.end_introduction()
     player.guard(lambda: _dispatch(player, data, compared))
     player.wake()
 

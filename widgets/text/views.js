@@ -1,7 +1,19 @@
 // The texts of the views: titles, explanations, and why a button is disabled. Those of the ring's controls are in controls.js.
 
+export const COMMIT_PLOT = {
+  title: "Commit index",
+  legend: "dotted: end of the log",
+  click: "Click to go to this moment.",
+};
+
 export const LOG = {
-  boxShapes: "Square corners: a configuration. Round: the beginning of a session. Hatched: compacted into the snapshot.",
+  title: "Logs",
+  legend: "commit index · t1: term 1",
+  /** @param {CopiesState} copies */
+  copies: ({ index, term, count, voters }) => `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
+  follow: "Follow the commit index",
+  boxShapes:
+    "Dashed: not known to be committed. Square corners: a configuration. Round: the beginning of a client's session. Hatched: compacted into the snapshot.",
   earlier: "Earlier entries",
   later: "Later entries",
   atFirst: "the first entry is visible",
@@ -10,17 +22,18 @@ export const LOG = {
 
 export const ENTRY = {
   committed: "committed",
-  uncommitted: "not committed",
-  unsynced: "not committed, not synced",
-  onDisk: "on its disk",
+  uncommitted: "not known to be committed",
+  unsynced: "not known to be committed, not synced",
   mayBeLost: "not synced before the crash: it may be lost",
 };
 
 export const STORES = {
-  title: "Key–value stores · dashed = differs from leader · green = just changed",
+  title: "Stores",
+  about: "Each server's key–value store. Dashed: differs from the leader's. Green: just changed.",
   crashed: "A crash loses the store, which was in memory; the server rebuilds it from its log.",
-  applied: "index of the last applied entry",
-  noMatch: "No key contains this text.",
+  /** @param {StoreHeading} server */
+  applied: ({ id, applied }) => `${id} has applied its log up to entry ${applied}.`,
+  noMatch: "No such key.",
   empty: "No keys yet.",
 };
 
@@ -68,7 +81,7 @@ export const TRANSPORT = {
   atBeginning: "this is the beginning",
   forward: "Go to the next event (→)",
   back: "Go back by one event (←)",
-  speed: "1 s here =",
+  more: "Recipes, fork, share, autopilot and keys",
   speedTitle: "How much simulated time passes in one second",
   undo: "Take back the latest action: continue just before it (z)",
   fork: "Start a second run from this moment; this one does not change",
@@ -83,16 +96,12 @@ export const RECIPES = {
 };
 
 export const SCRUBBER = {
-  atNow: "this is now",
-  atEnd: "this is the end of the recording",
-  toEnd: "Back to the end of the run",
   zoomIn: { "aria-label": "Scrubber: zoom in", title: "Scrubber: zoom in, to reach each moment (+)" },
   zoomOut: { "aria-label": "Scrubber: zoom out", title: "Scrubber: zoom out (−)" },
 };
 
 export const HELP = {
   name: "Keys and shapes",
-  introduction: "Show the introduction",
   shapes: [
     { label: "colour", about: "the term, the same everywhere" },
     { label: "L", about: "leader, with a thick border" },
@@ -105,13 +114,6 @@ export const HELP = {
     { label: "◆", about: "on the scrubber: an invariant is violated" },
   ],
 };
-
-/** about: the part of the lab that a sentence is about. */
-export const INTRODUCTION = [
-  { text: "Play lets time pass. While it is paused, → goes on by one event, and ← goes back.", about: ".rl-time button" },
-  { text: "This is the cluster. Click a server, a link or a message to crash, cut or drop it.", about: ".rl-ring" },
-  { text: "Events, checks, links and more are behind these tabs. “?” lists all keys.", about: ".rl-drawer-tabs" },
-];
 
 export const SHARE = {
   code: "Python that repeats the run up to this moment",
@@ -159,7 +161,7 @@ export const COMMANDS = {
   noCommand: "Enter a command, for example SET x 1.",
   type: "Type the command instead",
   through: "The server that gets the command first",
-  leader: "via the leader",
+  leader: "to leader",
   whyWaiting: "What does it wait for?",
 };
 

@@ -4,11 +4,8 @@ All timelines are painted from these shapes: in the browser by timeline.js, as a
 figures/timeline.py.
 """
 
-from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import pairwise
-from math import inf, isnan, nan
-from operator import itemgetter
+from math import inf
 from typing import Any, TypeAlias, cast
 
 from msgspec import Struct, to_builtins
@@ -22,21 +19,12 @@ from widgets.timeline.outcome import Probability
 from widgets.timeline.series import Band, Condition, Operation, ServerSeries, TimelineSeries
 
 # Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they changed, the clients if
-# they sent commands, the commit index, the probability of an outcome if it is known.
-FAULTS, LANE, VOTERS, CLIENTS, COMMITS, OUTCOME = 12, 13, 12, 12, 17, 18
+# they sent commands, the probability of an outcome if it is known.
+FAULTS, LANE, VOTERS, CLIENTS, OUTCOME = 12, 13, 12, 12, 18
 LOWEST_LANE, ROOMY_SERVERS = 11, 5
 CLIENT_ROWS = 3
 
-LAG_MS = 200.0
-"""A server that is behind the cluster's commit index for longer gets a line of its own. Followers learn it with the next heartbeat."""
-
-CLUSTER = "the cluster"
-"""The name of the line that all servers share."""
-
 Attributes: TypeAlias = dict[str, str]
-Corner: TypeAlias = tuple[float, float | None, int]
-Step: TypeAlias = tuple[float, float]
-"""From this moment on, a commit index; NaN while the server is down."""
 
 LOOKS: dict[str, tuple[Attributes, str]] = {
     "follower": ({"fill": "term"}, "soft"),
@@ -53,7 +41,6 @@ LOOKS: dict[str, tuple[Attributes, str]] = {
     "violation": ({"fill": "bad"}, "bad"),
     "probability": ({"fill": "soft", "fill-opacity": "0.4"}, "ink"),
     "probability label": ({"fill": "soft", "fill-opacity": "0.1"}, "ink"),
-    "commit": ({"fill": "none", "stroke": "ink", "stroke-width": "1.3"}, "soft"),
     "mark": ({"fill": "soft"}, "soft"),
     "ring": ({"fill": "none", "stroke": "soft", "stroke-width": "1.5"}, "soft"),
     "cross": ({"fill": "none", "stroke": "bad", "stroke-width": "2"}, "bad"),
@@ -68,7 +55,6 @@ GLYPHS = {
     "triangle-down": "M-3.5-3h7l-3.5 6z",
     "triangle-right": "M-3-3.5v7l6-3.5z",
 }
-DASHES = ("none", "7 4", "2 3", "7 3 2 3", "12 4", "12 3 2 3", "5 2", "1 5", "10 3 2 3 2 3")
 
 BROWSER_COLOURS = {
     "ink": "var(--rl-ink)",
@@ -105,29 +91,19 @@ class Point(Struct, frozen=True, gc=False, array_like=True):
     title: str
 
 
-class Steps(Struct, frozen=True, gc=False, array_like=True):
-    """A step line through (milliseconds, y, value), with a gap where y is None."""
-
-    name: str
-    dash: str
-    corners: list[Corner]
-
-
 class Drawing(Struct, frozen=True):
-    """A whole timeline. Bars come first, then steps, then points.
+    """A whole timeline. Bars come first, then points.
 
-    lanes: the names at the left, each with the middle of its lane. committed: the label at the end of the first steps.
+    lanes: the names at the left, each with the middle of its lane.
     """
 
     height: float
     lanes: list[tuple[str, float]]
     bars: list[Bar]
     points: list[Point]
-    steps: list[Steps]
-    committed: str
 
 
-NOTHING = Drawing(0.0, [], [], [], [], "")
+NOTHING = Drawing(0.0, [], [], [])
 
 
 def draw(series: TimelineSeries, violations: Iterable[Violation] = (), outcome: Sequence[Probability] = ()) -> Drawing:
@@ -137,15 +113,13 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = (), outcome: 
     configurations = list(series.memberships.bands()) if series.memberships.has_changed else []
     clients = voters + VOTERS * bool(configurations)
     operations = [(clients + client_row(operation), operation) for operation in series.operations()]
-    bottom = clients + CLIENTS + COMMITS  # also without operations, so that the first one moves nothing below the timeline
+    bottom = clients + CLIENTS  # also without operations, so that the first one moves nothing below the timeline
     height = bottom + OUTCOME * bool(outcome)
-    commits = clients + CLIENTS * bool(operations)
     rows = {name: FAULTS + (row + 0.5) * lane for row, name in enumerate(series.servers)}
     shared = [("voters", voters + VOTERS / 2)] if configurations else []
     asked = [("clients", clients + CLIENTS / 2)] if operations else []
     likely = [("outcome", bottom + OUTCOME / 2)] if outcome else []
-    steps = list(commit_steps(series, commits + 3, bottom - commits - 5))
-    names = [*rows.items(), *shared, *asked, ("commit", (commits + bottom) / 2), *likely]
+    names = [*rows.items(), *shared, *asked, *likely]
     return Drawing(
         height,
         names,
@@ -165,8 +139,6 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = (), outcome: 
             ),
             *(operation_point(y, it) for y, it in operations),
         ],
-        steps=steps,
-        committed=committed_text(steps),
     )
 
 
@@ -271,63 +243,3 @@ def outcome_bars(it: Probability, top: float, height: float) -> Iterator[Bar]:
     title = f"the outcome occurred in {it.occurred} of {it.runs} continuations\nfrom {it.begin_ms:,.0f} ms"
     yield Bar("probability", it.begin_ms, it.end_ms, top + height * (1 - share), height * share, title)
     yield Bar("probability label", it.begin_ms, it.end_ms, top, height, title, (f"{share:.0%}",))
-
-
-# ---- commit indexes
-
-
-def commit_steps(series: TimelineSeries, top: float, height: float) -> Iterator[Steps]:
-    """The highest commit index, as a line, and one for each server while it is behind. Servers that are all down have committed nothing."""
-    highest = highest_commits(server.commits for server in series.servers.values()) or [(series.latest_ms, 0.0)]
-    low = min((index for server in series.servers.values() for _, index in server.commits if not isnan(index)), default=0.0)
-    scale = height / max(highest[-1][1] - low, 1)
-
-    def corner(at_ms: float, index: float | None) -> Corner:
-        return (at_ms, None, 0) if index is None else (at_ms, round(top + height - (index - low) * scale, 1), int(index))
-
-    yield Steps(CLUSTER, DASHES[0], [corner(*step) for step in highest])
-    for row, (name, server) in enumerate(series.servers.items(), 1):
-        steps = lagging_steps(server.commits, highest, series.latest_ms)
-        if steps:
-            yield Steps(name, DASHES[row % len(DASHES)], [corner(*step) for step in steps])
-
-
-def committed_text(steps: Sequence[Steps]) -> str:
-    """The highest commit index, and those of the servers that are behind at the end: "38 · S5 S6: 33"."""
-    behind: dict[int, list[str]] = {}
-    for one in steps[1:]:
-        _, y, index = one.corners[-1]
-        if y is not None:
-            behind.setdefault(index, []).append(one.name)
-    return " · ".join([f"{steps[0].corners[-1][2]:,}", *(f"{' '.join(names)}: {index:,}" for index, names in behind.items())])
-
-
-def highest_commits(servers: Iterable[Iterable[Step]]) -> list[Step]:
-    """The steps of the highest commit index of all servers: what is committed stays committed.
-
-    >>> highest_commits([[(0, 0), (10, 3), (50, nan)], [(0, 0), (12, 3), (30, 4)]])
-    [(0, 0), (10, 3), (30, 4)]
-    """
-    highest: list[Step] = []
-    for at_ms, index in sorted(step for steps in servers for step in steps if not isnan(step[1])):
-        if not highest or index > highest[-1][1]:
-            highest.append((at_ms, index))
-    return highest
-
-
-def lagging_steps(commits: Iterable[Step], highest: Sequence[Step], end_ms: float) -> list[tuple[float, float | None]]:
-    """The steps of a server's commit index while it is behind the highest for more than LAG_MS; None where it has caught up or crashes.
-
-    >>> lagging_steps([(0, 0), (10, 3), (900, 9)], [(0, 0), (10, 3), (100, 9)], 1_000)
-    [(100, 3), (900, 9), (900, None)]
-    """
-    steps: list[tuple[float, float | None]] = []
-    for (begin_ms, index), (until_ms, following) in pairwise([*commits, (inf, nan)]):
-        passed = bisect_right(highest, index, key=itemgetter(1))
-        if isnan(index) or passed == len(highest):
-            continue
-        behind_ms = max(begin_ms, highest[passed][0])
-        if min(until_ms, end_ms) - behind_ms > LAG_MS:
-            joins = [] if until_ms == inf else [(until_ms, None)] if isnan(following) else [(until_ms, following), (until_ms, None)]
-            steps += [(behind_ms, index), *joins]
-    return steps

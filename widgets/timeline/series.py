@@ -1,4 +1,4 @@
-"""The data of a timeline: bands of role and term, steps of the commit index, faults, client operations.
+"""The data of a timeline: bands of role and term, steps of commit indexes and log ends, faults, client operations.
 
 An incremental fold over trace events. Each event costs O(1), and memory is bounded however long the run is: what ended before the
 retained period is dropped, and no list exceeds its limit.
@@ -8,14 +8,14 @@ from collections import deque
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from enum import Enum
 from itertools import islice
-from math import inf, nan
+from math import inf
 from typing import Any, TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.trace.run import Run, require_run
-from raftcore.vocabulary.basic_types import Address, ClientId, Role, ServerId, Term
+from raftcore.vocabulary.basic_types import Address, ClientId, Index, Role, ServerId, Term
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import (
@@ -27,10 +27,12 @@ from raftcore.vocabulary.events import (
     Crashed,
     Created,
     DiskChanged,
+    EntriesAppended,
     Event,
     Halted,
     Invoked,
     LinkChanged,
+    LogTruncated,
     Paused,
     Restarted,
     Resumed,
@@ -46,24 +48,25 @@ from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
 from widgets.timeline.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
 
 Direction: TypeAlias = tuple[Address, Address]
+Step: TypeAlias = tuple[float, Index | None]
+"""From this simulated millisecond on, an index; None while the server is down."""
 
 WINDOW_MS = 60_000.0
 BANDS = 200
-POINTS = 400
+STEP_MS = 10.0
+FULL_STEPS = 2_000
 LABEL_PARTS = 3
 
 
 class Retention(Struct, frozen=True):
-    """How much of a run a timeline keeps: simulated milliseconds, and at most so many bands and points of a kind."""
+    """How much of a run a timeline keeps: simulated milliseconds, at most so many bands of a kind, and one step in each `step_ms`."""
 
     window_ms: float
     bands: int
-    points: int
+    step_ms: float
 
 
-LIVE_RETENTION = Retention(WINDOW_MS, BANDS, POINTS)
-FULL_RETENTION = Retention(inf, 5 * BANDS, 3 * POINTS)
-"""For a recorded run: all of it, unless it has more bands than can be told apart."""
+LIVE_RETENTION = Retention(WINDOW_MS, BANDS, STEP_MS)
 
 
 class Condition(Enum):
@@ -112,14 +115,44 @@ class Operation(Struct, frozen=True, gc=False):
         return outcome_text(self.completed) if self.completed else f"{self.client} {command_text(self.command)} → waiting"
 
 
-class ServerSeries:
-    """One server: the bands that ended, the one that is `open`, and the steps (at_ms, commit index; NaN while crashed)."""
+class Steps:
+    """An index over time. Of the steps within one `step_ms` only the last is kept, so a step may be shown late, but never early."""
 
-    def __init__(self, begin_ms: float = 0.0, retention: Retention = LIVE_RETENTION) -> None:
+    def __init__(self, first: Step, retention: Retention) -> None:
+        self._retention = retention
+        self.steps: deque[Step] = deque([first])
+
+    def add(self, at_ms: float, index: Index | None) -> None:
+        """The index from this moment on."""
+        steps, step_ms = self.steps, self._retention.step_ms
+        if index == steps[-1][1]:
+            return
+        if len(steps) > 1 and steps[-1][0] // step_ms == at_ms // step_ms:
+            steps.pop()
+        steps.append((at_ms, index))
+        while len(steps) > 1 and steps[1][0] < at_ms - self._retention.window_ms:
+            steps.popleft()
+
+    def between(self, begin_ms: float, end_ms: float) -> list[Step]:
+        """The steps in this span of time, and the last one before it."""
+        found = []
+        for step in reversed(self.steps):
+            if step[0] <= end_ms:
+                found.append(step)
+            if step[0] <= begin_ms:
+                break
+        return found[::-1]
+
+
+class ServerSeries:
+    """One server: the bands that ended, the one that is `open`, and the steps of its commit index and of its log's last index."""
+
+    def __init__(self, begin_ms: float, retention: Retention, commit: Index | None = 0, log_end: Index | None = 0) -> None:
         self._retention = retention
         self.ended: deque[Band] = deque(maxlen=retention.bands)
         self.open = Band(begin_ms, inf, Role.FOLLOWER, 0, Condition.RUNNING)
-        self.commits: deque[tuple[float, float]] = deque([(begin_ms, 0.0)])
+        self.commits = Steps((begin_ms, commit), retention)
+        self.log_ends = Steps((begin_ms, log_end), retention)
 
     @property
     def bands(self) -> Iterator[Band]:
@@ -134,14 +167,6 @@ class ServerSeries:
             self.ended.append(replace(was, end_ms=at_ms))
         self.open = Band(at_ms, inf, role, term, condition)
         forget_before(at_ms - self._retention.window_ms, self.ended)
-
-    def commit(self, at_ms: float, index: float) -> None:
-        """Add a step. A full list drops every other step, so it still covers the window; a step may then be late, never early."""
-        if len(self.commits) >= self._retention.points:
-            self.commits = deque(islice(self.commits, 0, None, 2))
-        self.commits.append((at_ms, index))
-        while len(self.commits) > 1 and self.commits[1][0] < at_ms - self._retention.window_ms:
-            self.commits.popleft()
 
 
 class FaultSeries:
@@ -253,6 +278,8 @@ class TimelineSeries:
         self._fold: dict[type[Event], Callable[[Any], None]] = {
             RoleChanged: self._role_changed,
             Committed: self._committed,
+            EntriesAppended: self._entries_appended,
+            LogTruncated: self._log_truncated,
             Created: self._created,
             Crashed: self._crashed,
             Halted: self._crashed,
@@ -282,7 +309,7 @@ class TimelineSeries:
 
     @property
     def since_ms(self) -> float:
-        """From when on all bands are kept, in simulated milliseconds. Of too many steps and operations, every other one is dropped."""
+        """From when on all bands are kept, in simulated milliseconds. Of too many operations, every other one is dropped."""
         lanes: list[deque[Any]] = [*(server.ended for server in self.servers.values()), self.faults.ended]
         full = [kept for kept in lanes if len(kept) == self.retention.bands]
         return max((kept[0].begin_ms for kept in full), default=max(self.begin_ms, self.latest_ms - self.retention.window_ms))
@@ -304,14 +331,23 @@ class TimelineSeries:
         self.markers.append(marker_of(event))
 
     def _committed(self, event: Committed) -> None:
-        self.servers[event.server].commit(event.at_ms, event.index)
+        self.servers[event.server].commits.add(event.at_ms, event.index)
+
+    def _entries_appended(self, event: EntriesAppended) -> None:
+        self.servers[event.server].log_ends.add(event.at_ms, event.first_index + len(event.entries) - 1)
+
+    def _log_truncated(self, event: LogTruncated) -> None:
+        self.servers[event.server].log_ends.add(event.at_ms, event.last_index)
 
     def _created(self, event: Created) -> None:
         self.servers[event.server] = ServerSeries(event.at_ms, self.retention)
         self.faults.add_server(event.server)
 
     def _snapshot_installed(self, event: SnapshotInstalled) -> None:
-        self.servers[event.server].commit(event.at_ms, event.last_included_index)
+        server = self.servers[event.server]
+        server.commits.add(event.at_ms, event.last_included_index)
+        if not event.kept:
+            server.log_ends.add(event.at_ms, event.last_included_index)
         self._mark(event)
 
     def _clock_rate_changed(self, event: ClockRateChanged) -> None:
@@ -324,15 +360,19 @@ class TimelineSeries:
     def _crashed(self, event: Crashed | Halted) -> None:
         server = self.servers[event.server]
         server.set_state(event.at_ms, server.open.role, server.open.term, Condition.CRASHED)
-        server.commit(event.at_ms, nan)
+        server.commits.add(event.at_ms, None)
+        server.log_ends.add(event.at_ms, None)
 
     def _started(self, event: Started) -> None:
-        self.servers[event.server].set_state(event.at_ms, Role.FOLLOWER, event.current_term, Condition.RUNNING)
+        server = self.servers[event.server]
+        server.set_state(event.at_ms, Role.FOLLOWER, event.current_term, Condition.RUNNING)
+        server.log_ends.add(event.at_ms, len(event.entries))
 
     def _restarted(self, event: Restarted) -> None:
         server = self.servers[event.server]
         server.set_state(event.at_ms, Role.FOLLOWER, event.current_term, Condition.RUNNING)
-        server.commit(event.at_ms, event.snapshot_index)  # else the commit index is volatile (Figure 2)
+        server.commits.add(event.at_ms, event.snapshot_index)  # else the commit index is volatile (Figure 2)
+        server.log_ends.add(event.at_ms, max(event.kept_index, event.snapshot_index) + len(event.entries))
 
     def _paused(self, event: Paused) -> None:
         server = self.servers[event.server]
@@ -362,9 +402,10 @@ class TimelineSeries:
 
 
 def series_of(run: Run) -> TimelineSeries:
-    """The data of a whole run's timeline. Raises ConfigError if the argument is no run."""
+    """The data of a whole run's timeline, with at most FULL_STEPS steps of each index. Raises ConfigError if the argument is no run."""
     require_run(run)
-    series = TimelineSeries(run.trace.server_ids, run.scenario.config, FULL_RETENTION)
+    whole = Retention(inf, 5 * BANDS, max(STEP_MS, run.now_ms / FULL_STEPS))
+    series = TimelineSeries(run.trace.server_ids, run.scenario.config, whole)
     series.absorb(*run.trace)
     return series
 

@@ -5,7 +5,7 @@ from html import escape
 
 from raftcore.vocabulary.basic_types import Term
 from widgets.palette import term_colours
-from widgets.timeline.drawing import GLYPHS, LOOKS, Bar, Drawing, Point, Steps
+from widgets.timeline.drawing import GLYPHS, LOOKS, Bar, Drawing, Point
 from widgets.views.svg import BAD, INK, SOFT, attributes, box, picture, text
 
 WIDTH, LEFT, AXIS = 1_120, 58, 16
@@ -28,11 +28,8 @@ class StaticTimeline:
         """The whole picture, with the names of the lanes at the left and the time below."""
         names = (text(LEFT - 6, y + 4, name, size=11, anchor="end") for name, y in drawing.lanes)
         bars = (shape for bar in drawing.bars if self._is_visible(bar) for shape in self._bar(bar))
-        steps = (shape for one in drawing.steps for shape in self._steps(one))
         points = (self._point(point) for point in drawing.points if self._begin_ms <= point.at_ms <= self._end_ms)
-        y = next((y for one in drawing.steps for _, y, _ in one.corners[-1:] if y is not None), 0.0)
-        committed = text(self._x(None) - 2, y - 3, drawing.committed, size=11, fill=SOFT, anchor="end")
-        return picture(WIDTH, drawing.height + AXIS, *names, *bars, *steps, *points, committed, *self._ticks(drawing.height + 12))
+        return picture(WIDTH, drawing.height + AXIS, *names, *bars, *points, *self._ticks(drawing.height + 12))
 
     def _x(self, at_ms: float | None) -> float:
         share = 1.0 if at_ms is None else (at_ms - self._begin_ms) / (self._end_ms - self._begin_ms)
@@ -51,16 +48,6 @@ class StaticTimeline:
     def _point(self, point: Point) -> str:
         place = f'transform="translate({self._x(point.at_ms):.1f} {point.y:g})"'
         return f'<path {place} d="{GLYPHS[point.glyph]}"{attributes(paint(point.look))}><title>{escape(point.title)}</title></path>'
-
-    def _steps(self, steps: Steps) -> Iterator[str]:
-        path, last = "", None
-        for at_ms, y, _ in steps.corners:
-            path += f"H{self._x(at_ms):.1f}" if last is not None else ""
-            if y is not None:
-                path += f"V{y:.1f}" if last is not None else f"M{self._x(at_ms):.1f} {y:.1f}"
-            last = y
-        path += f"H{self._x(None):.1f}" if last is not None else ""
-        yield f'<path d="{path}" stroke-dasharray="{steps.dash}"{attributes(paint("commit"))}/>'
 
     def _ticks(self, y: float) -> Iterator[str]:
         for number in range(TICKS):

@@ -2,6 +2,7 @@
 
 const SHORTEST_MS = 20;
 const LABEL_PX = 90;
+const ROOMS = [1, 1.25, 1.6, 2, 2.5, 3.2, 4, 5, 6.4, 8];
 
 /** Simulated milliseconds from `begin` on, `span` long, drawn `width` pixels wide. */
 export class TimeWindow {
@@ -59,11 +60,21 @@ export class TimeWindow {
 
   /** The moments to be labelled: round ones, far enough from each other. */
   ticks() {
-    const least = (this.span * LABEL_PX) / this.width;
-    const power = 10 ** Math.floor(Math.log10(least));
-    const step = power * ([1, 2, 5].find((factor) => factor * power >= least) ?? 10);
-    const first = Math.ceil(this.begin / step);
-    const count = Math.floor((this.begin + this.span) / step) - first + 1;
-    return Array.from({ length: count }, (_, number) => Number(((first + number) * step).toFixed(6)));
+    return roundNumbers(this.begin, this.begin + this.span, (this.span * LABEL_PX) / this.width);
   }
+}
+
+/** The round numbers between two numbers, at least `least` apart. @param {number} low @param {number} high @param {number} least */
+export function roundNumbers(low, high, least) {
+  const power = 10 ** Math.floor(Math.log10(least));
+  const step = power * ([1, 2, 5].find((factor) => factor * power >= least) ?? 10);
+  const first = Math.ceil(low / step);
+  const count = Math.floor(high / step) - first + 1;
+  return Array.from({ length: count }, (_, number) => Number(((first + number) * step).toFixed(6)));
+}
+
+/** The length of time that shows a growing run: it changes rarely, so that nothing moves under the pointer. @param {number} end_ms */
+export function roomFor(end_ms) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(end_ms, 100)));
+  return power * (ROOMS.find((room) => room * power >= end_ms) ?? 10);
 }

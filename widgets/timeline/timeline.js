@@ -3,7 +3,7 @@
 import { button, clockText, html, reconcile, setAttributes, svg } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
 import { shareTabStop } from "../js/tab_stop.js";
-import { commitTitle, drawShapes, drawTicks, LETTER_PX } from "./shapes.js";
+import { drawShapes, drawTicks } from "./shapes.js";
 import { TimeWindow } from "./time_window.js";
 
 /** @import { Model, Send } from "../js/runtime.js" */
@@ -31,10 +31,9 @@ class Timeline {
     this.names = html("div", { class: "rl-timeline-names" });
     this.shapes = svg("g");
     this.future = svg("rect", { class: "rl-timeline-future", y: 0 });
-    this.committed = svg("text", { class: "rl-timeline-end" });
     this.cursor = svg("line", { class: "rl-timeline-cursor", y1: 0 });
     this.ticks = svg("g");
-    this.svg = svg("svg", { width: "100%" }, this.shapes, this.future, this.committed, this.cursor, this.ticks);
+    this.svg = svg("svg", { width: "100%" }, this.shapes, this.future, this.cursor, this.ticks);
     this.tip = html("div", { class: "rl-timeline-tip", hidden: true });
     const slider = { role: "slider", tabindex: "0", "aria-label": "timeline", "aria-valuemin": 0 };
     this.track = html("div", { class: "rl-timeline-track", "data-track": true, ...slider }, this.svg, this.tip);
@@ -102,12 +101,6 @@ class Timeline {
     setAttributes(this.cursor, { x1: time.x(state.at_ms), x2: time.x(state.at_ms) });
     const values = { "aria-valuemax": Math.round(state.end_ms), "aria-valuenow": Math.round(state.at_ms) };
     setAttributes(this.track, { ...values, "aria-valuetext": clockText(state.at_ms) });
-    const { committed, steps, height } = this.drawing;
-    const isRight = end + 10 + committed.length * LETTER_PX < time.width;
-    const place = isRight ? { x: end + 5, "text-anchor": "start" } : { x: end - 5, "text-anchor": "end" };
-    const line = Number(steps[0]?.[2].at(-1)?.[1] ?? 0);
-    const below = isRight ? 4 : line + 11 < height ? 11 : -4; // beside the line, or else below or above it
-    setAttributes(this.committed, { ...place, text: committed, y: line + below });
   }
 
   // ---- zoom and pan
@@ -200,9 +193,8 @@ class Timeline {
 
   /** Says what is under the pointer. @param {PointerEvent} event */
   showTip(event) {
-    const { server, title } = /** @type {SVGElement} */ (event.target).dataset;
+    const text = /** @type {SVGElement} */ (event.target).dataset.title;
     const { x, y } = this.place(event);
-    const text = server ? commitTitle(this.drawing, server, this.time.ms(x)) : title;
     const side = x > this.time.width / 2 ? `right: ${this.time.width - x + 12}px` : `left: ${x + 12}px`;
     setAttributes(this.tip, { text: text ?? "", hidden: !text, style: `${side}; top: ${y + 14}px` });
   }

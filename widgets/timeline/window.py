@@ -1,11 +1,11 @@
 """The part of a run that a timeline shows: its latest minute, or the minute around a moment in the past."""
 
-from math import inf, nan
+from math import inf
 
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.events import ClockRateChanged, ConfigurationChanged, DiskChanged
-from widgets.timeline.series import WINDOW_MS, Band, Condition, Operation, ServerSeries, TimelineSeries
+from widgets.timeline.series import LIVE_RETENTION, WINDOW_MS, Band, Condition, Operation, ServerSeries, TimelineSeries
 
 
 class Window:
@@ -59,10 +59,10 @@ def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
 
 def server_series(server: ServerView, at_ms: float) -> ServerSeries:
     """One server's series, which begins with its state at this moment."""
-    series = ServerSeries(at_ms)
+    indexes = (server.commit_index, server.log.last_index) if server.alive else (None, None)
+    series = ServerSeries(at_ms, LIVE_RETENTION, *indexes)
     condition = Condition.CRASHED if not server.alive else Condition.PAUSED if server.paused else Condition.RUNNING
     series.open = Band(at_ms, inf, server.role, server.current_term, condition)
-    series.commits[0] = (at_ms, server.commit_index if server.alive else nan)
     return series
 
 

@@ -1,6 +1,7 @@
-"""The states of ring, logs and stores, which are sent to the browser. `python -m widgets.js.write_types` writes them for the JavaScript.
+"""The states of ring, commit plot, logs and stores, which are sent to the browser.
 
-What is NotRequired is absent in an exported page. Times are simulated milliseconds.
+`python -m widgets.js.write_types` writes them for the JavaScript. What is NotRequired is absent in an exported page.
+Times are simulated milliseconds.
 """
 
 from typing import Literal, NotRequired, TypeAlias, TypedDict
@@ -157,6 +158,42 @@ class RingState(ClusterState):
     available_commands: NotRequired[list[str] | None]
 
 
+# ---- the commit plot
+
+
+class CommitLineState(TypedDict):
+    """A server's commit index and its log's last index, as steps: (from this moment on, the index or None while it is down)."""
+
+    server: ServerId
+    commits: list[tuple[float, Index | None]]
+    log_ends: list[tuple[float, Index | None]]
+
+
+class FaultState(TypedDict):
+    """What was wrong in a span of time. end_ms: None while it lasts."""
+
+    begin_ms: float
+    end_ms: float | None
+    label: str
+
+
+class CommitLinesState(TypedDict):
+    """The lines and the faults of a part of the run. span_ms: the longest time that the plot shows."""
+
+    span_ms: float
+    lines: list[CommitLineState]
+    faults: list[FaultState]
+
+
+class CommitPlotState(TypedDict):
+    """The moment shown, the run's end, and the running servers' commit indexes at that moment. drawing: changes with the lines."""
+
+    at_ms: float
+    end_ms: float
+    commits: dict[ServerId, Index]
+    drawing: int
+
+
 # ---- the logs and the stores
 
 
@@ -172,6 +209,7 @@ class SnapshotState(TypedDict):
 class LogRowState(TypedDict):
     """One server's log, up to index `last`. cells: positions in the list of entries, from index `first` on.
 
+    commit: its commit index; of a crashed server, the one that it had.
     match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends, in a word and in sentences.
     """
 
@@ -184,7 +222,6 @@ class LogRowState(TypedDict):
     term: Term
     commit: Index
     synced: Index
-    applied: Index
     snapshot: SnapshotState | None
     first: Index
     last: Index
@@ -195,16 +232,27 @@ class LogRowState(TypedDict):
     sent: str
 
 
+class CopiesState(TypedDict):
+    """How many of the voters have the entry with this index and term."""
+
+    index: Index
+    term: Term
+    count: int
+    voters: int
+
+
 class LogState(TypedDict):
-    """A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one."""
+    """A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.
+
+    copies: for each index in the window that is not known to be committed.
+    """
 
     begin: Index
     first: Index
     last: Index
     end: Index
     commit: Index
-    follow: bool
-    columns: int
+    copies: list[CopiesState]
     servers: list[LogRowState]
     entries: list[EntryState]
     can_ask: NotRequired[bool]
@@ -213,7 +261,7 @@ class LogState(TypedDict):
 
 
 class StoreHeading(TypedDict):
-    """A server above its column."""
+    """A server before its row."""
 
     id: ServerId
     alive: bool
@@ -221,7 +269,7 @@ class StoreHeading(TypedDict):
 
 
 class KeyState(TypedDict):
-    """A key's row. cells: for each server a position in `values` ([short, full]), None where the key is absent."""
+    """A key's column. cells: for each server a position in `values` ([short, full]), None where the key is absent."""
 
     key: str
     title: str
@@ -234,7 +282,7 @@ class StoresState(TypedDict):
     """The key-value stores. more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run."""
 
     servers: list[StoreHeading]
-    rows: list[KeyState]
+    keys: list[KeyState]
     more: int
     filter: str
     discontinuity: int

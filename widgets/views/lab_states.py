@@ -83,13 +83,14 @@ class ForkProgressState(TypedDict):
 
 
 class StatusState(TypedDict):
-    """Notices, and the cluster's state in words. past: which earlier moment is shown, or "". unclear: whether one may ask why."""
+    """Notices, and the cluster's state in words. past: whether an earlier moment is shown. unclear: whether one may ask why."""
 
     notice: str
     confirmation: str
     question: str
     forking: ForkProgressState | None
-    past: str
+    past: bool
+    introducing: bool
     text: str
     tone: Tone
     unclear: bool

@@ -15,7 +15,7 @@ class Heartbeat(AnyWidget):
     """Changes once a second while a view is open, which shows that the kernel is alive. Also has the styles that all views share."""
 
     _esm = "export default {}"
-    _css = read_assets("js/runtime.css")
+    _css = read_assets("js/runtime.css", "js/layout.css")
     second = Int(0).tag(sync=True)
 
     def beat(self) -> None:

@@ -17,7 +17,6 @@ DARK = {
     PANEL: "#111111",
     "#c9d0d8": "#4a535d",
     "#f1f3f5": "#23282e",
-    "#f8e4e1": "#4a1f18",
 }
 """What replaces a colour in a dark theme."""
 DARK_RULES = "".join(f'[fill="{light}"]{{fill:{dark}}}[stroke="{light}"]{{stroke:{dark}}}' for light, dark in DARK.items())

@@ -117,7 +117,7 @@ class CommandBar {
     addOptions(this.client, state.clients);
     const known = new Set([...this.through.options].map((option) => option.value));
     const added = state.servers.filter((id) => !known.has(id));
-    this.through.append(...added.map((id) => html("option", { value: id }, `via ${id}`)));
+    this.through.append(...added.map((id) => html("option", { value: id }, `to ${id}`)));
     if (!this.mode.options.length) {
       this.mode.append(...state.reads.map(({ mode, label, about }) => html("option", { value: mode, title: about }, label)));
     }

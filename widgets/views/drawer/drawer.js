@@ -48,6 +48,7 @@ class Drawer {
   choose(place) {
     this.open = place;
     this.show();
+    this.root.closest(".jupyterlab-sidecar .rl-drawer")?.querySelectorAll(".rl-panel")[place]?.scrollIntoView({ block: "nearest" });
   }
 
   show() {

@@ -47,6 +47,7 @@ def messages_note(frame: Frame) -> tuple[str, bool]:
 
 
 TAB_NOTES: Mapping[str, TabNote] = {"Events": events_note, "Checks": checks_note, "Links": links_note, "Messages": messages_note}
+TALL_PANELS = ("Checks", "Links", "Space-time")
 
 
 class Drawer(View):
@@ -75,19 +76,22 @@ class Drawer(View):
         return ""  # the panels are for a person who asks
 
 
-def make_drawer(player: Player) -> Box:
+def make_drawer(player: Player, timeline: View) -> Box:
     """All panels, each behind a tab with its title. The first one is open."""
     panels = {
         "Events": EventFeed(),
         "Checks": ChecksPanel(),
         "Links": LinksPanel(),
         "Messages": MessagesPanel(),
-        "Sessions and reads": Sessions(),
+        "Timeline": timeline,
+        "Sessions": Sessions(),
         "Space-time": SpaceTimePanel(),
     }
-    for place, panel in enumerate(panels.values()):
+    for place, (title, panel) in enumerate(panels.items()):
         panel.follow(player)
         panel.add_class("rl-panel")
+        if title in TALL_PANELS:
+            panel.add_class("rl-tall")
         if place:
             panel.start_hidden()
     return Box([Drawer(tuple(panels)).follow(player), *panels.values()], "rl-drawer")

@@ -1,20 +1,16 @@
-// The logs: one row for each server, one column for each index. The kernel sends a window; here it scrolls, and another one is requested.
+// The logs: one row for each server, one column for each index. The kernel sends a window of indexes, of which those that fit are drawn.
 
 import { button, html, icon, reconcile, setAttributes, setAvailability } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { LOG } from "../../text/views.js";
+import { fitColumns, followCommit } from "./log_columns.js";
 import { makeLogRow, updateLogRow } from "./log_row.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-const NEAR_PX = 40;
-const COMMITTED_SHARE = 0.65; // of the visible columns, when entries wait to be committed
-const HEAD_PX = 104;
-const DIGIT_PX = 14; // in the head, for each further digit of matchIndex and nextIndex
-const SNAPSHOT_PX = 84;
-const NARROW_PX = 400; // then entries get the room of the snapshots
-const COLUMN_PX = [88, 70, 56]; // the widest that shows all columns; many columns scroll
+const ROOMY_PX = 48; // a narrower column has smaller text
+const WHEEL_PX = 30; // for each column
 
 class LogGrid {
   /** @type {LogState} */
@@ -23,30 +19,25 @@ class LogGrid {
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
-    this.following = true; // whether the scroll position follows the commit index
-    this.wanted = 0; // the scroll position that follows it
-    this.column = COLUMN_PX[0]; // the width of a column
-    this.visible = 0; // how many columns fit
+    this.width = 0;
+    /** @type {number | null} */
+    this.from = null; // the first index that the person wants to see; null follows the commit index
+    /** @type {number[]} */
+    this.indexes = []; // those that are drawn
+    this.wheeled = 0;
     this.heads = html("tr");
     const ask = (/** @type {Event} */ event) => this.ask(event);
     this.body = html("tbody", { onclick: ask, onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === "Enter" && ask(event) });
     this.refreshTabStop = shareTabStop(this.body, ".rl-entry[role=button]");
-    this.table = html("table", {}, html("thead", {}, this.heads), this.body);
-    const region = { role: "region", "aria-label": "logs" };
-    this.scroll = html("div", { class: "rl-scroll", ...region, onscroll: () => this.noteScroll() }, this.table);
-    this.earlier = button("", { "data-do": "earlier", "aria-label": "earlier entries", onclick: () => this.turn(-1) }, icon("back"));
-    this.later = button("", { "data-do": "later", "aria-label": "later entries", onclick: () => this.turn(1) }, icon("on"));
-    this.follow = button("", { "data-do": "follow", onclick: () => this.followCommit() }, icon("end"), " Follow");
-    this.range = html("span", { class: "rl-soft rl-range" });
-    this.whose = html("b");
-    const legend = ["Logs · colour = term · dashed = uncommitted · ", html("i", { class: "rl-dot" }), " = applied", this.whose];
-    this.window = html("span", { class: "rl-row rl-look" }, this.range, this.earlier, this.later, this.follow);
-    this.refreshWindow = shareTabStop(this.window, "button");
-    const title = [html("h4", { title: LOG.boxShapes }, ...legend), html("span", { class: "rl-grow" }), this.window];
-    root.append(html("div", { class: "rl-row rl-title" }, ...title), this.scroll);
-    this.fitted = ""; // what the columns were fitted to; measuring forces a layout of the page, so it is done rarely
-    this.observer = new ResizeObserver(() => this.fit());
-    this.observer.observe(this.scroll);
+    this.table = html("table", { class: "rl-rows" }, html("thead", {}, this.heads), this.body);
+    const onwheel = (/** @type {WheelEvent} */ event) => this.turnWheel(event);
+    const region = html("div", { role: "region", "aria-label": "logs", onwheel }, this.table);
+    root.append(this.makeTitle(), region);
+    this.observer = new ResizeObserver(([{ contentRect }]) => {
+      this.width = contentRect.width;
+      this.draw();
+    });
+    this.observer.observe(region);
     /** @type {{ server: string, index: number } | null | undefined} */
     this.highlighted = null;
     root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
@@ -55,23 +46,42 @@ class LogGrid {
     });
   }
 
-  /** Shows earlier or later entries, by half of what is visible: scrolls, or at the end of the window requests another. @param {-1 | 1} direction */
-  turn(direction) {
-    const half = Math.max(1, Math.floor(this.visible / 2));
-    const before = this.scroll.scrollLeft;
-    this.scroll.scrollLeft = before + direction * half * this.column;
-    if (this.scroll.scrollLeft === before) this.show(Math.max(this.state.begin, this.state.first + direction * half));
+  makeTitle() {
+    const turn = (/** @type {number} */ direction) => () => this.move(direction * Math.ceil(this.indexes.length / 2));
+    const earlier = button("", { "data-do": "earlier", "aria-label": "earlier entries", onclick: turn(-1) }, icon("back"));
+    const later = button("", { "data-do": "later", "aria-label": "later entries", onclick: turn(1) }, icon("on"));
+    const follow = button(
+      "",
+      { "data-do": "follow", "aria-label": LOG.follow, title: LOG.follow, onclick: () => this.show(null) },
+      icon("end"),
+    );
+    const node = html("span", { class: "rl-look" }, earlier, later, follow);
+    const whose = html("span");
+    this.controls = { node, earlier, later, follow, whose, refresh: shareTabStop(node, "button") };
+    const legend = html("small", { title: LOG.boxShapes }, html("i", { class: "rl-commit-mark" }), LOG.legend, whose);
+    return html("div", { class: "rl-heading" }, html("b", {}, LOG.title), legend, node);
   }
 
-  /** Requests the window from this index on; null follows the commit index. @param {number | null} from */
+  /** @param {number} columns */
+  move(columns) {
+    const { begin, end } = this.state;
+    this.show(Math.max(begin, Math.min(this.indexes[0] + columns, end - this.indexes.length + 1)));
+  }
+
+  /** @param {WheelEvent} event */
+  turnWheel(event) {
+    if (Math.abs(event.deltaX) <= Math.abs(event.deltaY) || this.controls?.node.hidden) return;
+    event.preventDefault();
+    this.wheeled += event.deltaX;
+    if (Math.abs(this.wheeled) >= WHEEL_PX) this.move(Math.trunc(this.wheeled / WHEEL_PX));
+    this.wheeled %= WHEEL_PX;
+  }
+
+  /** Shows the entries from this index on; null follows the commit index. @param {number | null} from */
   show(from) {
+    this.from = from;
     this.send({ type: "ScrollLog", from });
-  }
-
-  followCommit() {
-    this.following = true;
-    this.show(null);
-    this.fit();
+    this.draw();
   }
 
   /** Marks the entry that the narration is about. */
@@ -84,80 +94,56 @@ class LogGrid {
 
   /** Asks why an entry is not committed. @param {Event} event */
   ask(event) {
-    const cell = /** @type {Element} */ (event.target).closest(".rl-open")?.parentElement;
+    const cell = /** @type {Element} */ (event.target).closest(".rl-entry[role=button]")?.parentElement;
     const row = /** @type {HTMLElement | null | undefined} */ (cell?.closest("[data-log]"));
     if (cell && row) this.send({ type: "AskAboutEntry", server: row.dataset.log ?? "", index: Number(cell.dataset.index) });
-  }
-
-  noteScroll() {
-    this.following = Math.abs(this.scroll.scrollLeft - this.wanted) < NEAR_PX;
-    this.showWindow();
-  }
-
-  fit() {
-    if (!this.state) return;
-    const { first, last, end, commit, follow, servers } = this.state;
-    const hasSnapshots = this.scroll.clientWidth > NARROW_PX && servers.some((server) => server.snapshot);
-    setAttributes(this.table, { class: hasSnapshots ? "rl-has-snapshots" : null });
-    const columns = last - first + 1;
-    const head = HEAD_PX + DIGIT_PX * (String(end).length - 1);
-    const before = head + (hasSnapshots ? SNAPSHOT_PX : 0);
-    const room = this.scroll.clientWidth - before;
-    const width = COLUMN_PX.find((one) => one * columns <= room) ?? COLUMN_PX[COLUMN_PX.length - 1];
-    this.table.style.setProperty("--row", `${servers.length < 6 ? 38 : servers.length < 8 ? 34 : 32}px`);
-    this.table.style.setProperty("--head", `${head}px`);
-    this.table.style.setProperty("--column", `${width}px`);
-    this.table.style.minWidth = `${before + columns * width}px`;
-    this.column = width;
-    this.visible = Math.max(1, Math.floor(room / width));
-    const rightmost = this.scroll.scrollWidth - this.scroll.clientWidth;
-    const wanted = Math.max(0, Math.min(rightmost, (commit - first + 1) * width - COMMITTED_SHARE * room));
-    this.wanted = Math.floor(wanted / width) * width; // the first visible column is whole
-    if (this.following && follow) this.scroll.scrollLeft = this.wanted;
-    this.showWindow();
-  }
-
-  /** The controls of the window, if it does not show everything. */
-  showWindow() {
-    const { begin, first, last, end, columns, follow } = this.state;
-    const from = first + Math.round(this.scroll.scrollLeft / this.column);
-    const to = Math.min(from + this.visible - 1, last, end);
-    const canScroll = this.scroll.scrollWidth > this.scroll.clientWidth;
-    const isPartial = end - begin >= columns || canScroll;
-    setAttributes(this.scroll, { tabindex: canScroll ? "0" : null });
-    setAttributes(this.window, { hidden: !isPartial });
-    setAttributes(this.range, { text: `${from}–${to} of ${end.toLocaleString("en")}` });
-    setAttributes(this.follow, { "aria-pressed": String(follow && this.following) });
-    setAvailability(this.earlier, from <= begin ? LOG.atFirst : "", LOG.earlier);
-    setAvailability(this.later, to >= end ? LOG.atLast : "", LOG.later);
   }
 
   /** @param {LogState} state */
   update(state) {
     this.state = state;
-    const { first, last, begin, end, commit, servers } = state;
-    setAttributes(this.whose, { text: whoseProgress(servers) });
-    const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
-    reconcile(
-      this.heads,
-      ["", "snapshot", ...indexes, "rest"],
-      (index) => index,
-      makeColumnHead,
-      (head, index) => typeof index === "number" && setAttributes(head, { class: index <= commit ? "rl-committed" : null }),
-    );
+    this.draw();
+  }
+
+  draw() {
+    const { state } = this;
+    if (!state || !this.width) return;
+    const fit = fitColumns(state, this.width);
+    const latest = Math.max(state.first, Math.min(state.last, state.end) - fit.count + 1);
+    const first = Math.max(state.first, Math.min(this.from ?? followCommit(state, fit.count), latest));
+    this.indexes = Array.from({ length: fit.count }, (_, offset) => first + offset);
+    const columns = ["name", ...(fit.notes ? ["notes"] : []), ...(fit.snapshot ? ["snapshot"] : []), ...this.indexes, "rest"];
+    setAttributes(this.table, {
+      style: `--column: ${fit.column}px; --notes: ${fit.notes}px; --snapshot: ${fit.snapshot}px`,
+      "data-servers": state.servers.length,
+      "data-compact": fit.column < ROOMY_PX,
+    });
+    reconcile(this.heads, columns, String, makeColumnHead, (head, index) => {
+      if (typeof index === "number") updateColumnHead(head, index, state);
+    });
     reconcile(
       this.body,
-      servers,
+      state.servers,
       (server) => server.id,
-      makeLogRow,
-      (node, server) => updateLogRow(node, server, state),
+      (server) => makeLogRow(server),
+      (node, server) => updateLogRow(node, server, state, columns),
     );
-    const needs = `${servers.length} ${begin} ${first} ${last} ${end} ${commit} ${servers.some((server) => server.snapshot)} ${state.follow}`;
-    if (needs !== this.fitted) this.fit();
-    this.fitted = needs;
+    this.drawControls(first, first + fit.count - 1);
     this.markTold();
     this.refreshTabStop();
-    this.refreshWindow();
+  }
+
+  /** The controls of the window, if it does not show everything. An exported page has only the window. @param {number} first @param {number} last */
+  drawControls(first, last) {
+    const { state, controls } = this;
+    if (!controls) return;
+    const [begin, end] = state.can_ask ? [state.begin, state.end] : [state.first, Math.min(state.last, state.end)];
+    setAttributes(controls.whose, { text: whoseProgress(state.servers) });
+    setAttributes(controls.node, { hidden: first <= begin && last >= end && this.from === null });
+    setAttributes(controls.follow, { "aria-pressed": String(this.from === null) });
+    setAvailability(controls.earlier, first <= begin ? LOG.atFirst : "", LOG.earlier);
+    setAvailability(controls.later, last >= end ? LOG.atLast : "", LOG.later);
+    controls.refresh();
   }
 
   stop() {
@@ -168,13 +154,23 @@ class LogGrid {
 /** With several leaders, says whose matchIndex and nextIndex the rows show. @param {LogRowState[]} servers */
 function whoseProgress(servers) {
   const leaders = servers.filter((server) => server.alive && server.role === "leader").sort((a, b) => b.term - a.term);
-  return leaders.length > 1 ? ` · match and next are ${leaders[0].id}'s` : "";
+  return leaders.length > 1 ? ` · match, next: ${leaders[0].id}'s` : "";
 }
 
-/** @param {string | number} index */
-function makeColumnHead(index) {
-  if (index === "" || index === "rest") return html("td");
-  return html("th", { scope: "col", class: index === "snapshot" ? "rl-snapshot" : null }, String(index));
+/** @param {string | number} column */
+function makeColumnHead(column) {
+  if (column === "snapshot") return html("th", { scope: "col", class: "rl-snapshot" }, column);
+  if (typeof column === "string") return html("td", { class: `rl-${column}` });
+  return html("th", { scope: "col", class: "rl-index" }, html("span", { class: "rl-copies" }), html("span", {}, String(column)));
+}
+
+/** Above an index that is not committed stands how many servers have its entry. @param {Element} head @param {number} index @param {LogState} state */
+function updateColumnHead(head, index, state) {
+  const copies = state.copies.find((one) => one.index === index);
+  setAttributes(head.children[0], {
+    text: copies ? `${copies.count} of ${copies.voters}` : "",
+    title: copies ? LOG.copies(copies) : null,
+  });
 }
 
 export default defineView("log", (root, send) => new LogGrid(root, send));

@@ -3,6 +3,7 @@
 Only the window is read and sent, so the cost does not grow with the log.
 """
 
+from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
@@ -21,11 +22,11 @@ from widgets.text.commands import command_label, entry_text
 from widgets.text.format import counted
 from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
 from widgets.views.base import View
-from widgets.views.cluster_states import EntryState, LogRowState, LogState, SnapshotState
+from widgets.views.cluster_states import CopiesState, EntryState, LogRowState, LogState, SnapshotState
 from widgets.views.log.log_svg import log_svg
 from widgets.views.ring.servers import place
 
-COLUMNS = 30
+COLUMNS = 40
 FRAMES_PER_UPDATE = 2
 
 
@@ -67,17 +68,17 @@ class LogGrid(View):
         return log_svg(view)
 
 
-def log_state(view: ClusterView, start: Index | None, draw_entry: Callable[[Entry], Any] | None = None, columns: int = COLUMNS) -> LogState:
+def log_state(view: ClusterView, start: Index | None, draw_entry: Callable[[Entry], Any] | None = None) -> LogState:
     """The window from `start`; None: the window around the highest commit index. draw_entry: replaces `entry_state`."""
     draw_entry = draw_entry or entry_state
     logs = [server.log for server in view.servers.values()]
     end = max(log.last_index for log in logs)
     begin = min((log.base_index for log in logs if len(log)), default=end) + 1
     room = end + 1  # a leader's nextIndex may be one past the end
-    latest_first = max(begin, room - columns + 1)
-    commit = max(server.commit_index for server in view.servers.values())
-    first = max(begin, min(commit - columns // 2 if start is None else start, latest_first))
-    last = min(first + columns - 1, room)
+    latest_first = max(begin, room - COLUMNS + 1)
+    commit = max(server.known_committed for server in view.servers.values())
+    first = max(begin, min(commit - COLUMNS * 2 // 3 if start is None else start, latest_first))
+    last = min(first + COLUMNS - 1, room)
     numbers: dict[Entry, int] = {}
     return {
         "begin": begin,
@@ -85,11 +86,24 @@ def log_state(view: ClusterView, start: Index | None, draw_entry: Callable[[Entr
         "last": last,
         "end": end,
         "commit": commit,
-        "follow": start is None,
-        "columns": columns,
+        "copies": copies(view, max(first, commit + 1), last),
         "servers": [row(view, server, first, last, numbers) for server in view.servers.values()],
         "entries": [draw_entry(entry) for entry in numbers],
     }
+
+
+def copies(view: ClusterView, first: Index, last: Index) -> list[CopiesState]:
+    """For each index, how many voters have its entry. Where entries conflict: the latest leader's, or else the most frequent one."""
+    voters = [view.servers[name] for name in view.configuration.all_voters if name in view.servers]
+    leader = view.latest_leader
+    found: list[CopiesState] = []
+    for index in range(first, last + 1):
+        terms = Counter(server.log[index].term for server in voters if server.log.base_index < index <= server.log.last_index)
+        if terms:
+            is_leaders = leader and leader.log.base_index < index <= leader.log.last_index
+            term = leader.log[index].term if leader and is_leaders else terms.most_common(1)[0][0]
+            found.append({"index": index, "term": term, "count": terms[term], "voters": len(voters)})
+    return found
 
 
 def evidence(checked: CheckReport, first: Index, last: Index) -> dict[ServerId, dict[str, list[str]]]:
@@ -121,7 +135,7 @@ def entry_state(entry: Entry) -> EntryState:
     if isinstance(entry.command, Configuration):
         return (entry.term, command_label(entry.command), f"{entry_text(entry)}. {CONFIGURATION}", "configuration")
     if isinstance(entry.command, OpenSession):
-        return (entry.term, command_label(entry.command), f"{entry_text(entry)}. {SESSION}", "session")
+        return (entry.term, entry.client_id, f"{entry_text(entry)}. {SESSION}", "session")
     return (entry.term, command_label(entry.command), entry_text(entry), "")
 
 
@@ -137,9 +151,8 @@ def row(view: ClusterView, server: ServerView, first: Index, last: Index, number
         "place": place(server.id, view.configuration),
         "role": server.role.value,
         "term": server.current_term,
-        "commit": server.commit_index,
+        "commit": server.known_committed,
         "synced": server.synced_index,
-        "applied": server.last_applied,
         "snapshot": snapshot_state(server),
         "first": max(first, server.log.base_index + 1),
         "last": server.log.last_index,

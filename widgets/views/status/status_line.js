@@ -10,28 +10,37 @@ import { makeToasts } from "./toasts.js";
 /** @param {HTMLElement} root @param {Send} send */
 function startStatusLine(root, send) {
   const toasts = makeToasts(root, send);
-  const moment = html("span");
-  const toNow = button(STATUS.toNow, { "data-do": "to-now", onclick: () => send({ type: "GoToEnd" }) });
-  const past = html("span", { class: "rl-past-note", hidden: true }, moment, toNow);
+  const toNow = button(STATUS.toNow, { class: "rl-main", "data-do": "now", hidden: true, onclick: () => send({ type: "GoToEnd" }) });
   const text = html("span", { class: "rl-state", role: "status" });
   const ask = () => send({ type: "AskAboutLeader" });
   const why = button("Why?", { class: "rl-ask", "data-do": "why-leader", title: STATUS.whyNoLeader, onclick: ask });
-  const line = html("div", { class: "rl-line" }, past, text, why);
+  const line = html("div", { class: "rl-line" }, text, why, toNow);
   root.append(line);
+  const clicks = new AbortController();
+  let isIntroducing = false;
+  // Any click in the lab ends its introduction, also one that only selects something.
+  const endIntroduction = (/** @type {any} */ { target }) =>
+    isIntroducing && root.closest(".rl-lab")?.contains(target) && send({ type: "Dismiss" });
+  addEventListener("pointerdown", endIntroduction, { capture: true, signal: clicks.signal });
 
   /** @param {StatusState} state */
   function update(state) {
     toasts.update(state);
-    setAttributes(moment, { text: state.past });
-    setHidden(past, state.past === "");
+    isIntroducing = state.introducing;
+    setHidden(toNow, !state.past);
     // An election changes the text several times a second; what happens is spoken by the narration.
     setAttributes(text, { "aria-live": state.tone === "alarm" ? "polite" : "off", text: state.text, title: state.text });
     setAttributes(why, { hidden: !state.unclear });
     setAttributes(line, { "data-tone": state.tone });
-    root.closest(".rl-lab")?.classList.toggle("rl-past", state.past !== "");
+    root.closest(".rl-lab")?.classList.toggle("rl-past", state.past);
   }
 
-  return { update, stop: toasts.stop };
+  function stop() {
+    toasts.stop();
+    clicks.abort();
+  }
+
+  return { update, stop };
 }
 
 export default defineView("status", startStatusLine);

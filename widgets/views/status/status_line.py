@@ -27,14 +27,16 @@ def status_state(frame: Frame) -> StatusState:
     """The state for the browser."""
     fork, status, finding = frame.lab.fork_progress, cluster_status(frame.view), finding_text(frame.check_report)
     whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "  # the line may stand above the other run
+    invitation = "" if finding else frame.lab.invitation
     return {
         "notice": frame.lab.notice,
         "confirmation": frame.lab.confirmation,
         "question": frame.lab.question,
         "forking": {"share": fork.done, "text": fork.text} if fork else None,
-        "past": f"You are viewing {frame.view.at_ms:,.0f} ms" if frame.past and frame.can_continue else "",
-        "text": f"{whose}{finding}{status.text}",
-        "tone": "alarm" if finding else status.tone,
+        "past": frame.past and frame.can_continue,
+        "introducing": frame.lab.introducing,
+        "text": invitation or f"{whose}{finding}{status.text}",
+        "tone": "alarm" if finding else "notable" if invitation else status.tone,
         "unclear": status.unclear,
     }
 

@@ -1,4 +1,4 @@
-// The key–value stores: one row for each key, one column for each server. A value that just changed is highlighted for a moment.
+// The key–value stores: one row for each server, one column for each key. A value that just changed is highlighted for a moment.
 
 import { html, isLong, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -7,10 +7,8 @@ import { STORES } from "../../text/views.js";
 /** @import { Send } from "../../js/runtime.js" */
 
 const HIGHLIGHT_MS = 1400;
-const KEY_PX = 88;
-const COLUMN_PX = 50;
-const KEY_DIGITS = 8;
-const VALUE_DIGITS = 4; // in the narrowest column
+const DIGITS = 8; // in the widest column
+const FILTER_FROM = 4; // keys
 
 /** @type {WeakMap<Element, number>} */
 const highlightTimers = new WeakMap();
@@ -21,89 +19,87 @@ class KvTable {
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
-    const label = "filter keys";
-    const filter = html("input", {
+    this.filter = html("input", {
       type: "text",
-      placeholder: label,
-      "aria-label": label,
+      placeholder: "filter",
+      "aria-label": "filter keys",
       "data-do": "filter",
-      oninput: () => send({ type: "FilterKeys", text: filter.value }),
+      oninput: () => send({ type: "FilterKeys", text: this.filter.value }),
     });
-    const legend = html("h4", {}, STORES.title);
     this.head = html("tr");
     this.body = html("tbody");
-    this.applied = html("tr", { class: "rl-meta" });
-    this.more = html("p", { class: "rl-soft rl-more", role: "status" });
-    this.table = html("table", {}, html("thead", {}, this.head), this.body, html("tfoot", {}, this.applied));
+    this.table = html("table", { class: "rl-rows" }, html("thead", {}, this.head), this.body);
     const scroll = html("div", { class: "rl-scroll", tabindex: "0", role: "region", "aria-label": "key–value stores" }, this.table);
-    root.append(html("div", { class: "rl-row rl-title" }, legend, filter), scroll, this.more);
+    root.append(html("div", { class: "rl-heading" }, html("b", { title: STORES.about }, STORES.title), this.filter), scroll);
   }
 
   /** @param {StoresState} state */
   update(state) {
-    const { servers, rows, leader } = state;
-    const continues = this.state?.discontinuity === state.discontinuity && this.state.filter === state.filter;
+    const { servers, keys, more, filter } = state;
+    const continues = this.state?.discontinuity === state.discontinuity && this.state.filter === filter;
     this.state = state;
+    setAttributes(this.table, { "data-servers": servers.length });
+    setAttributes(this.filter, { hidden: keys.length + more < FILTER_FROM && !filter && this.filter !== document.activeElement });
+    const columns = /** @type {(KeyState | "server" | "rest")[]} */ (["server", ...keys, "rest"]);
     reconcile(
       this.head,
-      ["key", ...servers],
-      (server) => (typeof server === "string" ? server : server.id),
-      () => html("th", { scope: "col" }),
-      (node, server) => updateHead(node, server, leader),
+      columns,
+      columnName,
+      makeHead,
+      (node, column) => column === "rest" && setAttributes(node, { text: moreText(state) }),
     );
     reconcile(
       this.body,
-      rows,
-      (row) => row.title,
-      (row) => {
-        const name = html("th", { scope: "row", title: row.title, "data-long": isLong(row.key, KEY_DIGITS) }, row.key);
-        return html("tr", { "data-key": row.title }, name);
+      servers,
+      (server) => server.id,
+      (server) => html("tr", { "data-store": server.id }),
+      (row, server) => {
+        const title = server.alive ? STORES.applied(server) : STORES.crashed;
+        setAttributes(row, { class: server.alive ? null : "rl-crashed", title });
+        reconcile(
+          row,
+          columns,
+          columnName,
+          (column) => makeCell(column, server),
+          (cell, column) => typeof column !== "string" && updateValue(cell, column, servers.indexOf(server), server, continues),
+        );
       },
-      (node, row) => updateRow(node, row, servers, continues),
     );
-    reconcile(
-      this.applied,
-      ["applied", ...servers],
-      (server) => (typeof server === "string" ? server : server.id),
-      (server) => html(typeof server === "string" ? "th" : "td", { title: STORES.applied }),
-      (node, server) => setAttributes(node, { text: typeof server === "string" ? server : server.alive ? String(server.applied) : "" }),
-    );
-    const more = moreText(state);
-    setAttributes(this.more, { text: more, hidden: more === "" });
-    this.table.style.minWidth = `${KEY_PX + COLUMN_PX * servers.length}px`;
   }
 }
 
+/** @param {KeyState | string} column */
+function columnName(column) {
+  return typeof column === "string" ? column : `key ${column.title}`;
+}
+
+/** @param {KeyState | string} column */
+function makeHead(column) {
+  if (typeof column === "string") return html("td", { class: `rl-${column}` });
+  return html("th", { scope: "col", title: column.title }, html("div", { "data-long": isLong(column.key, DIGITS) }, column.key));
+}
+
+/** @param {KeyState | string} column @param {StoreHeading} server */
+function makeCell(column, server) {
+  if (column === "server") return html("th", { scope: "row", class: "rl-server" }, html("span", {}, server.id));
+  return typeof column === "string" ? html("td") : html("td", { "data-key": column.title }, html("div"));
+}
+
 /** @param {StoresState} state */
-function moreText({ more, rows, filter }) {
+function moreText({ more, keys, filter }) {
   if (more > 0) return `+ ${more.toLocaleString("en")} more keys`;
-  if (rows.length) return "";
+  if (keys.length) return "";
   return filter ? STORES.noMatch : STORES.empty;
 }
 
-/** @param {Element} node @param {string | StoreHeading} server @param {string | null} leader */
-function updateHead(node, server, leader) {
-  if (typeof server === "string") setAttributes(node, { text: server });
-  else if (server.alive) setAttributes(node, { text: server.id, class: server.id === leader ? "rl-leader" : null, title: null });
-  else setAttributes(node, { text: `${server.id} ×`, class: "rl-crashed", title: STORES.crashed });
-}
-
-/** @param {Element} node @param {KeyState} row @param {StoreHeading[]} servers @param {boolean} mayHighlight */
-function updateRow(node, row, servers, mayHighlight) {
-  const isNew = node.children.length === 1;
-  row.cells.forEach((number, place) => {
-    const { id, alive } = servers[place];
-    const [text, title] = !alive ? ["", ""] : number === null ? ["–", ""] : row.values[number];
-    const cell = /** @type {HTMLElement} */ (node.children[place + 1] ?? node.appendChild(html("td", { "data-server-cell": id })));
-    const changed = mayHighlight && alive && (isNew ? number !== null : cell.title !== title);
-    setAttributes(cell, {
-      text,
-      title,
-      "data-long": isLong(text, VALUE_DIGITS),
-      class: !alive ? "rl-crashed" : row.differs[place] ? "rl-differs" : null,
-    });
-    if (changed) highlight(cell);
-  });
+/** @param {HTMLElement} cell @param {KeyState} key @param {number} place @param {StoreHeading} server @param {boolean} mayHighlight */
+function updateValue(cell, key, place, { alive }, mayHighlight) {
+  const number = key.cells[place];
+  const [text, title] = !alive ? ["", null] : number === null ? ["–", null] : key.values[number];
+  const changed = mayHighlight && alive && cell.getAttribute("title") !== title;
+  setAttributes(cell, { title, class: alive && key.differs[place] ? "rl-differs" : null });
+  setAttributes(cell.children[0], { text, "data-long": isLong(text, DIGITS) });
+  if (changed) highlight(cell);
 }
 
 /** @param {HTMLElement} cell */

@@ -1,4 +1,4 @@
-"""The key-value stores: a row for each key, a column for each server.
+"""The key-value stores: a row for each server, a column for each key.
 
 A frame names the keys that changed, so the cost does not grow with the stores. All keys are read again only for a new filter, after a
 missed frame, and when a server lost or replaced its store.
@@ -20,7 +20,7 @@ from widgets.views.base import View
 from widgets.views.cluster_states import KeyState, StoreHeading, StoresState
 from widgets.views.stores.stores_svg import stores_svg
 
-MAX_ROWS = 50
+MAX_KEYS = 50
 MAX_FILTER_LENGTH = 100
 MAX_TEXT_LENGTH = 24
 
@@ -54,7 +54,7 @@ class StoresTable:
 
     def __init__(self) -> None:
         self._sources: tuple[object, ...] = ()
-        self._rows: list[KeyState] = []
+        self._columns: list[KeyState] = []
         self._keys = SortedKeys()
 
     def view_state(self, frame: Frame, text: str = "") -> StoresState:
@@ -64,22 +64,22 @@ class StoresTable:
         self._refresh(frame, tuple(server.kv_store for server in view.servers.values()), leader, text)
         return {
             "servers": [store_heading(server) for server in view.servers.values()],
-            "rows": self._rows,
-            "more": len(self._keys) - len(self._rows),
+            "keys": self._columns,
+            "more": len(self._keys) - len(self._columns),
             "filter": text,
             "discontinuity": frame.discontinuity,
             "leader": leader.id if leader else None,
         }
 
     def _refresh(self, frame: Frame, stores: tuple[Map[str, str], ...], leader: ServerView | None, text: str) -> None:
-        """Compute the rows again if a key or a store changed. Stores are immutable, so `is` compares them."""
+        """Compute the columns again if a key or a store changed. Stores are immutable, so `is` compares them."""
         moved = self._keys.follow(frame, stores, text)
         wanted = leader.kv_store if leader else None
         sources = (wanted, *stores)
         same = len(sources) == len(self._sources) and all(new is old for new, old in zip(sources, self._sources, strict=True))
         if moved or not same:
             self._sources = sources
-            self._rows = [key_row(key, stores, wanted) for key in self._keys.first(MAX_ROWS)]
+            self._columns = [key_column(key, stores, wanted) for key in self._keys.first(MAX_KEYS)]
 
 
 class SortedKeys:
@@ -118,11 +118,11 @@ class SortedKeys:
 
 
 def store_heading(server: ServerView) -> StoreHeading:
-    """The head of a server's column."""
+    """The head of a server's row."""
     return {"id": server.id, "alive": server.alive, "applied": server.last_applied}
 
 
-def key_row(key: str, stores: tuple[Map[str, str], ...], wanted: Map[str, str] | None) -> KeyState:
+def key_column(key: str, stores: tuple[Map[str, str], ...], wanted: Map[str, str] | None) -> KeyState:
     """One key. Most servers have the same value, so each distinct value is sent once."""
     numbers: dict[str, int] = {}
     held = [store.get(key) for store in stores]

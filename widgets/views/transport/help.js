@@ -11,17 +11,9 @@ function makeList(title, entries) {
   return html("section", {}, html("h4", {}, title), html("dl", {}, ...rows));
 }
 
-/** @param {() => void} introduce Shows the introduction again. */
-export function makeHelp(introduce) {
-  const opener = button("?", { "data-do": "help", "aria-label": HELP.name, title: `${HELP.name} (?)` });
-  const again = button(HELP.introduction, {
-    "data-do": "introduce",
-    onclick: () => {
-      panel.hidePopover();
-      introduce();
-    },
-  });
+export function makeHelp() {
+  const opener = button("Keys", { "data-do": "help", title: `${HELP.name} (?)` });
   const lists = [makeList("Keys", SHORTCUTS), makeList("Shapes", HELP.shapes), makeList("With the focus on a control", CONTROL_KEYS)];
-  const panel = makePopover(opener, html("div", { class: "rl-help" }, ...lists, again));
+  const panel = makePopover(opener, html("div", { class: "rl-help" }, ...lists));
   return { opener, panel };
 }

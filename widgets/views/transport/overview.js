@@ -7,7 +7,6 @@ import { clockText, svg, termClass } from "../../js/nodes.js";
 export const HEIGHT = 26;
 const BAND = { y: 8, height: 12 };
 const STRIPE = { y: 16, height: 4 };
-const ROOMS = [1, 1.25, 1.6, 2, 2.5, 3.2, 4, 5, 6.4, 8];
 const MARKS = { fault: "M-4 0h8l-4 7z", violation: "M0 1l5 6.5-5 6.5-5-6.5z" };
 
 /** @param {TimeWindow} time @param {number} begin @param {number} end @param {Record<string, any>} attributes */
@@ -46,10 +45,4 @@ export function momentText(overview, ms, near_ms) {
   const leaders = overview.terms.filter(([, , , led, until]) => led !== null && led <= ms && ms < (until ?? Infinity));
   const said = leaders.map(([, term, leader]) => `${leader} leads term ${term}`).join(", ");
   return `${clockText(ms)}: ${said || "no leader"}`;
-}
-
-/** The length of time that shows a growing run: it changes rarely, so that nothing moves under the pointer. @param {number} end_ms */
-export function roomFor(end_ms) {
-  const power = 10 ** Math.floor(Math.log10(Math.max(end_ms, 100)));
-  return power * (ROOMS.find((room) => room * power >= end_ms) ?? 10);
 }

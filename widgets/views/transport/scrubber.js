@@ -1,9 +1,9 @@
 // The scrubber: the whole run in a strip, and the moment shown. It can be zoomed, since one pixel of a long run is more than a second.
 
-import { button, clockText, html, setAttributes, setAvailability, svg } from "../../js/nodes.js";
+import { button, clockText, html, setAttributes, svg } from "../../js/nodes.js";
 import { SCRUBBER } from "../../text/views.js";
-import { TimeWindow } from "../../timeline/time_window.js";
-import { drawOverview, HEIGHT, momentText, nearestMark, roomFor } from "./overview.js";
+import { roomFor, TimeWindow } from "../../timeline/time_window.js";
+import { drawOverview, HEIGHT, momentText, nearestMark } from "./overview.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
 
@@ -37,7 +37,6 @@ export class Scrubber {
     });
     this.clock = html("output", { class: "rl-mono rl-clock", "aria-label": "simulated time", "data-clock": true });
     this.seed = html("small", { class: "rl-seed" });
-    this.now = button("Now", { "data-do": "now", onclick: () => send({ type: "GoToEnd" }) });
     this.shapes = svg("g");
     this.future = svg("rect", { class: "rl-future", y: 0, height: HEIGHT });
     const picture = svg("svg", { "aria-hidden": "true", height: HEIGHT }, this.shapes, this.future);
@@ -51,7 +50,7 @@ export class Scrubber {
     const zoomOut = button("−", { "data-do": "scrubber-out", ...byKey, ...SCRUBBER.zoomOut, onclick: () => this.zoom(ZOOM_STEP) });
     const zoomIn = button("+", { "data-do": "scrubber-in", ...byKey, ...SCRUBBER.zoomIn, onclick: () => this.zoom(1 / ZOOM_STEP) });
     const zoom = html("span", { class: "rl-zoom" }, zoomOut, zoomIn);
-    this.node = html("div", { class: "rl-scrubber" }, this.track, zoom, html("div", { class: "rl-when" }, this.clock, this.seed), this.now);
+    this.node = html("div", { class: "rl-scrubber" }, this.track, zoom, html("div", { class: "rl-when" }, this.clock, this.seed));
     this.resizes = this.time.measure(this.track, () => this.draw());
   }
 
@@ -139,9 +138,6 @@ export class Scrubber {
   update(state) {
     const before = this.state ?? state;
     this.state = state;
-    const atEnd = state.can_continue ? SCRUBBER.atNow : SCRUBBER.atEnd;
-    setAvailability(this.now, state.past ? "" : atEnd, SCRUBBER.toEnd);
-    setAttributes(this.now, { class: state.past ? "rl-main" : null, text: state.can_continue ? "Now" : "End" });
     // While the slider is dragged, an older state must not move it back.
     if (!this.timer && !this.slider.matches(":active")) this.follow(before);
   }

@@ -18,7 +18,7 @@ export function makeSelect(attributes, ...options) {
 
 /** The simulated time that passes in one real second. @param {number} speed */
 export function speedText(speed) {
-  return speed < 1 ? `${Number((1000 * speed).toFixed(speed < 0.01 ? 1 : 0))} ms` : `${Number(speed.toFixed(1))} s`;
+  return speed < 1 ? `${Number((1000 * speed).toFixed(speed < 0.01 ? 1 : 0))} ms/s` : `${Number(speed.toFixed(1))} s/s`;
 }
 
 export class PlayButton {
@@ -49,14 +49,9 @@ export class SpeedSelect {
   constructor(change) {
     this.other = html("option", { hidden: true }); // a speed that was set in Python
     const options = SPEEDS.map((speed) => html("option", { value: speed }, speedText(speed)));
-    const onchange = () => change(Number(this.select.value));
-    this.select = makeSelect({ "aria-label": `speed: ${TRANSPORT.speed}`, "data-do": "speed", onchange }, ...options, this.other);
-    this.node = html(
-      "label",
-      { class: "rl-speed", title: TRANSPORT.speedTitle },
-      html("span", { class: "rl-soft" }, TRANSPORT.speed),
-      this.select,
-    );
+    const onchange = () => change(Number(this.node.value));
+    const attributes = { "aria-label": "speed", title: TRANSPORT.speedTitle, "data-do": "speed", onchange };
+    this.node = makeSelect(attributes, ...options, this.other);
   }
 
   /** @param {number} speed */
@@ -64,6 +59,6 @@ export class SpeedSelect {
     const known = SPEEDS.find((one) => Math.abs(one / speed - 1) < 0.001);
     if (!known) setAttributes(this.other, { value: speed, text: speedText(speed) });
     const value = String(known ?? speed);
-    if (this.select.value !== value) this.select.value = value;
+    if (this.node.value !== value) this.node.value = value;
   }
 }

@@ -2,13 +2,12 @@
 
 import { button, explainRefusal, html, icon, setAvailability } from "../../js/nodes.js";
 import { keepOnePane } from "../../js/one_pane.js";
+import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
-import { shareTabStop } from "../../js/tab_stop.js";
 import { TRANSPORT } from "../../text/views.js";
 import { AutopilotSelect } from "./autopilot.js";
 import { confirmFrames } from "./confirm_frames.js";
 import { makeHelp } from "./help.js";
-import { Introduction } from "./introduction.js";
 import { Recipes } from "./recipes.js";
 import { Scrubber } from "./scrubber.js";
 import { ShareMenu } from "./share_menu.js";
@@ -29,25 +28,23 @@ class TransportBar {
     this.scrubber = new Scrubber(send, model);
     this.shareMenu = new ShareMenu(send);
     this.autopilot = new AutopilotSelect(send);
-    this.introduction = new Introduction(root);
     this.recipes = new Recipes(model.get("recipes") ?? [], send);
-    this.help = makeHelp(() => this.introduction.show(0));
+    this.help = makeHelp();
     this.undo = button("Undo", { "data-do": "undo", title: TRANSPORT.undo, onclick: () => send({ type: "Undo" }) });
     const fork = button("Fork", { "data-do": "fork", title: TRANSPORT.fork, onclick: () => send({ type: "ForkRun" }) });
     const time = html("div", { class: "rl-time" }, this.play.node, this.back, this.step, this.speed.node);
     // What needs a cluster; an exported page hides it.
     const recipes = [this.recipes.opener, this.recipes.panel];
     const share = [this.shareMenu.opener, this.shareMenu.panel];
-    const run = html("div", { class: "rl-run-buttons" }, this.undo, ...recipes, fork, ...share);
-    const bar = html("div", { class: "rl-bar" }, time, this.scrubber.node, this.autopilot.node, run, this.help.opener, this.help.panel);
-    root.append(bar, this.recipes.note, this.introduction.node);
+    const run = html("div", { class: "rl-run-buttons" }, ...recipes, fork, ...share, this.autopilot.node);
+    const opener = button("More", { "data-do": "more-controls", title: TRANSPORT.more });
+    const more = makePopover(opener, run, this.help.opener, this.help.panel);
+    this.more = more;
+    more.classList.add("rl-more-controls");
+    for (const node of [fork, this.recipes.panel]) node.addEventListener("click", () => more.hidePopover());
+    root.append(html("div", { class: "rl-bar" }, time, this.scrubber.node, this.undo, opener, more), this.recipes.note);
     const isLive = model.get("ended") !== undefined; // and no exported page
-    this.opening = new ResizeObserver(() => this.introduction.offer()); // once the bar is in a lab
-    if (isLive) {
-      this.opening.observe(root);
-      this.leavePane = keepOnePane(model, root);
-    }
-    shareTabStop(bar, ".rl-run-buttons > button, [data-do=help]")();
+    if (isLive) this.leavePane = keepOnePane(model, root);
     this.confirmFrame = confirmFrames(model, root);
   }
 
@@ -71,13 +68,18 @@ class TransportBar {
     else if (name === "ArrowLeft") clickOrExplain(this.back);
     else if (name === "ArrowRight") clickOrExplain(this.step);
     else if (name === "z") this.undo.click();
-    else if (name === "?") this.help.panel.togglePopover();
+    else if (name === "?") this.toggleHelp();
     else return false;
     return true;
   }
 
+  /** Its button may be in the menu. */
+  toggleHelp() {
+    if (!this.help.opener.checkVisibility()) this.more.showPopover();
+    this.help.opener.click();
+  }
+
   stop() {
-    this.opening.disconnect();
     this.leavePane?.();
     this.scrubber.stop();
   }

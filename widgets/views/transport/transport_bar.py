@@ -47,7 +47,6 @@ class TransportBar(View):
     _css = read_assets(
         "views/transport/transport_bar.css",
         "views/transport/scrubber.css",
-        "views/transport/introduction.css",
         "views/transport/recipes.css",
     )
 

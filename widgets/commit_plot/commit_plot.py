@@ -1,0 +1,63 @@
+"""The commit plot: each server's commit index and the end of its log over time, with the faults.
+
+Only the seconds around the moment shown are sent, so the cost does not grow with the run.
+"""
+
+from raftcore.trace.run import Run
+from raftcore.trace.view import ClusterView
+from widgets.assets import read_assets
+from widgets.commit_plot.commit_lines import SPAN_MS, commit_lines
+from widgets.commit_plot.commit_svg import commit_svg
+from widgets.play.frame import Frame
+from widgets.timeline.window import Window
+from widgets.views.base import View, json_dict
+from widgets.views.cluster_states import CommitLinesState, CommitPlotState
+
+FRAMES_PER_UPDATE = 2
+AHEAD_MS = 1_000.0
+"""The lines reach so much further than the plot, so that they need not be sent again whenever time passes."""
+
+
+class CommitPlot(View):
+    """Each server's commit index over time. Sends GoToTime when the person clicks on a moment."""
+
+    drawing = json_dict()
+    _esm = read_assets("js/dist/commit_plot.js")
+    _css = read_assets("commit_plot/commit_plot.css")
+
+    def __init__(self, run: Run | None = None) -> None:
+        """With a run, a cluster or a recording, the plot follows it; without one it shows what it is given."""
+        self._window: Window | None = None
+        self._drawn: object = None
+        self._drawings = 0
+        self._lines: CommitLinesState = {"span_ms": SPAN_MS, "lines": [], "faults": []}
+        super().__init__(run)
+
+    def show(self, frame: Frame) -> None:
+        """Send the moment, and the lines if they have changed: in every second frame while the run plays."""
+        if self.is_due(frame, FRAMES_PER_UPDATE, turn=1):
+            with self._lock, self.hold_sync():  # one message
+                self._draw(frame)
+                super().show(frame)
+
+    def _draw(self, frame: Frame) -> None:
+        at_ms = frame.view.at_ms
+        if self._window is None or not self._window.covers(frame.trace, at_ms, frame.end_ms):
+            self._window = Window(frame.trace, at_ms, frame.end_ms)
+        self._window.follow(frame.end_ms)
+        middle_ms = at_ms // AHEAD_MS * AHEAD_MS
+        if self._drawn != (drawn := (self._window, self._window.series.changes, middle_ms)):
+            self._drawn, self._drawings = drawn, self._drawings + 1
+            self._lines = commit_lines(self._window.series, middle_ms - SPAN_MS, middle_ms + AHEAD_MS + SPAN_MS)
+            self.drawing = dict(self._lines)
+
+    def view_state(self, frame: Frame) -> CommitPlotState:
+        commits = {server.id: server.commit_index for server in frame.view.servers.values() if server.alive}
+        return {"at_ms": frame.view.at_ms, "end_ms": frame.end_ms, "commits": commits, "drawing": self._drawings}
+
+    def release_trace(self) -> None:
+        super().release_trace()
+        self._window = self._drawn = None
+
+    def static_svg(self, view: ClusterView) -> str:
+        return commit_svg(self._lines, view)

@@ -44,30 +44,36 @@ def a_leader_appears(cluster: Cluster, _: Names) -> None:
 
 def three_servers_store_the_command_before_the_answer(cluster: Cluster, _: Names) -> None:
     assert cluster.leader
-    assert not any(stores(cluster.view))
-    cluster.run_until(lambda view: any(stores(view)), limit_ms=100)
+    assert stores(cluster.view) == [{"x": "1"}] * 5
+    cluster.submit("C1", "SET x 2")
+    cluster.run_until(lambda view: {"x": "2"} in stores(view), limit_ms=100)
+    assert [name for name, server in cluster.view.servers.items() if server.kv_store["x"] == "2"] == [cluster.leader]
     leader = cluster.view.servers[cluster.leader]
     assert sum(server.log.last_index >= leader.commit_index for server in cluster.view.servers.values()) >= 3
 
 
 def the_shortest_timer_wins_and_nothing_is_lost(cluster: Cluster, _: Names) -> None:
     timers = {server.timer_ms[1]: name for name, server in cluster.view.servers.items() if server.alive and server.timer_ms}
-    assert timers[min(timers)] == "S5"
+    assert timers[min(timers)] == "S1"
     cluster.run_for(400)
-    assert (cluster.leader, cluster.view.servers["S5"].current_term) == ("S5", 2)
+    assert (cluster.leader, cluster.view.servers["S1"].current_term) == ("S1", 2)
     assert stores(cluster.view) == [{"x": "1"}] * 4
 
 
 def only_the_majority_commits(cluster: Cluster, _: Names) -> None:
     assert {server.id for server in cluster.view.leaders} == {"S2", "S5"}
     cluster.run_for(200)
-    assert stores(cluster.view)[1] == {}
-    assert stores(cluster.view)[4] == {"y": "2"}
+    assert stores(cluster.view)[1] == {"x": "1", "y": "1"}
+    assert stores(cluster.view)[4] == {"x": "1", "y": "2"}
+    unhealed = cluster.fork(cluster.now_ms)
+    unhealed.run_for(300)  # of about ten seconds at the usual speed
+    assert stores(unhealed.view)[4] == {"x": "2", "y": "2"}
     uncommitted = cluster.view.servers["S2"].log.last_index
     cluster.heal()
-    cluster.run_until(lambda view: stores(view)[1] == {"y": "2"}, limit_ms=1_000)
+    cluster.run_until(lambda view: stores(view)[1]["y"] == "2", limit_ms=1_000)
     assert cluster.view.servers["S2"].log.term_at(uncommitted) == 2
-    cluster.run_until(lambda view: stores(view) == [{"x": "1", "y": "2"}] * 5, limit_ms=1_000)
+    cluster.run_until(lambda view: stores(view) == [{"x": "2", "y": "2"}] * 5, limit_ms=1_000)
+    assert not cluster.violations
 
 
 def another_server_wins_in_the_fork(cluster: Cluster, names: Names) -> None:

@@ -57,10 +57,9 @@ def browser_errors(console: list[str]) -> list[str]:
 
 @pytest.fixture(scope="package")
 def shared_notebook(jupyter: Jupyter, browser: Browser, console: list[str]) -> Page:
-    """It has a touch screen, and knows nothing of others; the lab's introduction is closed."""
+    """It has a touch screen, and knows nothing of others."""
     context = browser.new_context(base_url=jupyter.url, viewport=WINDOW, has_touch=True, device_scale_factor=0.5)  # fewer pixels to draw
     page = context.new_page()
-    page.add_init_script("localStorage.setItem('raft-lab-introduction', 'closed')")
     page.on("console", lambda said: console.append(said.text) if said.type == "error" else None)
     page.on("pageerror", lambda error: console.append(f"exception: {error.stack}"))
     open_notebook(page, write_notebook(jupyter.folder, SHARED, ""))

@@ -17,7 +17,7 @@ LIMIT_MS = 30_000
 
 def opened(notebook: Page, *cells: str) -> Page:
     put(notebook, *cells)
-    server(notebook, "S1").wait_for(timeout=LIMIT_MS)
+    server(notebook, "S1").first.wait_for(timeout=LIMIT_MS)
     return notebook
 
 

@@ -1,10 +1,14 @@
 """What a person does with a notebook in JupyterLab, as functions of Playwright's page."""
 
+import json
 from pathlib import Path
 
 import nbformat
 from nbformat.v4 import new_code_cell, new_notebook
 from playwright.sync_api import Page, expect
+
+from browser.jupyter_server import Jupyter
+from widgets.assets import read_assets
 
 LIMIT_MS = 120_000
 
@@ -113,3 +117,16 @@ def clear(page: Page) -> None:
     page.evaluate(PUT_CELLS, [""])
     page.evaluate(OPEN_SIDE_BAR)
     assert page.evaluate(EXECUTE, [FORGET, LIMIT_MS]) == "ok"
+
+
+def open_as_make_lab(page: Page, jupyter: Jupyter) -> None:
+    """Opens the tour in the workspace that `make lab` imports, and waits for its kernel."""
+    jupyter.ask("lab/api/workspaces/default", "PUT", json.loads(read_assets("jupyterlab_workspace.json")))
+    page.goto("/lab/tree/labs/00_tour.ipynb", timeout=LIMIT_MS)
+    page.wait_for_function(CONNECTED, timeout=LIMIT_MS)
+
+
+def run_cell(page: Page, text: str) -> None:
+    """Clicks the first code cell that contains this text, and presses Shift + Enter."""
+    page.locator(".jp-Notebook .jp-CodeCell .cm-content", has_text=text).first.click()
+    page.keyboard.press("Shift+Enter")

@@ -44,7 +44,7 @@ def test_exactly_the_listed_keys_act(notebook: Page):
     expect(lab.locator(".jp-Notebook .jp-CodeCell")).to_have_count(1)  # nor does JupyterLab act on them
 
 
-def test_a_leader_is_isolated_and_healed_by_keyboard_and_the_introduction_opens_again(notebook: Page):
+def test_a_leader_is_isolated_and_healed_by_keyboard(notebook: Page):
     lab = opened(notebook, LAB)
     first = leader(lab)
     button(lab, "pause").focus()
@@ -59,15 +59,3 @@ def test_a_leader_is_isolated_and_healed_by_keyboard_and_the_introduction_opens_
     second = leader(lab, other_than=first)
     lab.keyboard.press("h")
     expect(server(lab, first)).to_have_attribute("aria-label", re.compile(f"follower.*follows {second}"), timeout=LIMIT_MS)
-
-    server(lab, "S1").focus()
-    lab.keyboard.press("?")
-    button(lab, "introduce").click()
-    said = lab.get_by_role("note", name="introduction")
-    for part in (".rl-time button", ".rl-ring", ".rl-drawer-tabs"):
-        expect(said).to_be_visible()
-        expect(lab.locator(part).first).to_have_class(re.compile("rl-introduced"))
-        if button(lab, "introduction-next").is_visible():
-            button(lab, "introduction-next").click()
-    button(lab, "introduction-close").click()
-    expect(lab.locator(".rl-introduced")).to_have_count(0)

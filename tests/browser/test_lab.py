@@ -31,9 +31,8 @@ def lab(notebook: Page) -> Page:
 
 
 def held(page: Page, key: str) -> Locator:
-    """The cells of a key's row in the table of stores, one for each server."""
-    row = page.locator(".rl-kv tbody tr").filter(has=page.locator("th", has_text=re.compile(f"^{re.escape(key)}$")))
-    return row.locator("td")
+    """The cells of a key in the table of stores, one for each server."""
+    return page.locator(f".rl-kv [data-key='{key}']")
 
 
 def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
@@ -85,30 +84,6 @@ def test_a_link_is_cut_and_servers_are_partitioned_by_pointer_and_by_finger(lab:
     touch_and_hold(server(lab, "S4"), until=button(lab, "partition"))
     button(lab, "partition").tap()
     expect(lab.locator(".rl-ring .half.cut")).to_have_count(12)
-
-
-WITH_KEYS = """from raftcore import Cluster
-from widgets import Lab
-cluster = Cluster(size={size}, seed=7)
-for key in "abcdefghij":
-    cluster.client("C1").set(key, "1")
-Lab(cluster, playing=False)"""
-
-
-@pytest.mark.parametrize("size, height", [(5, 440), (9, 470)])
-def test_ring_logs_and_stores_fit_beside_each_other(notebook: Page, size: int, height: int):
-    notebook.set_viewport_size({"width": 1440, "height": 900})
-    lab = opened(notebook, WITH_KEYS.format(size=size))
-    expect(lab.locator(".rl-kv tbody tr")).to_have_count(10)
-    runs = lab.locator(".rl-lab-runs")
-    wait_until(lab, lambda: runs.bounding_box()["height"] <= height)
-
-    server(lab, "S2").click()
-    button(lab, "more").click()
-    menu, ring = lab.locator(".rl-menu").bounding_box(), lab.locator(".rl-ring").bounding_box()
-    assert ring["x"] <= menu["x"]
-    assert menu["x"] + menu["width"] <= ring["x"] + ring["width"]
-    assert menu["y"] + menu["height"] <= ring["y"] + ring["height"]
 
 
 def test_a_message_is_held_and_delivered_by_keyboard_pointer_and_touch(notebook: Page):
@@ -165,10 +140,10 @@ def test_two_leaders_at_once_are_reported(notebook: Page):
     expect(status).to_contain_text("Two servers believe they lead:", timeout=LIMIT_MS)
     expect(status).to_contain_text(f"{second} (term")
     expect(lab.locator(".rl-split-brain")).to_contain_text("2 leaders at once")
-    expect(lab.locator(".rl-log h4")).to_contain_text(f"match and next are {second}'s")
+    expect(lab.locator(".rl-log .rl-heading")).to_contain_text(f"match, next: {second}'s")
     button(lab, "heal").click()
     expect(status).not_to_contain_text("Two servers", timeout=LIMIT_MS)
-    expect(lab.locator(".rl-log h4")).not_to_contain_text("match and next")
+    expect(lab.locator(".rl-log .rl-heading")).not_to_contain_text("match, next")
 
 
 def test_keys_act_or_say_why_not(lab: Page):

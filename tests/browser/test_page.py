@@ -2,6 +2,8 @@
 
 import re
 from collections.abc import Callable, Iterator
+from itertools import combinations
+from math import dist
 from pathlib import Path
 
 import pytest
@@ -73,6 +75,7 @@ def expect_time(page: Page, at_ms: float, within_ms: float = 0) -> None:
 
 def point_at(page: Page, share: float) -> None:
     """Click the timeline at this share of the run."""
+    page.locator("[data-track]").scroll_into_view_if_needed()
     box = page.locator("[data-track]").bounding_box()
     page.mouse.click(box["x"] + share * box["width"], box["y"] + 60)
 
@@ -111,7 +114,7 @@ def test_the_page_plays_and_a_leader_is_elected(open_page, failover):
     page = open_page(failover)
     expect(leaders(page)).to_have_count(0)
     page.evaluate(EARLY_FRAMES)
-    page.get_by_role("combobox", name="speed").select_option("1 s")
+    page.get_by_role("combobox", name="speed").select_option("1 s/s")
     page.get_by_role("button", name="Play").click()
     expect(leaders(page)).to_have_count(1, timeout=LIMIT_MS)
     page.wait_for_function(WIDEST_SHAPE, timeout=LIMIT_MS)
@@ -148,13 +151,13 @@ def test_a_click_on_the_timeline_shows_the_leader_before_and_after_a_crash(open_
     crash = next(event for event in failover.trace if type(event).__name__ == "Crashed")
     point_at(page, (crash.at_ms - 20) / failover.now_ms)
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("leader"))
-    expect(page.locator(".rl-kv [data-key=colour] td").first).to_have_text("<b>green</b>")
+    expect(page.locator(".rl-kv [data-key=colour]").first).to_have_text("<b>green</b>")
 
     point_at(page, 0.999)
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("crashed"))
     expect(leaders(page)).to_have_attribute("data-server", failover.leader)
     expect(page.locator(".rl-status")).to_contain_text(f"{failover.leader} leads term")
-    expect(page.locator(f".rl-kv [data-key=colour] [data-server-cell={failover.leader}]")).to_have_text("blue")
+    expect(page.locator(f".rl-kv [data-store={failover.leader}] [data-key=colour]")).to_have_text("blue")
 
     point_at(page, (crash.at_ms - 20) / failover.now_ms)  # and back
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("leader"))
@@ -254,8 +257,30 @@ def test_a_run_of_100_000_events_opens_and_can_be_navigated(open_page):
     page.keyboard.press("End")
     expect(page.locator(".rl-log")).to_contain_text("x=1")
     applied = str(cluster.view.servers["S1"].last_applied)
-    expect(page.locator(".rl-kv tfoot td").first).to_have_text(applied)
+    expect(page.locator(".rl-kv [data-store=S1]")).to_have_attribute("title", f"S1 has applied its log up to entry {applied}.")
     for share in (0.7, 0.2, 0.9):
         point_at(page, share)
         expect(leaders(page)).to_have_count(1)
         expect_time(page, share * cluster.now_ms, within_ms=0.01 * cluster.now_ms)
+
+
+def test_a_click_on_the_commit_plot_goes_to_its_moment(open_page, failover):
+    page = open_page(failover)
+    page.keyboard.press("End")
+    plot = page.get_by_role("img", name="commit index")
+    expect(plot).to_contain_text("crashed")
+    tick = plot.get_by_text("3,000", exact=True).bounding_box()
+    page.mouse.click(tick["x"] + tick["width"] / 2, tick["y"] - 40)
+    expect_time(page, 3_000, within_ms=20)
+    commits = [f"{it.id}: {it.commit_index}" for it in failover.trace.view_at(3_000).servers.values() if it.alive]
+    expect(plot).to_have_attribute("aria-description", ", ".join(commits))
+
+
+def test_on_a_phone_servers_do_not_overlap_and_nothing_scrolls_sideways(open_page, failover):
+    page = open_page(failover)
+    page.set_viewport_size({"width": 390, "height": 844})
+    page.keyboard.press("End")
+    expect(page.locator(".rl-kv [data-key=colour]").last).to_be_in_viewport()
+    discs = [disc.bounding_box() for disc in page.locator(".server .disc").all()]
+    assert all(dist((a["x"], a["y"]), (b["x"], b["y"])) >= a["width"] for a, b in combinations(discs, 2))
+    assert page.evaluate("document.documentElement.scrollWidth") == 390

@@ -33,7 +33,7 @@ def test_snapshots_sessions_and_reads_are_shown(notebook: Page):
     block = notebook.locator(".rl-log [data-snapshot]")
     expect(block).to_have_count(1, timeout=LIMIT_MS)
     expect(block).to_contain_text("to 3")
-    open_tab(notebook, "Sessions and reads")
+    open_tab(notebook, "Sessions")
     expect(notebook.locator(".rl-sessions [data-session]").first).to_contain_text("C1", timeout=LIMIT_MS)
     expect(notebook.locator(".rl-sessions ol")).to_contain_text("(read index) was answered by", timeout=LIMIT_MS)
 

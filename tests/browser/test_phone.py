@@ -32,7 +32,7 @@ def test_the_lab_works_on_a_phone(phone: Page) -> None:
     button(phone, "undo").tap()
     expect(server(phone, first)).not_to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
     toast, status = (phone.locator(part).bounding_box() or {} for part in (".rl-note", ".rl-status .rl-line"))
-    assert toast["y"] + toast["height"] <= status["y"], "a notice covers the state of the cluster"
+    assert toast["y"] >= status["y"] + status["height"], "a notice covers the state of the cluster"
 
     for title in phone.locator(".rl-lab [data-tab]").evaluate_all("(tabs) => tabs.map((tab) => tab.dataset.tab)"):
         open_tab(phone, title)
@@ -40,8 +40,9 @@ def test_the_lab_works_on_a_phone(phone: Page) -> None:
 
     phone.get_by_role("slider", name="moment").tap()
     button(phone, "now").tap()
-    expect(button(phone, "now")).to_be_disabled(timeout=LIMIT_MS)
+    expect(button(phone, "now")).to_be_hidden(timeout=LIMIT_MS)
 
+    button(phone, "more-controls").tap()
     button(phone, "fork").tap()  # in a narrow lab, the run that you control is above the other
     titles = phone.locator(".rl-run-title:visible")
     expect(titles).to_have_count(2, timeout=LIMIT_MS)

@@ -53,7 +53,7 @@ def test_the_past_is_shown_by_mouse_and_keys(notebook: Page):
     expect(server(lab, "S1")).to_have_attribute("aria-label", re.compile("term 0"), timeout=LIMIT_MS)
     scrubber(lab).press("End")
     expect_clock(lab, f"{end_ms:,}")
-    expect(button(lab, "now")).to_be_disabled(timeout=LIMIT_MS)
+    expect(button(lab, "now")).to_be_hidden(timeout=LIMIT_MS)
 
     elected = lab.locator(".rl-events li", has_text="is leader of term").first
     elected.get_by_role("button").click()

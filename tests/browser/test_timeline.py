@@ -2,7 +2,7 @@
 
 from playwright.sync_api import Locator, Page, expect
 
-from browser.lab_page import LIMIT_MS, button, clock_ms, opened, wait_until
+from browser.lab_page import LIMIT_MS, button, clock_ms, open_tab, opened, wait_until
 
 PAUSED = """from raftcore import Cluster
 from widgets import Lab, figures
@@ -31,6 +31,7 @@ def point_at(page: Page, share: float) -> None:
 
 def test_a_click_goes_to_its_moment_and_a_chosen_window_stays_while_time_passes(notebook: Page):
     lab = opened(notebook, PAUSED)
+    open_tab(lab, "Timeline")
     expect(track(lab)).to_contain_text("leader · term 1", timeout=LIMIT_MS)
     point_at(lab, 0.5)
     wait_until(lab, lambda: abs(clock_ms(lab) - 2_500) < 50)  # it shows the first five seconds

@@ -17,10 +17,10 @@ def click(page: Page, name: str) -> None:
 def test_a_crashed_leader_returns_as_a_follower(notebook: Page):
     opened(notebook, f"{CRASH}\nlab.speed = 1 / 3")
     click(notebook, "Play")
-    assert leader(notebook) == "S5"
+    assert leader(notebook) == "S1"
     server(notebook, "S2").click()
     click(notebook, "Restart")
-    expect(server(notebook, "S2")).to_have_accessible_name(re.compile("follows S5"), timeout=LIMIT_MS)
+    expect(server(notebook, "S2")).to_have_accessible_name(re.compile("follows S1"), timeout=LIMIT_MS)
 
 
 def test_after_heal_the_old_leader_follows_the_new_one(notebook: Page):

@@ -21,7 +21,7 @@ def test_shapes_are_sent_when_something_changed_and_the_moment_with_each_frame()
     cluster.run_for(1_000)
     timeline.show(frame_of(cluster, 1))
     first = timeline.drawing
-    assert [name for name, _ in first["lanes"]] == ["S1", "S2", "S3", "commit"]
+    assert [name for name, _ in first["lanes"]] == ["S1", "S2", "S3"]
     assert json.loads(json.dumps(first, allow_nan=False))["begin_ms"] == 0
 
     timeline.show(frame_of(cluster, 2, at_ms=400))

@@ -9,7 +9,7 @@ import { indexRange, placeLabels, ROW_PX, stepPath, stepsBetween } from "./plot_
 /** @import { Model, Send } from "../js/runtime.js" */
 /** @import { Label } from "./plot_geometry.js" */
 
-const LABELS_PX = 58; // at the right of the lines
+const LABELS_PX = 66; // at the right of the lines
 const AXIS_PX = 17; // below them
 const FAULTS_PX = 13; // above them
 const MARGIN_PX = 7; // between the outermost lines and the edge
@@ -91,7 +91,7 @@ class CommitPlot {
     this.drawFaults(end, bottom);
     this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / unit)), y, bottom);
     this.drawLines(lines, end, y, Math.min(APART_PX, unit / (2 * lines.length)));
-    this.drawMoment(end, placeLabels(state.commits, y, bottom - ROW_PX / 2), bottom);
+    this.drawMoment(end, placeLabels(state.commits, y, FAULTS_PX + ROW_PX / 2, bottom - ROW_PX / 2), bottom);
   }
 
   /** @param {number} ms */

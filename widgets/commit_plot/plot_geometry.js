@@ -33,19 +33,19 @@ export function stepPath(steps, end, x, y) {
 }
 
 /**
- * One label for the servers with the same commit index: their names, then the index. Labels keep clear of each other and of `bottom`.
- * @param {Record<string, number>} commits @param {(index: number) => number} y @param {number} bottom @returns {Label[]}
+ * One label for the servers with the same commit index: their names, then the index. Labels keep clear of each other between `top` and `bottom`.
+ * @param {Record<string, number>} commits @param {(index: number) => number} y @param {number} top @param {number} bottom @returns {Label[]}
  */
-export function placeLabels(commits, y, bottom) {
+export function placeLabels(commits, y, top, bottom) {
   const indexes = [...new Set(Object.values(commits))].sort((one, other) => other - one);
   const labels = indexes.map((index) => {
-    const words = [...Object.keys(commits).filter((server) => commits[server] === index), index.toLocaleString("en")];
+    const words = [...Object.keys(commits).filter((server) => commits[server] === index), `at ${index.toLocaleString("en")}`];
     const count = Math.ceil(words.length / WORDS_PER_ROW);
     const length = Math.ceil(words.length / count);
     const rows = Array.from({ length: count }, (_, row) => words.slice(row * length, (row + 1) * length));
     return { index, rows, y: y(index) - ((count - 1) * ROW_PX) / 2 };
   });
-  let free = ROW_PX / 2;
+  let free = top;
   let needed = labels.reduce((sum, { rows }) => sum + rows.length * ROW_PX, 0);
   for (const label of labels) {
     label.y = Math.min(Math.max(label.y, free), bottom - needed + ROW_PX);

@@ -25,8 +25,8 @@ HIGH, WIDE = 0.64, 0.92  # of a row, and of a column
 def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = None) -> Figure:
     """The logs at `at_ms` (simulated milliseconds), or at the end: 14 entries from `from_index` on, or the last ones.
 
-    Colour: term. Solid: committed; for a crashed server, on disk. Dashed: not committed. Dot: last applied. Hatched: compacted into the
-    snapshot (§7). Raises ConfigError for an invalid time or index.
+    Colour: term. Dashed: not known to be committed; a crashed server is shown as it was. Bar: the commit index. Hatched:
+    compacted into the snapshot (§7). Raises ConfigError for an invalid time or index.
     """
     require_run(run)
     first = None if from_index is None else as_int(from_index)
@@ -41,14 +41,14 @@ def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = No
         outlines([cell for cell in shown if cell["solid"]], "committed", "solid"),
         outlines([cell for cell in shown if not cell["solid"]], "open", "dash"),
         snapshots(rows, picture["first"]),
-        applied(rows, picture),
+        commit_marks(rows, picture),
         progress(rows, picture),
     ]
     left = picture["first"] - (2.2 if any(server["snapshot"] for _, server in rows) else 0.6)
     still = {"showgrid": False, "zeroline": False}
     return canvas(
         traces,
-        f"Logs at {view.at_ms:,.0f} ms · colour: term · dashed: not committed · dot: last applied",
+        f"Logs at {view.at_ms:,.0f} ms · colour: term · dashed: not known to be committed · bar: commit index",
         height=66 + 60 * len(rows),
         barmode="overlay",
         uniformtext={"minsize": 11, "mode": "hide"},
@@ -72,7 +72,6 @@ def heading(server: LogRowState) -> str:
 
 def cells(row: int, server: LogRowState, picture: LogState) -> Iterator[dict[str, Any]]:
     """The entries of a row."""
-    last_solid = server["commit"] if server["alive"] else server["synced"]
     for index, number in enumerate(server["cells"], server["first"]):
         term, brief, full, _ = picture["entries"][number]
         yield {
@@ -81,7 +80,7 @@ def cells(row: int, server: LogRowState, picture: LogState) -> Iterator[dict[str
             "term": term,
             "brief": clip(brief, FITS),
             "full": full,
-            "solid": index <= last_solid,
+            "solid": index <= server["commit"],
             "server": server["id"],
         }
 
@@ -148,17 +147,17 @@ def snapshots(rows: list[tuple[int, LogRowState]], first: Index) -> Any:
     )
 
 
-def applied(rows: list[tuple[int, LogRowState]], picture: LogState) -> Any:
-    """A dot after the last applied entry."""
-    shown = [(row, server) for row, server in rows if picture["first"] <= server["applied"] <= picture["last"]]
+def commit_marks(rows: list[tuple[int, LogRowState]], picture: LogState) -> Any:
+    """A bar after each running server's commit index."""
+    shown = [(row, server) for row, server in rows if server["alive"] and picture["first"] <= server["commit"] <= picture["last"]]
     return go.Scatter(
-        name="applied",
-        x=np.array([server["applied"] + 0.5 for _, server in shown]),
+        name="commit index",
+        x=np.array([server["commit"] + 0.5 for _, server in shown]),
         y=np.array([row for row, _ in shown]),
         mode="markers",
-        marker={"size": 8, "color": GREY},
+        marker={"symbol": "line-ns", "size": 30, "line": {"width": 4, "color": GREY}},
         hoverinfo="text",
-        hovertext=[f"{plain(server['id'])} applied up to {server['applied']:,}" for _, server in shown],
+        hovertext=[f"{plain(server['id'])} has committed up to {server['commit']:,}" for _, server in shown],
     )
 
 

@@ -53,7 +53,7 @@ export function shareTabStop(group, selector) {
     const step = STEPS[/** @type {keyof typeof STEPS} */ (event.key)];
     if (!step || !event.target.matches(selector)) return;
     event.preventDefault();
-    const all = controls();
+    const all = controls().filter((node) => node.checkVisibility());
     const next = nearestInDirection(middleOf(event.target), all.map(middleOf), step);
     if (next >= 0) /** @type {HTMLElement} */ (all[next]).focus();
   });

@@ -244,11 +244,10 @@ interface CommitPlotState {
   drawing: number;
 }
 
-/** The compacted beginning of a log, up to `index`. size: in words, may be empty. */
+/** The compacted beginning of a log, up to `index`. */
 interface SnapshotState {
   index: number;
   term: number;
-  size: string;
   text: string;
 }
 

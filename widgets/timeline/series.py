@@ -54,7 +54,7 @@ Step: TypeAlias = tuple[float, Index | None]
 WINDOW_MS = 60_000.0
 BANDS = 200
 STEP_MS = 10.0
-FULL_STEPS = 2_000
+FULL_BANDS, FULL_STEPS = 1_000, 2_000
 LABEL_PARTS = 3
 
 
@@ -404,7 +404,7 @@ class TimelineSeries:
 def series_of(run: Run) -> TimelineSeries:
     """The data of a whole run's timeline, with at most FULL_STEPS steps of each index. Raises ConfigError if the argument is no run."""
     require_run(run)
-    whole = Retention(inf, 5 * BANDS, max(STEP_MS, run.now_ms / FULL_STEPS))
+    whole = Retention(inf, FULL_BANDS, max(STEP_MS, run.now_ms / FULL_STEPS))
     series = TimelineSeries(run.trace.server_ids, run.scenario.config, whole)
     series.absorb(*run.trace)
     return series

@@ -198,11 +198,10 @@ class CommitPlotState(TypedDict):
 
 
 class SnapshotState(TypedDict):
-    """The compacted beginning of a log, up to `index`. size: in words, may be empty."""
+    """The compacted beginning of a log, up to `index`."""
 
     index: Index
     term: Term
-    size: str
     text: str
 
 

@@ -17,7 +17,7 @@ from widgets.figures import latency, log_grid, message_matrix, space_time, throu
 from widgets.figures.causality import cone_of
 from widgets.figures.space_time import hover_space_time
 from widgets.palette import term_colours
-from widgets.timeline.series import FULL_RETENTION, TimelineSeries
+from widgets.timeline.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 from widgets.views.space_time.scene import BEFORE, MAX_MESSAGES, MessageFlight, scene_of
 
 CLEAR = "rgba(0, 0, 0, 0)"
@@ -107,9 +107,9 @@ def test_the_timeline_has_a_bar_for_each_leadership():
 def test_the_timeline_begins_at_the_beginning_and_its_commit_line_ends_at_the_commit_index():
     figure = timeline(long_run())  # longer than what the live timeline remembers
     assert min(trace(figure, "bars").base) == 0
-    line = trace(figure, "commit index of the cluster")
-    assert (line.x[0], line.x[-1]) == (0, long_run().now_ms)
-    assert line.hovertext[-1] == f"the cluster committed {max(server.commit_index for server in long_run().view.servers.values()):,}"
+    for server in long_run().view.servers.values():
+        line = trace(figure, server.id)
+        assert (line.x[0], line.x[-1], line.y[-1]) == (0, long_run().now_ms, server.commit_index)
 
 
 def test_the_timeline_marks_crashes_and_names_faults():
@@ -121,7 +121,7 @@ def test_the_timeline_marks_crashes_and_names_faults():
 
 
 def test_the_series_of_a_whole_run_keeps_the_latest_bands_and_knows_since_when():
-    long_ago = TimelineSeries(["S1", "S2"], Config(), FULL_RETENTION)
+    long_ago = TimelineSeries(["S1", "S2"], Config(), Retention(float("inf"), FULL_BANDS, STEP_MS))
     long_ago.absorb(RoleChanged(1.0, "S1", Role.LEADER, 1))
     long_ago.absorb(RoleChanged(1_000_000.0, "S1", Role.FOLLOWER, 2))
     assert [band.begin_ms for band in long_ago.servers["S1"].bands] == [0.0, 1.0, 1_000_000.0]
@@ -130,7 +130,7 @@ def test_the_series_of_a_whole_run_keeps_the_latest_bands_and_knows_since_when()
     for number in range(5_000):
         long_ago.absorb(RoleChanged(2_000_000.0 + number, "S2", Role.CANDIDATE, number))
     kept = long_ago.servers["S2"].ended
-    assert len(kept) == FULL_RETENTION.bands
+    assert len(kept) == FULL_BANDS
     assert long_ago.since_ms == kept[0].begin_ms > 2_000_000
 
 
@@ -147,7 +147,7 @@ def test_the_log_grid_shows_the_term_and_the_state_of_each_entry():
     for base, y, colour in zip(cells.base, cells.y, cells.marker.color, strict=True):
         shown[y, round(base + 0.46)] = colour
     for row, server in enumerate(view.servers.values()):
-        sure = server.commit_index if server.alive else server.synced_index
+        sure = server.known_committed
         for index in range(first, server.log.last_index + 1):
             solid = shown[row, index] == term_colours(server.log[index].term)[0]
             assert solid == (index <= sure)

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { momentText, nearestMark, roomFor } from "../../../widgets/views/transport/overview.js";
+import { roomFor } from "../../../widgets/timeline/time_window.js";
+import { momentText, nearestMark } from "../../../widgets/views/transport/overview.js";
 
 /** @type {OverviewState} */
 const overview = {

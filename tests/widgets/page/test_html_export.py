@@ -85,13 +85,13 @@ def test_each_state_equals_the_state_of_the_live_view_at_that_moment():
         assert [replay_data["entries"][number] for number in picture["log"]["entries"]] == log["entries"]
         assert picture["log"]["servers"] == log["servers"]
         assert picture["status"] == {**status_state(Frame(view=view)), "unclear": False}
-        assert {row["title"] for row in picture["kv"]["rows"]} == {key for server in view.servers.values() for key in server.kv_store}
+        assert {row["title"] for row in picture["kv"]["keys"]} == {key for server in view.servers.values() for key in server.kv_store}
 
 
 def test_the_last_state_is_the_end_of_the_run():
     _, picture = shown(build_replay_data(eventful()))[-1]
     view = eventful().view
-    assert [server["commit"] for server in picture["log"]["servers"]] == [server.commit_index for server in view.servers.values()]
+    assert [server["commit"] for server in picture["log"]["servers"]] == [server.known_committed for server in view.servers.values()]
 
 
 def test_each_message_and_each_drop_is_stored_once():
@@ -197,7 +197,7 @@ def test_the_scenario_in_the_page_repeats_the_run(tmp_path, monkeypatch):
 def test_the_facts_name_the_settings_that_are_not_defaults():
     said = list(run_facts(eventful()))
     assert "heartbeat_ms=60, snapshot_every=20" in said
-    assert "3.9 s of simulated time" in said
+    assert "3,900 ms of simulated time" in said
     assert "default configuration" in list(run_facts(Cluster()))
 
 

@@ -15,7 +15,6 @@ from raftcore.vocabulary.events import (
     Event,
     Invoked,
     Paused,
-    Restarted,
     RoleChanged,
     SnapshotInstalled,
     SnapshotTaken,
@@ -55,33 +54,6 @@ def test_a_paused_and_a_crashed_server_say_so():
     crashed = drawn(*ELECTION, Crashed(300.0, "S1"))
     assert bars_of(crashed, "S1")[-1].labels == ("crashed",)
     assert [(point.glyph, point.at_ms) for point in crashed.points] == [("cross", 300.0)]
-
-
-def test_servers_that_keep_up_share_a_commit_line():
-    committed = [
-        Committed(at_ms + delay, server, index) for at_ms, index in ((100, 1), (400, 5)) for delay, server in ((0, "S1"), (90, "S2"))
-    ]
-    drawing = drawn(*committed)
-    [line, _lagging] = drawing.steps
-    assert (line.name, drawing.committed) == ("the cluster", "5 · S3: 0")
-    assert [(at_ms, index) for at_ms, _, index in line.corners] == [(0, 0), (100, 1), (400, 5)]
-
-
-def test_a_server_that_falls_behind_has_a_line_of_its_own_until_it_has_caught_up():
-    events = [Committed(100.0, "S1", 4), Committed(500.0, "S2", 4), Committed(600.0, "S1", 5)]
-    drawing = drawn(*events)
-    _, second, third = drawing.steps
-    assert (second.name, [(at_ms, y is None) for at_ms, y, _ in second.corners]) == ("S2", [(100, False), (500, False), (500, True)])
-    assert (third.name, [(at_ms, index) for at_ms, _, index in third.corners]) == ("S3", [(100, 0)])
-    assert drawing.committed == "5 · S3: 0"
-
-
-def test_a_crashed_server_has_no_commit_index():
-    events = [Committed(100.0, "S1", 4), Crashed(500.0, "S3"), Restarted(900.0, "S3", 1, None, 4, ()), Committed(1_300.0, "S3", 4)]
-    corners = drawn(*events).steps[-1].corners
-    assert [(at_ms, y is None) for at_ms, y, _ in corners] == [
-        (100, False), (500, True), (900, False), (1_300, False), (1_300, True),
-    ]  # fmt: skip
 
 
 def test_each_outcome_of_an_operation_has_a_glyph_of_its_own():

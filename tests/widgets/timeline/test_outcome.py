@@ -23,7 +23,7 @@ def test_a_lab_shows_how_probable_an_outcome_was_along_the_selected_run():
     with Lab(run, playing=False) as lab:
         height = lab._timeline.drawing["height"]
         lab.show_outcome(TABLE)
-        assert lanes(lab) == ["S1", "S2", "S3", "commit", "outcome"]
+        assert lanes(lab) == ["S1", "S2", "S3", "outcome"]
         assert lab._timeline.drawing["height"] > height
         shares = [
             (begin_ms, end_ms, *labels)

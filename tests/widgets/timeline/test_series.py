@@ -1,7 +1,7 @@
 """The data of a timeline: bands, commit steps, faults and operations."""
 
 from collections.abc import Callable
-from math import inf, isnan
+from math import inf
 
 import pytest
 from msgspec.structs import replace
@@ -25,7 +25,7 @@ from raftcore.vocabulary.events import (
     RoleChanged,
 )
 from raftcore.vocabulary.link_state import Link
-from widgets.timeline.series import BANDS, POINTS, WINDOW_MS, Band, Condition, Fault, TimelineSeries
+from widgets.timeline.series import BANDS, STEP_MS, WINDOW_MS, Band, Condition, Fault, TimelineSeries
 
 F, C, L = Role.FOLLOWER, Role.CANDIDATE, Role.LEADER
 RUNNING, PAUSED, CRASHED = Condition
@@ -73,9 +73,7 @@ def test_a_role_of_no_duration_has_no_band():
 def test_a_crash_and_a_restart_end_bands_and_interrupt_the_commit_index():
     server = series_of(*election(), Committed(200.0, "S1", 3), Crashed(300.0, "S1"), Restarted(400.0, "S1", 1, "S1", 3, ())).servers["S1"]
     assert list(server.bands)[2:] == [Band(110.0, 300.0, L, 1, RUNNING), Band(300.0, 400.0, L, 1, CRASHED), Band(400.0, inf, F, 1, RUNNING)]
-    assert [at_ms for at_ms, _ in server.commits] == [0.0, 200.0, 300.0, 400.0]
-    assert isnan(server.commits[2][1])
-    assert server.commits[3][1] == 0
+    assert list(server.commits.steps) == [(0.0, 0), (200.0, 3), (300.0, None), (400.0, 0)]
 
 
 def test_a_pause_keeps_role_and_term():
@@ -189,15 +187,15 @@ def test_memory_is_bounded_however_long_the_run():
     kept = [series.servers["S1"].ended, series.faults.ended, series.pending]
     assert [len(part) for part in kept] == [BANDS] * 3
     assert BANDS / 2 <= len(series.completed) <= BANDS
-    assert len(series.servers["S2"].commits) <= POINTS
+    assert len(series.servers["S2"].commits.steps) <= 1 + 10_000 / STEP_MS
     assert all(len(one.text) <= 80 for one in series.operations())
 
 
-def test_a_thinned_commit_line_still_covers_the_window_and_is_never_early():
-    server = series_of(*(Committed(float(number), "S1", number) for number in range(15_000))).servers["S1"]
-    assert server.commits[0][0] == 0.0
-    assert server.commits[-1] == (14_999.0, 14_999)
-    assert all(index == at_ms for at_ms, index in server.commits)
+def test_a_busy_commit_line_covers_the_window_and_is_never_early():
+    steps = series_of(*(Committed(float(number), "S1", number) for number in range(75_000))).servers["S1"].commits.steps
+    assert steps[0][0] <= 74_999 - WINDOW_MS < steps[2][0]
+    assert steps[-1] == (74_999.0, 74_999)
+    assert all(index == at_ms for at_ms, index in steps)
 
 
 def test_what_ended_before_the_retained_period_is_dropped():

@@ -80,7 +80,7 @@ def test_a_window_in_which_no_server_runs_can_be_drawn():
     for name in cluster.server_ids:
         cluster.crash(name)
     cluster.run_for(2 * WINDOW_MS)
-    assert draw(window_at(cluster, cluster.now_ms).series).committed == "0"
+    assert [bar.look for bar in draw(window_at(cluster, cluster.now_ms).series).bars] == ["crashed"] * 3
 
 
 def test_a_window_reads_only_its_own_events(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):

@@ -12,13 +12,13 @@ from widgets.play.frame import Frame, changed_keys
 from widgets.play.player import Player
 from widgets.views.stores import kv_table
 from widgets.views.stores.kv_table import KvTable
-from widgets.views.stores.stores_svg import MAX_KEYS_READ, MAX_ROWS, stores_svg
+from widgets.views.stores.stores_svg import MAX_KEYS, MAX_KEYS_READ, stores_svg
 
 NOTHING = frozenset[str]()
 
 
 def keys_of(table: KvTable) -> list[str]:
-    return [row["key"] for row in table.state["rows"]]
+    return [row["key"] for row in table.state["keys"]]
 
 
 class Counted(UserDict[str, str]):
@@ -32,7 +32,7 @@ class Counted(UserDict[str, str]):
 
 
 def test_a_value_that_differs_from_the_leaders_is_marked():
-    rows = {row["key"]: row for row in KvTable().view_state(Frame(view=split_brain()))["rows"]}
+    rows = {row["key"]: row for row in KvTable().view_state(Frame(view=split_brain()))["keys"]}
 
     assert rows["x"]["differs"] == [False] * 5
     assert rows["y"]["differs"] == [True, True, False, False, True]
@@ -43,12 +43,12 @@ def test_rows_are_sorted_bounded_and_filtered():
     store = Map({f"key{n:04}": "v" * 1_000 for n in range(2_000)})
     table = KvTable()
     table.show(Frame(view=cluster_view(server("S1", kv_store=store))))
-    assert [row["key"] for row in table.state["rows"]] == [f"key{n:04}" for n in range(kv_table.MAX_ROWS)]
-    assert table.state["more"] == 2_000 - kv_table.MAX_ROWS
+    assert [row["key"] for row in table.state["keys"]] == [f"key{n:04}" for n in range(kv_table.MAX_KEYS)]
+    assert table.state["more"] == 2_000 - kv_table.MAX_KEYS
     assert len(str(table.state)) < 20_000
 
     table._handle_custom_msg({"type": "FilterKeys", "text": "199"}, [])
-    assert [row["key"] for row in table.state["rows"]] == ["key0199", "key1199", *(f"key199{n}" for n in range(10))]
+    assert [row["key"] for row in table.state["keys"]] == ["key0199", "key1199", *(f"key199{n}" for n in range(10))]
 
 
 def test_a_changed_key_does_not_cost_a_pass_over_the_store(monkeypatch):
@@ -70,8 +70,8 @@ def test_a_changed_key_does_not_cost_a_pass_over_the_store(monkeypatch):
 
 def test_unchanged_rows_are_kept():
     table, view = KvTable(), split_brain()
-    rows = table.view_state(Frame(view=view, number=1))["rows"]
-    assert table.view_state(Frame(view=view, number=2, changed_keys=NOTHING))["rows"] is rows
+    rows = table.view_state(Frame(view=view, number=1))["keys"]
+    assert table.view_state(Frame(view=view, number=2, changed_keys=NOTHING))["keys"] is rows
 
 
 def test_a_key_that_appears_a_frame_before_its_event_is_shown():
@@ -118,8 +118,8 @@ def test_frames_name_every_changed_key():
         cluster.client("C1").delete("k07")
         cluster.run_for(500)
         player.publish()
-        assert keys_of(table) == [f"k{number:02}" for number in range(60) if number != 7][: kv_table.MAX_ROWS]
-        assert table.state["more"] == 59 - kv_table.MAX_ROWS
+        assert keys_of(table) == [f"k{number:02}" for number in range(60) if number != 7][: kv_table.MAX_KEYS]
+        assert table.state["more"] == 59 - kv_table.MAX_KEYS
     finally:
         player.close()
 
@@ -128,5 +128,5 @@ def test_the_static_picture_of_large_stores_shows_some_keys():
     store = Map({f"key{number:05}": "v" for number in range(MAX_KEYS_READ + 500)})
     svg = stores_svg(cluster_view(server("S1", kv_store=store), server("S2")))
 
-    assert svg.count(">key") == MAX_ROWS + 1  # and the heading
-    assert f"+ {MAX_KEYS_READ + 500 - MAX_ROWS:,} more keys" in svg
+    assert svg.count(">key") == MAX_KEYS
+    assert f"+ {MAX_KEYS_READ + 500 - MAX_KEYS:,} more" in svg

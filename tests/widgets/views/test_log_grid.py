@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
+from raftcore.recipes import by_hand
 from raftcore.trace.view import ClusterView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import FollowerState, Role
 from raftcore.vocabulary.commands import OpenSession, Set
@@ -16,6 +17,7 @@ from raftcore.vocabulary.messages import Entry
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport, RunChecker, ViolationReport
 from widgets.views.log.log_grid import COLUMNS, LogGrid, evidence
+from widgets.views.log.log_svg import log_svg
 
 
 def compacted(one: ServerView, index: int, term: int = 1) -> ServerView:
@@ -37,7 +39,7 @@ def test_a_snapshot_is_a_block_with_its_index_term_and_size():
     [first, second] = drawn(view)["servers"]
 
     block = first["snapshot"]
-    assert (block["index"], block["term"], block["size"]) == (2, 1, "12 kB")
+    assert (block["index"], block["term"]) == (2, 1)
     assert block["text"].startswith("S1's snapshot to 2, term 1: 12 kB, 2 keys, 1 session.")
     assert block["text"].endswith("(§7).")
     assert second["snapshot"] is None
@@ -136,3 +138,35 @@ def test_a_run_with_many_snapshots_is_drawn_at_every_moment():
         for row in picture["servers"]:
             log = cluster.view.servers[row["id"]].log
             assert len(row["cells"]) == log.last_index - row["first"] + 1
+
+
+FIGURE_8 = {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1 3"}
+
+
+def test_a_crash_does_not_make_entries_look_committed():
+    cluster = by_hand(FIGURE_8)
+    dashed = log_svg(cluster.view).count("stroke-dasharray")
+    cluster.crash("S1")
+    assert drawn(cluster.view)["servers"][0]["commit"] == 0
+    assert log_svg(cluster.view).count("stroke-dasharray") == dashed == 8
+
+
+def test_a_crash_does_not_make_committed_entries_look_uncommitted_but_a_restart_does():
+    cluster = Cluster(3, seed=1)
+    cluster.client("C1").set("x", "1")
+    cluster.run_for(200)
+    cluster.crash("S1")
+    assert (drawn(cluster.view)["servers"][0]["commit"], cluster.view.servers["S1"].commit_index) == (3, 0)
+    assert "stroke-dasharray" not in log_svg(cluster.view)
+    cluster.restart("S1")
+    assert drawn(cluster.view)["servers"][0]["commit"] == 0
+
+
+def test_each_uncommitted_index_says_how_many_servers_have_its_entry():
+    def copies(view: ClusterView) -> list[tuple[int, ...]]:
+        return [(it["index"], it["term"], it["count"], it["voters"]) for it in drawn(view)["copies"]]
+
+    cluster = by_hand(FIGURE_8)
+    assert copies(cluster.view) == [(1, 1, 5, 5), (2, 2, 2, 5)], "without a leader, the most frequent entry"
+    leader = replace(cluster.view.servers["S5"], role=Role.LEADER, commit_index=1)
+    assert copies(replace(cluster.view, servers={**cluster.view.servers, "S5": leader})) == [(2, 3, 1, 5)]

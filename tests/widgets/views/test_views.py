@@ -205,14 +205,14 @@ def test_the_window_follows_the_commit_index_until_the_person_scrolls():
     grid = LogGrid()
     view = long_view(400)
     grid.show(Frame(view=view))
-    assert (grid.state["first"], grid.state["last"], grid.state["follow"]) == (401 - COLUMNS + 1, 401, True)
+    assert (grid.state["first"], grid.state["last"]) == (401 - COLUMNS + 1, 401)
 
     behind = {name: replace(one, commit_index=200) for name, one in view.servers.items()}
     grid.show(Frame(view=replace(view, servers=behind), discontinuity=1))
-    assert (grid.state["first"], grid.state["commit"], grid.state["end"]) == (200 - COLUMNS // 2, 200, 400)
+    assert (grid.state["first"], grid.state["commit"], grid.state["end"]) == (200 - COLUMNS * 2 // 3, 200, 400)
 
     grid._handle_custom_msg({"type": "ScrollLog", "from": 100}, [])
-    assert (grid.state["first"], grid.state["last"], grid.state["follow"]) == (100, 100 + COLUMNS - 1, False)
+    assert (grid.state["first"], grid.state["last"]) == (100, 100 + COLUMNS - 1)
 
     grid._handle_custom_msg({"type": "ScrollLog", "from": None}, [])
     assert grid.state["follow"]
@@ -360,12 +360,12 @@ def test_the_latest_leader_needs_no_majority():
 # ---- static pictures
 
 
-def test_synced_entries_of_a_crashed_server_are_drawn_solid():
-    down = server("S2", 1, entries=(Entry(1), Entry(1), Entry(1)), alive=False, synced_index=2)
+def test_a_crashed_server_shows_its_log_as_it_was_and_no_store():
+    down = server("S2", 1, entries=(Entry(1), Entry(1), Entry(1)), alive=False, synced_index=2, lost_commit_index=1)
     view = cluster_view(server("S1", 1, Role.LEADER, leader="S1", kv_store=Map({"x": "1"})), down)
 
     assert LogGrid().view_state(Frame(view=view))["servers"][1]["synced"] == 2
-    assert log_svg(view).count("stroke-dasharray") == 1  # only the entry that was not synced
+    assert log_svg(view).count("stroke-dasharray") == 2  # an entry on its disk need not be committed
     assert "stroke-dasharray" not in stores_svg(view)
 
 

@@ -68,17 +68,17 @@ class LogGrid(View):
         return log_svg(view)
 
 
-def log_state(view: ClusterView, start: Index | None, draw_entry: Callable[[Entry], Any] | None = None) -> LogState:
+def log_state(view: ClusterView, start: Index | None, draw_entry: Callable[[Entry], Any] | None = None, columns: int = COLUMNS) -> LogState:
     """The window from `start`; None: the window around the highest commit index. draw_entry: replaces `entry_state`."""
     draw_entry = draw_entry or entry_state
     logs = [server.log for server in view.servers.values()]
     end = max(log.last_index for log in logs)
     begin = min((log.base_index for log in logs if len(log)), default=end) + 1
     room = end + 1  # a leader's nextIndex may be one past the end
-    latest_first = max(begin, room - COLUMNS + 1)
+    latest_first = max(begin, room - columns + 1)
     commit = max(server.known_committed for server in view.servers.values())
-    first = max(begin, min(commit - COLUMNS * 2 // 3 if start is None else start, latest_first))
-    last = min(first + COLUMNS - 1, room)
+    first = max(begin, min(commit - columns * 2 // 3 if start is None else start, latest_first))
+    last = min(first + columns - 1, room)
     numbers: dict[Entry, int] = {}
     return {
         "begin": begin,
@@ -176,10 +176,10 @@ def snapshot_state(server: ServerView) -> SnapshotState | None:
     if not index:
         return None
     if snapshot is None:
-        return {"index": index, "term": term, "size": "", "text": SNAPSHOT}
+        return {"index": index, "term": term, "text": SNAPSHOT}
     amount = f"{size(snapshot.size_bytes)}, {counted(len(snapshot.kv_store), 'key')}, {counted(len(snapshot.sessions), 'session')}"
     text = f"{server.id}'s snapshot to {index:,}, term {term}: {amount}. {SNAPSHOT}"
-    return {"index": index, "term": term, "size": size(snapshot.size_bytes), "text": text}
+    return {"index": index, "term": term, "text": text}
 
 
 def size(count: int) -> str:

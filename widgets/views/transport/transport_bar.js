@@ -4,6 +4,7 @@ import { button, explainRefusal, html, icon, setAvailability } from "../../js/no
 import { keepOnePane } from "../../js/one_pane.js";
 import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
+import { shareTabStop } from "../../js/tab_stop.js";
 import { TRANSPORT } from "../../text/views.js";
 import { AutopilotSelect } from "./autopilot.js";
 import { confirmFrames } from "./confirm_frames.js";
@@ -42,7 +43,9 @@ class TransportBar {
     this.more = more;
     more.classList.add("rl-more-controls");
     for (const node of [fork, this.recipes.panel]) node.addEventListener("click", () => more.hidePopover());
-    root.append(html("div", { class: "rl-bar" }, time, this.scrubber.node, this.undo, opener, more), this.recipes.note);
+    const bar = html("div", { class: "rl-bar" }, time, this.scrubber.node, this.undo, opener, more);
+    root.append(bar, this.recipes.note);
+    shareTabStop(bar, ":is(.rl-bar, .rl-run-buttons, .rl-more-controls) > button")();
     const isLive = model.get("ended") !== undefined; // and no exported page
     if (isLive) this.leavePane = keepOnePane(model, root);
     this.confirmFrame = confirmFrames(model, root);

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { indexRange, placeLabels, ROW_PX, stepPath, stepsBetween } from "../../../widgets/commit_plot/plot_geometry.js";
+
+/** @type {[number, number | null][]} */
+const STEPS = [
+  [0, 0],
+  [10, 2],
+  [20, null],
+  [30, 0],
+  [40, 7],
+];
+const same = (/** @type {number} */ value) => value;
+
+test("a line has a gap while its server is down", () => {
+  assert.equal(stepPath(STEPS, 50, same, same), "M0.0 0.0H10.0V2.0H20.0M30.0 0.0H40.0V7.0H50.0");
+});
+
+test("a window begins with the step before it, and its axis covers only its own steps", () => {
+  assert.deepEqual(stepsBetween(STEPS, 15, 35), STEPS.slice(1, 4));
+  assert.deepEqual(indexRange(stepsBetween(STEPS, 45, 50)), [7, 10]);
+});
+
+test("servers with the same commit index share a label", () => {
+  const labels = placeLabels({ S1: 3, S2: 7, S3: 3 }, (index) => 100 - 10 * index, 0, 100);
+  assert.deepEqual(
+    labels.map(({ rows, y }) => [rows, y]),
+    [
+      [[["S2", "at 7"]], 30],
+      [[["S1", "S3", "at 3"]], 70],
+    ],
+  );
+});
+
+test("labels of close lines neither overlap nor leave the plot", () => {
+  const commits = Object.fromEntries([1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => [`S${number}`, number]));
+  const places = placeLabels(commits, (index) => 130 - index, 0, 130).map(({ y }) => y);
+  assert.deepEqual(
+    places,
+    places.map((_, place) => 130 - (8 - place) * ROW_PX),
+  );
+});

@@ -1,0 +1,77 @@
+"""The commit plot: its lines are what the servers had at each moment, and their size does not grow with the run."""
+
+import re
+
+import pytest
+
+from raftcore import Cluster, Config
+from widgets import CommitPlot
+from widgets.commit_plot.commit_lines import SPAN_MS
+from widgets.play.autopilot import Autopilot
+from widgets.play.branch import Branch
+from widgets.play.frame import Frame
+from widgets.timeline.series import STEP_MS, Step
+
+
+def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
+    plot = CommitPlot()
+    view = cluster.trace.view_at(cluster.now_ms if at_ms is None else at_ms)
+    plot.show(Frame(view=view, trace=cluster.trace, end_ms=cluster.now_ms))
+    return plot
+
+
+def index_at(steps: list[Step], at_ms: float) -> int | None:
+    return [index for begin_ms, index in steps if begin_ms <= at_ms][-1]
+
+
+def partitioned() -> Cluster:
+    cluster = Cluster(seed=2)
+    cluster.client("C1").set("x", "1")
+    cluster.run_for(200)
+    cluster.isolate(next(name for name in cluster.server_ids if name != cluster.leader))
+    cluster.client("C1").set("x", "2")
+    cluster.run_for(200)
+    return cluster
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
+    cluster = Cluster(seed=seed, config=Config(snapshot_every=4))
+    Autopilot("medium").run_for(Branch(1, cluster), cluster, SPAN_MS)
+    lines = plotted(cluster).drawing["lines"]
+    assert any(index is None for line in lines for _, index in line["commits"]), "a server has crashed"
+    for step in range(1, int(SPAN_MS / STEP_MS)):
+        view = cluster.trace.view_at(step * STEP_MS - 1e-6)
+        for line in lines:
+            server = view.servers[line["server"]]
+            indexes = index_at(line["commits"], view.at_ms), index_at(line["log_ends"], view.at_ms)
+            assert indexes == ((server.commit_index, server.log.last_index) if server.alive else (None, None))
+
+
+def test_a_crashed_server_has_no_label_and_faults_are_shaded():
+    cluster = partitioned()
+    cluster.crash("S5")
+    plot = plotted(cluster)
+    assert list(plot.state["commits"]) == ["S1", "S2", "S3", "S4"]
+    assert [(it["label"], it["end_ms"]) for it in plot.drawing["faults"]] == [("S1 isolated", None), ("S5 crashed", None)]
+
+
+def test_in_the_past_the_labels_are_those_of_that_moment():
+    assert set(plotted(partitioned(), at_ms=100).state["commits"].values()) == {0}
+
+
+def test_only_the_seconds_around_the_moment_are_sent():
+    cluster = Cluster(size=3, seed=1)
+    for _ in range(60):
+        cluster.client("C1").set("x", "1")
+        cluster.run_for(500)
+    for line in plotted(cluster, at_ms=15_000).drawing["lines"]:
+        (first_ms, _), (second_ms, _), *_, (last_ms, _) = line["commits"]
+        assert first_ms <= 15_000 - SPAN_MS < second_ms
+        assert 15_000 + SPAN_MS - 600 < last_ms <= 16_000 + SPAN_MS
+
+
+def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
+    cluster = partitioned()
+    texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
+    assert {"Commit index", "0", "4", "0 ms", "200 ms", "S1 isolated", "S1: 3", "S2 S3 S4 S5: 4"} <= set(texts)

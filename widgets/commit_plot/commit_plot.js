@@ -33,8 +33,8 @@ class CommitPlot {
     this.shades = svg("g");
     this.axes = svg("g");
     this.lines = svg("g");
-    this.later = svg("rect", { class: "rl-later", y: 0 });
-    this.cursor = svg("line", { class: "rl-cursor", y1: 0 });
+    this.later = svg("rect", { class: "rl-later", y: FAULTS_PX });
+    this.cursor = svg("line", { class: "rl-cursor", y1: FAULTS_PX });
     this.labels = svg("g", { class: "rl-labels" });
     this.plot = svg("g", {}, this.shades, this.axes, this.lines, this.later, this.cursor, this.labels);
     this.track = html(
@@ -160,8 +160,8 @@ class CommitPlot {
   drawMoment(end, labels, bottom) {
     const { at_ms, end_ms } = this.state;
     const x = this.x(at_ms);
-    setAttributes(this.later, { x, width: at_ms < end_ms ? this.x(end) - x + 1 : 0, height: bottom - 3 });
-    setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : 0 });
+    setAttributes(this.later, { x, width: at_ms < end_ms ? this.x(end) - x + 1 : 0, height: bottom - 3 - FAULTS_PX });
+    setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : FAULTS_PX });
     setAttributes(this.labels, { transform: `translate(${(x + 5).toFixed(1)} 0)` });
     const rows = labels.flatMap(({ rows, y }) => rows.map((words, row) => ({ words, y: y + 4 + row * ROW_PX })));
     const servers = this.drawing.lines.map((line) => line.server);

@@ -24,6 +24,7 @@ class Challenge(Lab):
         challenge = find_challenge(name)
         cluster = challenge.start(seed if student is None else student_seed(student, name))
         self._start = Start(challenge, cluster)
+        self._available_commands = tuple(kind.__name__ for kind in challenge.allowed)
         super().__init__(cluster, playing=False)
 
     def _create_views(self, run: Run) -> None:

@@ -17,17 +17,19 @@ from widgets.views.stores.kv_table import KvTable
 class RunViews:
     """The views of one run. `box` has them under the run's title: the servers beside the commit plot, then the logs beside the stores."""
 
-    def __init__(self) -> None:
-        title, self.ring, self.plot, logs, stores = self.all = RunTitle(), Ring(), CommitPlot(), LogGrid(), KvTable()
+    def __init__(self, available_commands: tuple[str, ...] | None) -> None:
+        ring = Ring(available_commands=available_commands)
+        title, self.ring, self.plot, logs, stores = self.all = RunTitle(), ring, CommitPlot(), LogGrid(), KvTable()
         self.box = VBox([title, Box([self.ring, self.plot], "rl-lab-plots"), Box([logs, stores], "rl-lab-servers")], "rl-lab-run")
 
 
 class CompareLayout(FrameObserver):
     """`box` holds the views of the selected run, and those of the compared run while there is one; they are created when first needed."""
 
-    def __init__(self, player: Player, first: Box) -> None:
+    def __init__(self, player: Player, first: Box, available_commands: tuple[str, ...] | None) -> None:
         self._player = player
         self._first = first
+        self._available_commands = available_commands
         self._second: Box | None = None
         self._is_swapped = False
         self.box = Box([first], "rl-lab-runs")
@@ -50,7 +52,7 @@ class CompareLayout(FrameObserver):
 
     def _compared_views(self) -> Box:
         if self._second is None:
-            views = RunViews()
+            views = RunViews(self._available_commands)
             for part in views.all:
                 part.on_command(partial(handle_command, self._player, compared=True))
                 self._player.playhead.compared.attach(part)

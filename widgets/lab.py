@@ -57,6 +57,8 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     lab.play()
     """
 
+    _available_commands: tuple[str, ...] | None = None  # the actions that the ring offers; None: all
+
     @checks_keywords
     def __init__(self, run: Run, playing: bool = True, *, introduction: bool = False) -> None:
         require_run(run)
@@ -86,13 +88,13 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         player = self._player
         if isinstance(run, Cluster):
             player.guard(partial(skip_to_first_election, run))
-        views = RunViews()
+        views = RunViews(self._available_commands)
         bar, forks, narration, status, commands = controls = TransportBar(), ForkTree(), NarrationLine(), StatusLine(), CommandBar()
         for view in (*views.all, *controls):
             view.follow(player)
         views.ring.on_watch(self._watch)
         self._plot, self._timeline = views.plot, Timeline()
-        runs = CompareLayout(player, views.box)
+        runs = CompareLayout(player, views.box, self._available_commands)
         player.attach(runs)
         drawer = make_drawer(player, self._timeline)
         self._picture = StaticOutput(self._static_svg, "The lab")

@@ -52,6 +52,9 @@ def test_no_panel_of_the_lab_has_a_serious_fault_in_either_theme(notebook: Page)
         use_theme(notebook, theme)
         assert serious_faults(notebook, ".rl-lab", theme) == [], theme
         assert [notebook.evaluate(flaws, ".rl-lab") for flaws in (SMALL, UNCLEAR)] == [[], []], theme
+        button(notebook, "legend").press("Enter")
+        assert serious_faults(notebook, ".rl-ring", theme) == [], theme
+        button(notebook, "legend").press("Enter")
         for title in titles:
             open_tab(notebook, title)
             assert serious_faults(notebook, ".rl-drawer", theme) == [], (theme, title)  # the rest of the lab stays the same

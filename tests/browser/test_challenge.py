@@ -22,8 +22,10 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     expect(panel.get_by_role("listitem").last).to_contain_text("S4 leads until it hears of a later term")
 
     server(lab, "S1").click()
-    button(lab, "time_out").click()
-    expect(status).to_contain_text("Not allowed here: time out", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-menu .rl-buttons button:visible")).to_have_text(["Crash", "Isolate"])  # all others would end the attempt
+    lab.keyboard.press("Escape")
+    button(lab, "submit").click()
+    expect(status).to_contain_text("Not allowed here: send a command", timeout=LIMIT_MS)
     button(lab, "start-again").click()
     expect(status).to_have_text("No more than one leader so far", timeout=LIMIT_MS)
 

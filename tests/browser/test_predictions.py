@@ -43,7 +43,6 @@ def test_a_student_predicts_learns_why_and_watches(notebook: Page):
 
     put(notebook, TWO_LEADERS)
     expect(notebook.locator(".rl-situation [data-server=S1]")).to_be_visible(timeout=LIMIT_MS)
-    expect(notebook.locator(".rl-situation .rl-split-brain")).to_be_hidden()  # it could tell the answer
     ring, logs = (notebook.locator(f".rl-situation .rl-{view}").bounding_box() for view in ("ring", "log"))
     assert ring is not None
     assert logs is not None

@@ -10,6 +10,7 @@ from raftcore.vocabulary.errors import ConfigError
 from widgets import Challenge
 from widgets.play.player_commands import handle_command
 from widgets.views.challenge.challenge_panel import ChallengePanel
+from widgets.views.ring.ring import Ring
 
 
 @pytest.fixture
@@ -33,6 +34,17 @@ def status(lab: Challenge) -> tuple[object, ...]:
 
 def solve(lab: Challenge) -> None:
     CHALLENGES["Two leaders"].solution(lab.cluster)
+
+
+def rings(widget: object) -> list[Ring]:
+    return [widget] if isinstance(widget, Ring) else [ring for child in getattr(widget, "children", ()) for ring in rings(child)]
+
+
+def test_the_rings_offer_only_the_allowed_actions(lab: Challenge) -> None:
+    lab.compare(lab.cluster.fork())
+    lab._player.publish()
+    allowed = [kind.__name__ for kind in CHALLENGES["Two leaders"].allowed]
+    assert [ring.state["available_commands"] for ring in rings(lab)] == [allowed, allowed]
 
 
 def test_it_begins_paused_with_the_goal_and_the_hints(lab: Challenge) -> None:

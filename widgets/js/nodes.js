@@ -155,8 +155,8 @@ export function setAvailability(node, reason, title) {
   setAttributes(node, { disabled: reason !== "", title: reason || title });
 }
 
-/** Shows in the status line why a button, whose key was pressed, is disabled. @param {HTMLElement} button */
-export function explainRefusal(button) {
-  const line = button.closest(".rl-lab")?.querySelector(".rl-status");
-  line?.dispatchEvent(new CustomEvent("rl-refused", { detail: button.title }));
+/** Shows in the status line why a key did nothing: by default, why its button is disabled. @param {HTMLElement} node */
+export function explainRefusal(node, reason = node.title) {
+  const line = node.closest(".rl-lab")?.querySelector(".rl-status");
+  line?.dispatchEvent(new CustomEvent("rl-refused", { detail: reason }));
 }

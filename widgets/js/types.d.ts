@@ -2,7 +2,7 @@
 
 type RoleName = "follower" | "candidate" | "leader";
 type ServerPlace = "voter" | "learner" | "outsider";
-type VoteStatus = "held" | "flying" | "none";
+type VoteStatus = "held" | "flying" | "refused" | "none";
 type QuorumName = "old" | "new";
 type MessageKind = "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client";
 type EntryState = [number, string, string, string];
@@ -70,10 +70,10 @@ type KernelCommand =
   | { type: "AskAboutClient"; client: string }
   | { type: "CloseAnswer" }
 
-/** A peer's vote as a candidate sees it: held, granted and on its way, or neither. */
+/** A peer's vote for a candidate: held, granted and on its way, refused, or none of these. */
 interface VoteState {
   peer: string;
-  state: "held" | "flying" | "none";
+  state: "held" | "flying" | "refused" | "none";
 }
 
 /** A leader's progress for a follower (state: probe, replicate or snapshot). */
@@ -95,6 +95,7 @@ interface DiskState {
 
 /** A server of the ring. lacks_majority: it leads and can't commit. followed: how the leader sends to it.
 
+tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it asks for none.
 timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that the shortest rest is the shortest arc. */
 interface ServerState {
   id: string;
@@ -110,6 +111,7 @@ interface ServerState {
   timer: number[] | null;
   asking: boolean;
   votes: VoteState[];
+  tally: string;
   lease: number[] | null;
   lacks_majority: boolean;
   transfer: string | null;
@@ -125,10 +127,12 @@ interface QuorumMember {
   counts: boolean;
 }
 
-/** A group of a joint configuration, which needs a majority of its own. */
+/** A group of a joint configuration, which needs a majority of its own. tally: its text, in short. */
 interface QuorumState {
   name: "old" | "new";
   servers: QuorumMember[];
+  is_met: boolean;
+  tally: string;
   text: string;
 }
 
@@ -184,13 +188,17 @@ interface DropState {
   reason: string;
 }
 
-/** Servers and links, without messages. */
+/** Servers and links, without messages. sides: the servers that links connect; one side unless there is a partition. */
 interface ClusterState {
   healthy_delay_ms: number[];
   healthy_loss: number;
   healthy_sync_ms: number;
   election_timeout_ms: number[];
+  pre_vote: boolean;
+  leader_guard: boolean;
+  has_snapshots: boolean;
   servers: ServerState[];
+  sides: string[][];
   membership: MembershipState;
   links: LinkState[];
 }
@@ -201,7 +209,11 @@ interface RingState {
   healthy_loss: number;
   healthy_sync_ms: number;
   election_timeout_ms: number[];
+  pre_vote: boolean;
+  leader_guard: boolean;
+  has_snapshots: boolean;
   servers: ServerState[];
+  sides: string[][];
   membership: MembershipState;
   links: LinkState[];
   now_ms: number;
@@ -622,7 +634,9 @@ interface LinksState {
   timing: TimingState;
 }
 
-/** A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held. */
+/** A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held.
+
+folded: why it is listed only on request, or "". */
 interface MessageState {
   id: number;
   source: string;
@@ -630,9 +644,12 @@ interface MessageState {
   term: number;
   text: string;
   deliver_ms: number | null;
+  folded: string;
 }
 
-/** The messages on their way: held ones first, then by arrival. more: how many are not listed. delay_ms: that of the slowest link. */
+/** The messages on their way: held ones first, then by arrival, and the folded ones last.
+
+more: how many are not listed. delay_ms: that of the slowest link. */
 interface MessagesState {
   now_ms: number;
   playing: boolean;

@@ -25,7 +25,7 @@ export const CONTROL_TEXTS = {
   },
   time_out: {
     label: "Time out",
-    about: "End its election timeout now: it starts an election if a majority would vote for it (§5.2, thesis 9.6).",
+    about: "End its election timeout now: a voter then starts an election (§5.2).",
   },
   isolate: {
     label: "Isolate",
@@ -103,14 +103,23 @@ export const CONTROL_TEXTS = {
     about: "Let it arrive 50 ms later; a leader keeps its place only if messages are much faster than election timeouts (§5.6).",
   },
   release_message: {
-    label: "Deliver now",
+    label: "Deliver",
     about: "Let it arrive now, also before earlier messages; safety does not depend on their order (§5.6).",
   },
 };
 
 /** @typedef {keyof typeof CONTROL_TEXTS} ControlName */
 
-/** Why a control is disabled. */
+const TIME_OUT_WITH_PRE_VOTE = {
+  about: "End its election timeout now: a voter then asks for pre-votes, and starts an election if a majority grants them (thesis 9.6).",
+};
+
+/** What a control does in this cluster. @param {ControlName} name @param {Pick<RingState, "pre_vote">} state */
+export function aboutControl(name, { pre_vote }) {
+  return (name === "time_out" && pre_vote ? TIME_OUT_WITH_PRE_VOTE : CONTROL_TEXTS[name]).about;
+}
+
+/** Why a control is not offered. */
 export const REFUSALS = {
   noLeaderForChange: "there is no leader now, and only a leader can do this",
   otherChange: "another change of membership is in progress",
@@ -131,9 +140,7 @@ export const REFUSALS = {
   noTimers: "fewer than two servers have an election timer",
   leaderHasNoTimeout: "a leader has no election timeout",
   noOtherSide: "leave at least one server on the other side",
-  cut: "both directions are cut already",
-  up: "both directions are up already",
-  held: "it is held: deliver it or drop it",
+  isolated: "it is isolated already",
 };
 
 /** The menus around the controls. */
@@ -142,9 +149,7 @@ export const MENU = {
   more: "More …",
   aboutMore: "Snapshots, clocks, disks and membership",
   several: "Actions apply to each selected server.",
-  addServers: "Shift + click (or a long press) selects several servers.",
   others: "other messages in the same place",
-  hint: "Click a server, a link or, while time is paused, a message.",
 };
 
 export const LINK_MENU = {

@@ -4,20 +4,23 @@ import { CONTROL_TEXTS } from "./controls.js";
 
 export const DELAY_MS = 50;
 
-/** By the type of the action, with the texts of the ring's message menu. */
+/** By the type of the action, in the order of a row, with the texts of the ring's message menu. */
 export const MESSAGE_ACTIONS = {
+  DuplicateMessage: CONTROL_TEXTS.duplicate_message,
+  DelayMessage: CONTROL_TEXTS.delay_message,
   ReleaseMessage: CONTROL_TEXTS.release_message,
   HoldMessage: CONTROL_TEXTS.hold_message,
   DropMessage: CONTROL_TEXTS.drop_message,
-  DuplicateMessage: CONTROL_TEXTS.duplicate_message,
-  DelayMessage: CONTROL_TEXTS.delay_message,
 };
 
 export const MESSAGES = {
   list: "messages that have not arrived",
   none: "No message is on its way.",
   pauseFirst: "Pause to catch a message.",
-  select: "Select a message, here or in the ring.",
+  folded: {
+    label: (/** @type {number} */ count) => `${count} folded away`,
+    about: "Show or hide the messages that are outdated, can't reach their receiver now, or repeat a listed one.",
+  },
   holdAll: { label: "Hold all", about: "Hold every message that is on its way now." },
   releaseAll: { label: "Deliver all held", about: "Let all held messages arrive now, in the order in which they were sent." },
   byHand: {

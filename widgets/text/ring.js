@@ -3,19 +3,78 @@
 import { clockText } from "../js/nodes.js";
 
 export const LEGEND = {
-  reply: "reply (+ yes, − no)",
-  vote: "vote received",
+  open: "Legend",
+  servers: "Servers",
+  votes: "Votes, at a candidate",
+  messages: "Messages",
+  links: "Links",
+  hint: "Click a server, a link or, while time is paused, a message. Shift + click (or a long press) selects several servers.",
+};
+
+/** What each shape of the legend means. */
+export const SHAPES = {
+  follower: "follower; colour: its term",
+  asking: "asks for pre-votes",
+  candidate: "candidate",
+  leader: "leader",
+  crashed: "crashed",
+  paused: "paused",
+  learner: "learner",
+  outsider: "not a member",
   timer: "election timer",
   lease: "leader's lease",
+  lacksMajority: "leader that can't commit",
+  violated: "part of a violation",
+  highlighted: "named in the narration",
+  held: "received",
+  flying: "granted, on its way",
+  refused: "refused",
+  none: "no answer",
+  append: "AppendEntries",
+  heartbeat: "heartbeat",
+  vote: "RequestVote",
+  prevote: "PreVote",
+  snapshot: "InstallSnapshot",
+  timeout: "TimeoutNow",
+  client: "of a client",
+  reply: "reply: + yes, − no",
+  onHold: "held",
+  bundle: "several in one place",
+  lost: "lost",
+  lossy: "loses, copies or reorders",
+  slow: "slow",
+  cut: "cut",
+  oneWay: "open in one direction",
+  partition: "partition",
+  transfer: "transfer of leadership",
 };
 
 export const PLACES = { voter: "", learner: "learner", outsider: "not a member" };
 const SENDING = { probe: " (probing)", replicate: "", snapshot: " (after its snapshot)" };
 
 /** What is special about a server, in a few words each. @param {ServerState} server */
-export function serverNotes(server) {
+function serverNotes(server) {
   const clock = server.clock_rate === 1 ? "" : `clock ${server.clock_rate}×`;
   return [PLACES[server.place], clock, ...server.disk.faults.map((fault) => `disk ${fault}`)].filter(Boolean);
+}
+
+/** The lines beside a server, in ever shorter wordings; none if nothing is special. @param {ServerState} server @returns {string[][]} */
+export function noteWordings(server) {
+  const kind = voteKind(server);
+  const tally = server.tally && `${server.tally} ${kind}`;
+  const lines = [tally, server.groups.join(", "), ...serverNotes(server)].filter(Boolean);
+  if (lines.length === 0) return [];
+  const [first] = lines;
+  const starts = server.tally ? [server.tally, server.tally.replaceAll(" of ", "/")] : [`${first.split(" ")[0]} …`, "…"];
+  const narrow = lines.flatMap((line) => (line === tally ? [server.tally, kind] : inTwoLines(line)));
+  const explained = lines.flatMap((line) => (line === tally ? [line, "that it needs"] : [line]));
+  return [explained, lines, narrow, [lines.length > 1 ? `${first} …` : first], ...starts.map((start) => [start])];
+}
+
+/** @param {string} line */
+function inTwoLines(line) {
+  const space = line.indexOf(" ", line.length / 2 - 2);
+  return space < 0 ? [line] : [line.slice(0, space), line.slice(space + 1)];
 }
 
 /** @param {ServerState} server */
@@ -43,9 +102,14 @@ function conditions(server) {
 
 /** @param {ServerState} server */
 function votes(server) {
-  if (!server.asking && server.role !== "candidate") return [];
-  const held = server.votes.filter((vote) => vote.state === "held").map((vote) => vote.peer);
-  return [`${server.asking ? "pre-votes" : "votes"}: ${["its own", ...held].join(", ")}`];
+  if (!server.tally) return [];
+  const refusing = server.votes.filter((vote) => vote.state === "refused").map((vote) => vote.peer);
+  return [`has ${server.tally} ${voteKind(server)} that it needs`, ...(refusing.length ? [`refused by ${refusing.join(" and ")}`] : [])];
+}
+
+/** @param {ServerState} server */
+function voteKind(server) {
+  return server.asking ? "pre-votes" : "votes";
 }
 
 /** How the leader replicates to a server, or how long its own lease lasts. @param {ServerState} server @param {number} now_ms */
@@ -69,10 +133,4 @@ export function linkText({ there, back }) {
 export function arrivalText({ deliver_ms, held_ms }, now_ms) {
   if (held_ms !== undefined) return `Held since ${clockText(held_ms)}.`;
   return `Arrives at ${clockText(deliver_ms)}, in ${(Math.max(0, deliver_ms - now_ms)).toFixed(1)} ms.`;
-}
-
-/** What nobody must overlook, in a few words, since it stands among the servers: the status line says more. @param {ServerState[]} leaders */
-export function leadersText(leaders) {
-  if (leaders.length > 1) return `${leaders.length} leaders at once`;
-  return leaders[0]?.lacks_majority ? `${leaders[0].id} can't commit` : "";
 }

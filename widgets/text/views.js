@@ -104,11 +104,7 @@ export const HELP = {
   name: "Keys and shapes",
   shapes: [
     { label: "colour", about: "the term, the same everywhere" },
-    { label: "L", about: "leader, with a thick border" },
-    { label: "dashed", about: "server: candidate; log entry: not committed" },
-    { label: "✕ ‖", about: "crashed, paused" },
-    { label: "arc", about: "what is left of the election timeout" },
-    { label: "- - -", about: "link: loses, copies or reorders messages; red: cut; heavy: slow" },
+    { label: "dashed", about: "log entry: not committed" },
     { label: "▬", about: "on the scrubber: a server leads" },
     { label: "▼", about: "on the scrubber: a fault" },
     { label: "◆", about: "on the scrubber: an invariant is violated" },

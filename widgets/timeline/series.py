@@ -5,7 +5,7 @@ retained period is dropped, and no list exceeds its limit.
 """
 
 from collections import deque
-from collections.abc import Callable, Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import Enum
 from itertools import islice
 from math import inf
@@ -44,7 +44,7 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.link_state import Link
 from widgets.text.commands import command_text, outcome_text
-from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
+from widgets.text.faults import CUT, connected_groups, disk_fault_texts, link_fault_texts
 from widgets.timeline.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
 
 Direction: TypeAlias = tuple[Address, Address]
@@ -228,19 +228,6 @@ class FaultSeries:
             mirrored = texts.get((target, source)) == text
             if text and not (mirrored and source > target):
                 yield f"{source} {'↔' if mirrored else '→'} {target} {text}"
-
-
-def connected_groups(servers: Sequence[ServerId], cuts: Container[Direction]) -> list[list[ServerId]]:
-    """The servers in groups between which every link is cut in both directions.
-
-    >>> connected_groups(["S1", "S2", "S3"], {("S1", "S2"), ("S2", "S1"), ("S3", "S2"), ("S2", "S3")})
-    [['S1', 'S3'], ['S2']]
-    """
-    groups: list[list[ServerId]] = []
-    for server in servers:
-        linked = [group for group in groups if any((server, other) not in cuts or (other, server) not in cuts for other in group)]
-        groups = [*(group for group in groups if group not in linked), [*(other for group in linked for other in group), server]]
-    return sorted(sorted(group, key=servers.index) for group in groups)
 
 
 def partition_texts(groups: list[list[ServerId]]) -> list[str]:

@@ -10,7 +10,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId, Term
 
 RoleName: TypeAlias = Literal["follower", "candidate", "leader"]
 ServerPlace: TypeAlias = Literal["voter", "learner", "outsider"]
-VoteStatus: TypeAlias = Literal["held", "flying", "none"]
+VoteStatus: TypeAlias = Literal["held", "flying", "refused", "none"]
 QuorumName: TypeAlias = Literal["old", "new"]
 MessageKind: TypeAlias = Literal["append", "vote", "prevote", "snapshot", "timeout", "client"]
 EntryState: TypeAlias = tuple[Term, str, str, str]
@@ -20,7 +20,7 @@ EntryState: TypeAlias = tuple[Term, str, str, str]
 
 
 class VoteState(TypedDict):
-    """A peer's vote as a candidate sees it: held, granted and on its way, or neither."""
+    """A peer's vote for a candidate: held, granted and on its way, refused, or none of these."""
 
     peer: ServerId
     state: VoteStatus
@@ -48,6 +48,7 @@ class DiskState(TypedDict):
 class ServerState(TypedDict):
     """A server of the ring. lacks_majority: it leads and can't commit. followed: how the leader sends to it.
 
+    tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it asks for none.
     timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that the shortest rest is the shortest arc.
     """
 
@@ -64,6 +65,7 @@ class ServerState(TypedDict):
     timer: list[float] | None
     asking: bool
     votes: list[VoteState]
+    tally: str
     lease: list[float] | None
     lacks_majority: bool
     transfer: ServerId | None
@@ -81,10 +83,12 @@ class QuorumMember(TypedDict):
 
 
 class QuorumState(TypedDict):
-    """A group of a joint configuration, which needs a majority of its own."""
+    """A group of a joint configuration, which needs a majority of its own. tally: its text, in short."""
 
     name: QuorumName
     servers: list[QuorumMember]
+    is_met: bool
+    tally: str
     text: str
 
 
@@ -133,13 +137,17 @@ class DropState(FlightState):
 
 
 class ClusterState(TypedDict):
-    """Servers and links, without messages."""
+    """Servers and links, without messages. sides: the servers that links connect; one side unless there is a partition."""
 
     healthy_delay_ms: list[float]
     healthy_loss: float
     healthy_sync_ms: float
     election_timeout_ms: list[float]
+    pre_vote: bool
+    leader_guard: bool
+    has_snapshots: bool
     servers: list[ServerState]
+    sides: list[list[ServerId]]
     membership: MembershipState
     links: list[LinkState]
 

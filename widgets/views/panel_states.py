@@ -30,7 +30,10 @@ class LinksState(TypedDict):
 
 
 class MessageState(TypedDict):
-    """A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held."""
+    """A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held.
+
+    folded: why it is listed only on request, or "".
+    """
 
     id: int
     source: Address
@@ -38,10 +41,14 @@ class MessageState(TypedDict):
     term: Term
     text: str
     deliver_ms: float | None
+    folded: str
 
 
 class MessagesState(TypedDict):
-    """The messages on their way: held ones first, then by arrival. more: how many are not listed. delay_ms: that of the slowest link."""
+    """The messages on their way: held ones first, then by arrival, and the folded ones last.
+
+    more: how many are not listed. delay_ms: that of the slowest link.
+    """
 
     now_ms: float
     playing: bool

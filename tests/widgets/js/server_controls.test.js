@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SECTIONS } from "../../../widgets/views/ring/server_controls.js";
+import { aboutControl } from "../../../widgets/text/controls.js";
+import { isOffered, MAIN, SECTIONS } from "../../../widgets/views/ring/server_controls.js";
 
 const timed = (id, more = {}) => ({ id, timer: [0, 200], paused: false, ...more });
 /** @type {any} As much of a state as the controls use. */
@@ -24,4 +25,32 @@ test("one timer can't be aligned or spread", () => {
   const state = { ...STATE, servers: STATE.servers.slice(0, 2) };
   assert.notEqual(control("align_timers").refuses([], state), "");
   assert.equal(control("align_timers").refuses([], STATE), "");
+});
+
+const running = (id, more = {}) => ({ id, alive: true, paused: false, role: "follower", place: "voter", ...more });
+const SERVERS = [running("S1", { role: "leader" }), running("S2"), running("S3", { alive: false }), running("S4")];
+
+/** The first controls in the menu of these servers. S4 is isolated. */
+function offered(ids, available_commands = null) {
+  /** @type {any} */
+  const state = { servers: SERVERS, sides: [["S1", "S2", "S3"], ["S4"]], available_commands };
+  const selected = state.servers.filter(({ id }) => ids.includes(id));
+  return MAIN.filter((one) => isOffered(one, selected, state)).map(({ name }) => name);
+}
+
+test("a menu offers only what is possible now", () => {
+  assert.deepEqual(offered(["S1"]), ["crash", "pause_server", "isolate"]);
+  assert.deepEqual(offered(["S2"]), ["crash", "pause_server", "isolate", "time_out", "transfer"]);
+  assert.deepEqual(offered(["S3"]), ["restart"]);
+  assert.ok(!offered(["S4"]).includes("isolate"));
+  assert.ok(offered(["S1", "S2"]).includes("partition"));
+});
+
+test("a menu offers only what its challenge allows", () => {
+  assert.deepEqual(offered(["S1", "S2"], ["Isolate", "Partition", "Heal"]), ["isolate", "partition"]);
+});
+
+test("the help of Time out speaks of a majority only with pre-vote", () => {
+  assert.match(aboutControl("time_out", { pre_vote: true }), /majority/);
+  assert.doesNotMatch(aboutControl("time_out", { pre_vote: false }), /majority/);
 });

@@ -57,6 +57,7 @@ def test_a_joint_configuration_has_two_groups_with_their_followers():
 
     assert (old["name"], old["text"]) == ("old", "All 3 servers support S1")
     assert (new["name"], new["text"]) == ("new", "1 of 3 support S1: a majority is 2")
+    assert [(group["tally"], group["is_met"]) for group in (old, new)] == [("3 of 3 support S1", True), ("1 of 3 support S1", False)]
     assert [one["id"] for one in new["servers"] if one["counts"]] == ["S1"]
     assert picture["membership"]["changing"]
 
@@ -71,7 +72,7 @@ def test_each_server_has_its_place_in_the_configuration():
     assert servers["S7"] == ("outsider", [])
 
 
-def test_one_configuration_has_no_groups_and_no_arcs():
+def test_one_configuration_has_no_groups():
     picture = draw_ring(split_brain())
 
     assert picture["membership"]["groups"] == []
@@ -281,7 +282,7 @@ def test_unknown_places_and_read_modes_are_refused(led: Cluster):
 def test_each_control_is_explained_in_one_sentence_with_its_source():
     sentences = re.findall(r'about:\s+"([^"]+)"', Path("widgets/text/controls.js").read_text(encoding="utf-8"))
 
-    assert len(sentences) == len(set(sentences)) == 33
+    assert len(sentences) == len(set(sentences)) == 34
     assert [one for one in sentences if ". " in one or not re.search(r"\((§|.*thesis \d|Figure 2)", one)] == []
 
 

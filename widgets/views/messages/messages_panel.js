@@ -1,6 +1,7 @@
-// The messages that have not arrived: held ones first. A selected one shows what can be done to it, and is marked in the other views.
+// The messages that have not arrived: held ones first, folded ones (folding.py) on request.
+// A selected one shows its rarer actions, and is marked in the other views.
 
-import { button, html, reconcile, setAttributes, termClass } from "../../js/nodes.js";
+import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { DELAY_MS, MESSAGE_ACTIONS, MESSAGES } from "../../text/message_actions.js";
@@ -11,6 +12,7 @@ import { directions } from "../links/network_shapes.js";
 
 const BY_HAND_MS = 100_000;
 const ONLY_IN_FLIGHT = new Set(["HoldMessage", "DelayMessage"]);
+const RARE = new Set(["DuplicateMessage", "DelayMessage"]);
 
 class MessagesPanel {
   /** @type {MessagesState} */
@@ -22,13 +24,15 @@ class MessagesPanel {
     this.send = send;
     /** @type {number | null} */
     this.selected = null;
+    this.showsFolded = false;
     this.holdAll = this.makeButton("hold-all", MESSAGES.holdAll, () => send({ type: "HoldMessages" }));
     this.releaseAll = this.makeButton("release-all", MESSAGES.releaseAll, () => send({ type: "ReleaseMessages" }));
     this.byHand = this.makeButton("by-hand", MESSAGES.byHand, () => this.toggleByHand());
-    this.hint = html("span", { class: "rl-soft" });
+    this.unfold = button("", { "data-do": "unfold", title: MESSAGES.folded.about, onclick: () => this.toggleFolded() });
+    this.hint = html("span", { class: "rl-soft rl-grow" });
     this.list = html("ol", { "aria-label": MESSAGES.list });
     this.more = html("p", { class: "rl-soft" });
-    const head = html("div", { class: "rl-row rl-head" }, this.holdAll, this.releaseAll, this.byHand, this.hint);
+    const head = html("div", { class: "rl-row rl-head" }, this.holdAll, this.releaseAll, this.byHand, this.hint, this.unfold);
     root.append(head, html("div", { class: "rl-list" }, this.list, this.more));
     this.refreshHead = shareTabStop(head, "button");
     this.refreshList = shareTabStop(this.list, "button");
@@ -46,6 +50,11 @@ class MessagesPanel {
     const delay_ms = this.isByHand ? healthy_delay_ms : [BY_HAND_MS, BY_HAND_MS];
     const actions = directions(servers).map((ends) => ({ type: "SetLink", ...ends, delay_ms }));
     this.send({ type: "TakeActions", actions, what: this.isByHand ? "deliver messages again" : "let new messages wait" });
+  }
+
+  toggleFolded() {
+    this.showsFolded = !this.showsFolded;
+    this.update(this.state);
   }
 
   get isByHand() {
@@ -68,11 +77,14 @@ class MessagesPanel {
     setAttributes(this.holdAll, { disabled: held === messages.length && more === 0 });
     setAttributes(this.releaseAll, { disabled: held === 0 });
     setAttributes(this.byHand, { "aria-pressed": String(this.isByHand) });
-    const hint = messages.length === 0 ? MESSAGES.none : playing && !this.isByHand ? MESSAGES.pauseFirst : MESSAGES.select;
+    const hint = messages.length === 0 ? MESSAGES.none : playing && !this.isByHand ? MESSAGES.pauseFirst : "";
     setAttributes(this.hint, { text: hint });
+    const folded = messages.filter((message) => message.folded).length;
+    setAttributes(this.unfold, { text: MESSAGES.folded.label(folded), "aria-expanded": String(this.showsFolded) });
+    setHidden(this.unfold, folded === 0);
     reconcile(
       this.list,
-      messages,
+      messages.filter((message) => this.showsFolded || !message.folded || message.id === this.selected),
       (message) => `${message.id} ${message.text}`, // another run has another message with this number
       (message) => this.makeRow(message),
       (row, message) => this.updateRow(row, message),
@@ -92,21 +104,21 @@ class MessagesPanel {
       const act = () => this.act(/** @type {ActionName} */ (type), id);
       return button(label, { "data-do": type, title: about, "aria-label": `${label}: ${source} → ${target}, ${text}`, onclick: act });
     });
-    return html("li", {}, html("span", { class: "rl-when" }), choose, ...actions);
+    return html("li", {}, html("span", { class: "rl-when" }), choose, html("small", { class: "rl-soft" }), ...actions);
   }
 
   /** @param {Element} row @param {MessageState} message */
-  updateRow(row, { id, deliver_ms }) {
-    const [when, choose, ...actions] = row.children;
+  updateRow(row, { id, deliver_ms, folded }) {
+    const [when, choose, reason, ...actions] = row.children;
     const isHeld = deliver_ms === null;
     const isSelected = id === this.selected;
     setAttributes(row, { class: isSelected ? "rl-selected" : null });
     setAttributes(when, { text: whenText(deliver_ms, this.state.now_ms), class: isHeld ? "rl-when rl-held" : "rl-when" });
     setAttributes(choose, { "aria-pressed": String(isSelected) });
+    setAttributes(reason, { text: folded, hidden: isSelected }); // the rarer actions take its room
     for (const action of actions) {
       const name = /** @type {string} */ (action.getAttribute("data-do"));
-      const isOffered = name === "ReleaseMessage" && (isHeld || this.isByHand);
-      setAttributes(action, { hidden: !(isOffered || isSelected) || (isHeld && ONLY_IN_FLIGHT.has(name)) });
+      setAttributes(action, { hidden: RARE.has(name) && !isSelected, disabled: isHeld && ONLY_IN_FLIGHT.has(name) });
     }
   }
 

@@ -1,14 +1,12 @@
 """The messages panel: those in flight and those held, each with what a person can do to it."""
 
-from heapq import nsmallest
-from itertools import chain
-
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import MessageSent
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.text.messages import message_text
 from widgets.views.base import View
+from widgets.views.messages.folding import fold_reasons
 from widgets.views.panel_states import MessagesState, MessageState
 from widgets.views.ring.ring import term_of
 
@@ -23,14 +21,15 @@ class MessagesPanel(View):
 
     def view_state(self, frame: Frame) -> MessagesState:
         view = frame.view
-        held = sorted(view.held_ms)[:MAX_ROWS]
+        held = [view.messages[number] for number in sorted(view.held_ms)]
         flying = (sent for number, sent in view.messages.items() if number not in view.held_ms)
-        soonest = nsmallest(MAX_ROWS - len(held), flying, key=lambda sent: (sent.deliver_at_ms, sent.id))
-        shown = chain((view.messages[number] for number in held), soonest)
+        in_order = [*held, *sorted(flying, key=lambda sent: (sent.deliver_at_ms, sent.id))]
+        folded = fold_reasons(view, in_order)
+        shown = sorted(in_order, key=lambda sent: folded[sent.id] != "")[:MAX_ROWS]
         return {
             "now_ms": view.at_ms,
             "playing": frame.lab.playing,
-            "messages": [message_state(sent, held=sent.id in view.held_ms) for sent in shown],
+            "messages": [message_state(sent, folded[sent.id], held=sent.id in view.held_ms) for sent in shown],
             "more": max(0, len(view.messages) - MAX_ROWS),
             "servers": list(view.servers),
             "delay_ms": max((link.delay_ms[0] for link in view.links.values()), default=0.0),
@@ -41,7 +40,7 @@ class MessagesPanel(View):
         return ""  # the ring shows the messages
 
 
-def message_state(sent: MessageSent, *, held: bool) -> MessageState:
+def message_state(sent: MessageSent, folded: str, *, held: bool) -> MessageState:
     return {
         "id": sent.id,
         "source": sent.source,
@@ -49,4 +48,5 @@ def message_state(sent: MessageSent, *, held: bool) -> MessageState:
         "term": term_of(sent.message),
         "text": message_text(sent.message),
         "deliver_ms": None if held else sent.deliver_at_ms,
+        "folded": folded,
     }

@@ -1,7 +1,7 @@
 // The actions on the selected link, which open beside it: both directions, and the numbers of each.
 
-import { button, html, setAttributes, setAvailability } from "../../js/nodes.js";
-import { LINK_MENU, REFUSALS } from "../../text/controls.js";
+import { button, html, setAttributes } from "../../js/nodes.js";
+import { LINK_MENU } from "../../text/controls.js";
 import { makeLinkNumbers, sendChange } from "../links/link_numbers.js";
 import { linkName } from "./links.js";
 
@@ -10,16 +10,17 @@ import { linkName } from "./links.js";
 
 const ROWS = 3; // losses and delays; the links panel has all numbers
 
-/** @param {Send} send */
-export function makeLinkMenu(send) {
+/** @param {Send} send @param {() => void} close */
+export function makeLinkMenu(send, close) {
   /** @type {LinkState[]} */
   let links = [];
   const setBoth = (/** @type {boolean} */ up) => () => {
     const actions = links.map(({ source, target }) => ({ type: "SetLink", source, target, up }));
     send({ type: "TakeActions", actions, what: LINK_MENU.done(links[0], up) }); // one command, which can be undone at once
+    close();
   };
-  const cut = button(LINK_MENU.cut, { "data-do": "cut", onclick: setBoth(false) });
-  const restore = button(LINK_MENU.restore, { "data-do": "restore", onclick: setBoth(true) });
+  const cut = button(LINK_MENU.cut, { "data-do": "cut", "aria-description": LINK_MENU.aboutCut, onclick: setBoth(false) });
+  const restore = button(LINK_MENU.restore, { "data-do": "restore", "aria-description": LINK_MENU.aboutRestore, onclick: setBoth(true) });
   const directions = [makeDirection(send), makeDirection(send)];
   const labels = directions[0].numbers.inputs.slice(0, ROWS).map((input) => input.label);
   const rows = labels.map((label, place) => {
@@ -28,13 +29,18 @@ export function makeLinkMenu(send) {
   });
   const names = html("tr", {}, html("td"), ...directions.map(({ name }) => html("th", { scope: "col" }, name)));
   const toggles = html("tr", {}, html("td"), ...directions.map(({ toggle }) => html("td", {}, toggle)));
-  const node = html("div", {}, html("div", { class: "rl-row rl-buttons" }, cut, restore), html("table", {}, names, toggles, ...rows));
+  const node = html(
+    "div",
+    { class: "rl-wide" },
+    html("div", { class: "rl-row rl-buttons" }, cut, restore),
+    html("table", {}, names, toggles, ...rows),
+  );
 
   /** @param {LinkPair} pair */
   function update({ there, back }) {
     links = [there, back];
-    setAvailability(cut, links.some((link) => link.up) ? "" : REFUSALS.cut, LINK_MENU.aboutCut);
-    setAvailability(restore, links.every((link) => link.up) ? REFUSALS.up : "", LINK_MENU.aboutRestore);
+    setAttributes(cut, { hidden: links.every((link) => !link.up) });
+    setAttributes(restore, { hidden: links.every((link) => link.up) });
     directions.forEach((direction, place) => direction.update(links[place]));
   }
 

@@ -5,11 +5,11 @@ import { onActivate } from "../../js/runtime.js";
 import { linkText } from "../../text/ring.js";
 import { degrees, lineEnds, pathBetween, pointOn, translateTo } from "./geometry.js";
 
-/** @import { Layout } from "./geometry.js" */
+/** @import { Layout } from "./layout.js" */
 /** @typedef {{ name: string, there: LinkState, back: LinkState }} LinkPair A pair of servers with both its directions. */
 
 const HEALTHY = { up: true, duplication: 0, reordering: 0, faults: [] };
-const GAP = 9;
+const GAP_PX = 7;
 
 /** @param {string} source @param {string} target */
 export function linkName(source, target) {
@@ -28,14 +28,15 @@ export function pairsOf(state) {
 }
 
 export function makeLine() {
-  const half = () => svg("g", {}, svg("line"), svg("path", { class: "arrow", d: "M-5 -5 4 0 -5 5" }));
+  const half = () => svg("g", {}, svg("line"), svg("path", { class: "arrow", d: "M-5 -4 2 0 -5 4" }));
   return svg("g", { class: "link" }, half(), half());
 }
 
 /** @param {Element} node @param {LinkPair} pair @param {Layout} ring @param {{ selected: boolean, state: RingState }} look */
 export function updateLine(node, { there, back }, ring, { selected, state }) {
   const oneWay = there.up !== back.up;
-  setAttributes(node, { class: selected ? "link chosen" : "link" });
+  const isWithinSide = state.sides.some((side) => side.includes(there.source) && side.includes(there.target));
+  setAttributes(node, { class: selected ? "link chosen" : isWithinSide ? "link" : "link across" });
   [there, back].forEach((link, place) => updateHalf(node.children[place], link, { oneWay, name: halfClass(link, state) }, ring));
 }
 
@@ -50,7 +51,7 @@ function halfClass(link, { healthy_loss, healthy_delay_ms }) {
 function updateHalf(node, link, { oneWay, name }, ring) {
   const [line, arrow] = node.children;
   const path = pathBetween(ring, link.source, link.target);
-  const gap = link.up ? 0 : GAP / (path.end - path.start);
+  const gap = link.up ? 0 : Math.min(0.2, GAP_PX / (path.end - path.start));
   setAttributes(node, { class: name });
   setAttributes(line, lineEnds(pointOn(path, 0), pointOn(path, 0.5 - gap)));
   // On a link that is open in one direction only, the open half ends in an arrow.
@@ -69,5 +70,5 @@ export function makeLinkTarget(pair, select) {
 /** @param {Element} node @param {LinkPair} pair @param {Layout} ring */
 export function updateLinkTarget(node, pair, ring) {
   const path = pathBetween(ring, pair.there.source, pair.there.target);
-  setAttributes(node, { ...lineEnds(pointOn(path, 0.04), pointOn(path, 0.96)), "aria-label": linkText(pair) });
+  setAttributes(node, { ...lineEnds(pointOn(path, 0), pointOn(path, 1)), "aria-label": linkText(pair) });
 }

@@ -1,68 +1,53 @@
-// The marks of messages, and the legend that explains them and the servers' arcs and borders.
+// The marks of messages: a shape for each kind, and an arrowhead that points to the receiver.
 
-import { html, svg, termClass } from "../../js/nodes.js";
-import { LEGEND } from "../../text/ring.js";
+import { svg } from "../../js/nodes.js";
 
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow">} Mark */
 
 /** The shapes of messages; AppendEntries is a circle. @type {Partial<Record<FlightState["kind"], string>>} */
 const OUTLINES = {
-  vote: "M0 -8.5 8.5 0 0 8.5 -8.5 0z",
-  prevote: "M0 -8.5 8.5 0 0 8.5 -8.5 0z",
-  snapshot: "M-6.5 -6.5h13v13h-13z",
-  timeout: "M0 -8.5 8.5 6.5h-17z",
+  vote: "M0 -7.5 7.5 0 0 7.5 -7.5 0z",
+  prevote: "M0 -7.5 7.5 0 0 7.5 -7.5 0z",
+  snapshot: "M-5.5 -5.5h11v11h-11z",
+  timeout: "M0 -8 2.2 -2.2 8 0 2.2 2.2 0 8 -2.2 2.2 -8 0 -2.2 -2.2z",
 };
+const SHAPE_PX = 7;
+const CLIENT_HEIGHT = 16;
 
-/** @type {[string, Partial<Mark>][]} */
-const MESSAGES = [
-  ["AppendEntries", {}],
-  ["heartbeat", { hollow: true }],
-  ["RequestVote", { kind: "vote" }],
-  ["PreVote", { kind: "prevote" }],
-  ["InstallSnapshot", { kind: "snapshot" }],
-  ["TimeoutNow", { kind: "timeout" }],
-  [LEGEND.reply, { reply: true }],
-];
-
-export function makeLegend() {
-  const messages = MESSAGES.map(([label, mark]) => {
-    const shape = makeMark({ kind: "append", reply: false, ok: true, hollow: false, ...mark });
-    return html("span", {}, svg("svg", { viewBox: "-11 -11 22 22", "aria-hidden": "true" }, shape), label);
-  });
-  const arc = (/** @type {string} */ name) => svg("path", { class: `timer ${name}`, d: "M0 -8A8 8 0 1 1 -8 0" });
-  const vote = svg(
-    "g",
-    { class: "votes" },
-    svg("path", { class: "timer", d: "M-10 5A13 13 0 0 1 10 5", style: "stroke-width: 2px" }),
-    svg("circle", { class: "held", r: 3.5, cy: -3.3 }),
-  );
-  /** @type {[string, Element][]} */
-  const edges = [
-    [LEGEND.vote, vote],
-    [LEGEND.timer, arc("")],
-    [LEGEND.lease, arc("lease")],
-  ];
-  const servers = edges.map(([label, shape]) =>
-    html("span", {}, svg("svg", { viewBox: "-11 -11 22 22", "aria-hidden": "true" }, shape), label),
-  );
-  return html("div", { class: "rl-legend rl-soft" }, ...messages, ...servers);
-}
-
-/** @param {Mark} mark @param {number} [term] @param {string} [client] */
-export function makeMark(mark, term = 0, client = "") {
+/** @param {Mark} mark @param {number | null} heading In degrees; null for no arrowhead. @param {string} [client] */
+export function makeMark(mark, heading, client = "") {
   const side = mark.reply ? "reply" : mark.hollow ? "request hollow" : "request";
-  const node = svg("g", { class: `flight ${mark.kind} ${side} ${termClass(term)}` }, markShape(mark));
-  if (mark.kind === "client") node.append(svg("text", { y: 4 }, client));
+  const isClient = mark.kind === "client";
+  const node = svg("g", { class: `flight ${mark.kind} ${side}` }, markShape(mark));
+  if (heading !== null) node.prepend(makeHead(heading, isClient ? clientRadius(mark, heading) : SHAPE_PX));
+  if (isClient) node.append(svg("text", { x: mark.reply ? -5 : 0, y: 4 }, client));
   if (mark.reply) {
-    const transform = mark.kind === "client" ? "translate(17,0)" : null;
-    node.append(svg("path", { class: "sign", d: mark.ok ? "M-3 0h6M0 -3v6" : "M-3 0h6", transform }));
+    const d = mark.ok ? "M-3 0h6M0 -3v6" : "M-3 0h6";
+    node.append(svg("path", { class: "sign", d, transform: isClient ? "translate(9,0)" : null }));
   }
   return node;
 }
 
+/** @param {number} heading @param {number} distance */
+function makeHead(heading, distance) {
+  return svg("path", { class: "head", d: "M-0.5 -6 9 0 -0.5 6z", transform: `rotate(${heading}) translate(${distance},0)` });
+}
+
+/** @param {Mark} mark */
+function clientWidth(mark) {
+  return mark.reply ? 34 : 24;
+}
+
+/** From the middle of a client's mark to its border. @param {Mark} mark @param {number} heading */
+function clientRadius(mark, heading) {
+  const angle = (heading * Math.PI) / 180;
+  return Math.round(Math.min(clientWidth(mark) / Math.abs(Math.cos(angle)), CLIENT_HEIGHT / Math.abs(Math.sin(angle))) / 2) + 1;
+}
+
 /** @param {Mark} mark */
 function markShape(mark) {
-  if (mark.kind === "client") return svg("rect", { x: -12, y: -9, width: mark.reply ? 36 : 24, height: 18, rx: 9 });
+  const [width, height] = [clientWidth(mark), CLIENT_HEIGHT];
+  if (mark.kind === "client") return svg("rect", { x: -width / 2, y: -height / 2, width, height, rx: height / 2 });
   const outline = OUTLINES[mark.kind];
-  return outline ? svg("path", { class: "shape", d: outline }) : svg("circle", { class: "shape", r: 7 });
+  return outline ? svg("path", { class: "shape", d: outline }) : svg("circle", { class: "shape", r: 6 });
 }

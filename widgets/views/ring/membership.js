@@ -1,78 +1,9 @@
-// The notes at the servers, arrows for transfers of leadership, and the two groups of a joint configuration.
+// Arrows for transfers of leadership, and the two groups of a joint configuration.
 
 import { html, reconcile, setAttributes, setHidden, svg } from "../../js/nodes.js";
-import { serverNotes } from "../../text/ring.js";
-import { ASIDE, degrees, lineEnds, MAX_ROOMY, pathBetween, pointOn, positionOf, round, translateTo } from "./geometry.js";
+import { ASIDE, degrees, lineEnds, pathBetween, pointOn, translateTo } from "./geometry.js";
 
-/** @import { Layout } from "./geometry.js" */
-
-const GROUP_NAMES = { old: "old configuration", new: "new configuration" };
-const NOTE_PX = 13;
-const MAX_SHORT_NOTE = 12;
-
-/**
- * The notes lie above all discs. Among many servers each has one short line, above an upper server and below a lower one, where there is room;
- * the server's menu has the full text.
- * @param {Element} layer @param {ServerState[]} servers @param {Layout} ring
- */
-export function updateAllNotes(layer, servers, ring) {
-  reconcile(
-    layer,
-    servers,
-    (server) => server.id,
-    (server) => svg("text", { "data-notes": server.id }),
-    (node, server) => {
-      setAttributes(node, { transform: translateTo(positionOf(ring, server.id)) });
-      const notes = serverNotes(server);
-      if (servers.length > MAX_ROOMY) updateNotes(node, abbreviate(notes), outerSide(ring, server));
-      else updateNotes(node, notes, { x: 0, y: ring.edge + 10, anchor: "middle" });
-    },
-  );
-}
-
-/** @param {string[]} notes */
-function abbreviate(notes) {
-  if (notes.length > 1) return [`${notes.length} notes`];
-  return notes.map((note) => (note.length > MAX_SHORT_NOTE ? `${note.slice(0, MAX_SHORT_NOTE - 1)}…` : note));
-}
-
-/** @param {Layout} ring @param {ServerState} server */
-function outerSide(ring, server) {
-  const { angle } = positionOf(ring, server.id);
-  return { x: 0, y: Math.sin(angle) > 0 ? ring.edge + 14 : -ring.edge - 6, anchor: "middle" };
-}
-
-/** @param {Element} node @param {string[]} notes @param {{ x: number, y: number, anchor: string }} place */
-function updateNotes(node, notes, { x, y, anchor }) {
-  reconcile(
-    node,
-    notes,
-    (note) => note,
-    (note) => svg("tspan", {}, note),
-    (line, note) => setAttributes(line, { x: round(x), y: round(y) + NOTE_PX * notes.indexOf(note), style: `text-anchor: ${anchor}` }),
-  );
-}
-
-/**
- * In a joint configuration each server has an arc for each group in which it votes.
- * @param {Element} node @param {ServerState} server @param {Layout} ring
- */
-export function updateGroups(node, server, ring) {
-  const { angle } = positionOf(ring, server.id);
-  reconcile(
-    node,
-    server.groups,
-    (group) => group,
-    (group) => svg("path", { class: group }),
-    (arc, group) => setAttributes(arc, { d: arcPath(ring.disc + (group === "old" ? 15 : 21), angle, 0.85) }),
-  );
-}
-
-/** @param {number} radius @param {number} middle @param {number} half */
-function arcPath(radius, middle, half) {
-  const at = (/** @type {number} */ angle) => `${round(radius * Math.cos(angle))} ${round(radius * Math.sin(angle))}`;
-  return `M${at(middle - half)}A${radius} ${radius} 0 0 1 ${at(middle + half)}`;
-}
+/** @import { Layout } from "./layout.js" */
 
 /** @param {Element} layer @param {ServerState[]} leaders @param {Layout} ring */
 export function updateTransfers(layer, leaders, ring) {
@@ -99,7 +30,13 @@ export function updateQuorums(node, membership) {
     membership.groups,
     (group) => group.name,
     (group) =>
-      html("div", { "data-group": group.name }, html("b", {}, GROUP_NAMES[group.name]), html("span", { class: "rl-chips" }), html("span")),
+      html(
+        "div",
+        { class: "rl-quorum", "data-group": group.name },
+        html("b", {}, group.name),
+        html("span", { class: "rl-chips" }),
+        html("span"),
+      ),
     updateQuorum,
   );
 }
@@ -114,6 +51,6 @@ function updateQuorum(line, group) {
     (server) => html("span", {}, server.id),
     (chip, server) => setAttributes(chip, { class: server.counts ? "rl-counts" : null }),
   );
-  setAttributes(text, { text: group.text });
-  setAttributes(line, { class: `rl-quorum rl-${group.name}` });
+  setAttributes(text, { text: group.tally, class: group.is_met ? null : "rl-unmet" });
+  setAttributes(line, { title: `The ${group.name} configuration. ${group.text}.` });
 }

@@ -1,8 +1,8 @@
-// A panel with the actions on what is selected. It opens beside it, inside the ring.
+// A panel with the actions on what is selected. It opens beside it, above the whole page.
 
 import { button, html, icon, setAttributes, viewOf } from "../../js/nodes.js";
 import { MENU } from "../../text/controls.js";
-import { placeBeside } from "./geometry.js";
+import { showBeside } from "./geometry.js";
 
 /** What the menu shows, and where. @typedef {{ title: string, content: HTMLElement, anchor: Element, key: string }} Opened key: names what is selected. */
 
@@ -20,11 +20,12 @@ export class Menu {
     this.contents = contents;
     /** @type {Opened | null} */
     this.opened = null;
+    this.placedHeight = 0;
     this.title = html("b");
     const label = { "data-do": "close-menu", "aria-label": MENU.close, title: MENU.close };
     const shut = button("", { class: "rl-plain", ...label, onclick: close }, icon("close"));
     const head = html("div", { class: "rl-row rl-menu-title" }, this.title, html("span", { class: "rl-grow" }), shut);
-    this.node = html("div", { class: "rl-menu", role: "group", hidden: true }, head, ...contents);
+    this.node = html("div", { class: "rl-menu", role: "group", popover: "manual" }, head, ...contents);
     root.append(this.node);
     // With Shift, a person selects more servers, also those behind the menu.
     const seeThrough = (/** @type {PointerEvent | KeyboardEvent} */ { shiftKey }) => this.node.classList.toggle("rl-see-through", shiftKey);
@@ -36,15 +37,17 @@ export class Menu {
   update(opened) {
     const before = this.opened;
     this.opened = opened;
-    this.root.classList.toggle("rl-menu-open", opened !== null);
     if (!opened) {
       if (before) this.hide(before.anchor);
       return;
     }
-    setAttributes(this.node, { hidden: false, "aria-label": opened.title });
+    setAttributes(this.node, { "aria-label": opened.title });
     setAttributes(this.title, { text: opened.title });
     for (const content of this.contents) setAttributes(content, { hidden: content !== opened.content });
-    if (before?.key === opened.key) return;
+    if (before?.key === opened.key) {
+      if (this.node.offsetHeight !== this.placedHeight) this.place();
+      return;
+    }
     this.place();
     if (opened.anchor === document.activeElement) this.focusFirst(opened.content);
   }
@@ -59,7 +62,7 @@ export class Menu {
   /** @param {Element} anchor It gets the focus back. */
   hide(anchor) {
     const hadFocus = this.node.contains(document.activeElement);
-    setAttributes(this.node, { hidden: true });
+    if (this.node.matches(":popover-open")) this.node.hidePopover();
     const next = anchor.isConnected && anchor.matches("[tabindex]") ? anchor : viewOf(this.root);
     if (hadFocus) /** @type {HTMLElement} */ (next).focus({ preventScroll: true });
   }
@@ -67,17 +70,8 @@ export class Menu {
   /** Moves it beside what is selected, to where it covers no server if that is possible. */
   place() {
     if (!this.opened) return;
-    const root = this.root.getBoundingClientRect();
-    const { width, height } = this.node.getBoundingClientRect();
-    const run = (this.root.closest(".rl-lab-run") ?? this.root).getBoundingClientRect();
-    const room = {
-      left: root.left + 4,
-      top: root.top + 4,
-      width: root.width - 8,
-      height: Math.max(root.height, run.bottom - root.top) - 8,
-    };
-    const discs = [...this.root.querySelectorAll(".disc")].map((disc) => disc.getBoundingClientRect());
-    const { left, top } = placeBeside(boxOf(this.opened.anchor), { width, height }, room, discs);
-    this.node.style.translate = `${left - root.left}px ${top - root.top}px`;
+    const discs = [...this.root.querySelectorAll(".server .disc")].map((disc) => disc.getBoundingClientRect());
+    showBeside(this.node, boxOf(this.opened.anchor), discs);
+    this.placedHeight = this.node.offsetHeight;
   }
 }

@@ -1,7 +1,7 @@
 // Draws the messages while they move. In each frame, an SVG node that moves is styled, laid out and painted anew, and with it the lines that it
 // crosses. So each look of a message is copied from its SVG node once, and then only this picture moves, in a canvas.
 
-/** @import { Layout, Point } from "./geometry.js" */
+/** @import { Point, Size } from "./geometry.js" */
 
 const BORDER = 3; // for strokes
 
@@ -25,12 +25,12 @@ export class MessageCanvas {
     this.pictures.clear();
   }
 
-  /** Begins a frame. @param {Layout} ring */
+  /** Begins a frame. @param {Size} size */
   clear({ width, height }) {
     const [right, down] = [Math.round(width * devicePixelRatio), Math.round(height * devicePixelRatio)];
     if (this.node.width !== right || this.node.height !== down) Object.assign(this.node, { width: right, height: down });
-    else if (!this.isEmpty) this.context.clearRect(-width / 2, 0, width, height);
-    this.context.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, (width / 2) * devicePixelRatio, 0); // the ring's coordinates
+    else if (!this.isEmpty) this.context.clearRect(0, 0, width, height);
+    this.context.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0);
     this.isEmpty = true;
   }
 
@@ -73,7 +73,7 @@ function copyPart(context, part) {
   const style = getComputedStyle(part);
   const matrix = part.transform.baseVal.consolidate()?.matrix;
   context.save();
-  if (matrix) context.translate(matrix.e, matrix.f);
+  if (matrix) context.transform(matrix.a, matrix.b, matrix.c, matrix.d, matrix.e, matrix.f);
   context.fillStyle = style.fill === "none" ? "transparent" : style.fill;
   context.strokeStyle = style.stroke === "none" ? "transparent" : style.stroke;
   context.lineWidth = Number.parseFloat(style.strokeWidth);

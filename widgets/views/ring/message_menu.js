@@ -1,7 +1,7 @@
 // The fields of the selected message and the actions on it, which open beside it while time stands still.
 
-import { button, html, reconcile, setAttributes, setAvailability } from "../../js/nodes.js";
-import { CONTROL_TEXTS, MENU, REFUSALS } from "../../text/controls.js";
+import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
+import { CONTROL_TEXTS, MENU } from "../../text/controls.js";
 import { DELAY_MS } from "../../text/message_actions.js";
 import { arrivalText } from "../../text/ring.js";
 import { isAvailable } from "./server_controls.js";
@@ -11,11 +11,11 @@ import { isAvailable } from "./server_controls.js";
 
 /** @type {{ name: ControlName, type: string, notIfHeld?: boolean, more?: object }[]} */
 const CONTROLS = [
+  { name: "release_message", type: "ReleaseMessage" },
+  { name: "hold_message", type: "HoldMessage", notIfHeld: true },
   { name: "drop_message", type: "DropMessage" },
   { name: "duplicate_message", type: "DuplicateMessage" },
-  { name: "hold_message", type: "HoldMessage", notIfHeld: true },
   { name: "delay_message", type: "DelayMessage", notIfHeld: true, more: { by_ms: DELAY_MS } },
-  { name: "release_message", type: "ReleaseMessage" },
 ];
 
 /** @param {Send} send @param {(id: number) => void} select */
@@ -26,20 +26,20 @@ export function makeMessageMenu(send, select) {
   const arrival = html("p", { class: "rl-soft" });
   const buttons = CONTROLS.map(({ name, type, more }) => {
     const act = () => send(/** @type {Command} */ ({ type, message: flight.id, ...more }));
-    return button(CONTROL_TEXTS[name].label, { "data-do": name, onclick: act });
+    return button(CONTROL_TEXTS[name].label, { "data-do": name, "aria-description": CONTROL_TEXTS[name].about, onclick: act });
   });
   const others = html("div", { class: "rl-others", role: "group", "aria-label": MENU.others });
-  const node = html("div", {}, fields, arrival, html("div", { class: "rl-row rl-buttons" }, ...buttons), others);
+  const node = html("div", { class: "rl-wide" }, fields, arrival, html("div", { class: "rl-row rl-buttons" }, ...buttons), others);
 
   /** @param {FlightState} next @param {FlightState[]} bundled The others that can't be told apart from it. @param {RingState} state */
   function update(next, bundled, state) {
     flight = next;
     setAttributes(fields, { text: flight.label.replace(/^[^:]*: /, "") }); // the title names its ends
     setAttributes(arrival, { text: arrivalText(flight, state.now_ms) });
-    CONTROLS.forEach(({ name, type, notIfHeld }, place) => {
-      setAvailability(buttons[place], notIfHeld && flight.held_ms !== undefined ? REFUSALS.held : "", CONTROL_TEXTS[name].about);
-      setAttributes(buttons[place], { hidden: !isAvailable(state, type) });
-    });
+    const isHeld = flight.held_ms !== undefined;
+    CONTROLS.forEach(({ type, notIfHeld }, place) =>
+      setHidden(buttons[place], !isAvailable(state, type) || (isHeld && notIfHeld === true)),
+    );
     reconcile(
       others,
       bundled,

@@ -1,29 +1,32 @@
 // The ring: draws each state, and animates messages and timers in between.
 
-import { html, reconcile, setAttributes, svg } from "../../js/nodes.js";
+import { html, reconcile, svg } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { makeClock } from "./clock.js";
-import { MAX_LOW, ringLayout } from "./geometry.js";
+import { Corners } from "./corners.js";
+import { ringLayout } from "./layout.js";
 import { makeLine, makeLinkTarget, pairsOf, updateLine, updateLinkTarget } from "./links.js";
-import { makeLegend } from "./marks.js";
-import { updateAllNotes, updateTransfers } from "./membership.js";
-import { Notices } from "./notices.js";
+import { updateQuorums, updateTransfers } from "./membership.js";
+import { updateNotes } from "./notes.js";
 import { Selection } from "./selection.js";
 import { SelectionMenu } from "./selection_menu.js";
 import { isAvailable } from "./server_controls.js";
 import { makeServer, updateServer, updateTimerArc } from "./servers.js";
+import { updateSides } from "./sides.js";
 import { Tip } from "./tip.js";
 import { Traffic } from "./traffic.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-/** @import { Layout } from "./geometry.js" */
+/** @import { Layout } from "./layout.js" */
 
 /** What the keyboard reaches with one Tab stop and the arrow keys; messages while time stands still. */
 const REACHABLE = ".server, .link-target, .still .flight";
 
 /** The arcs of the timers shrink slowly, and drawing one costs as much as drawing the whole ring. */
 const ARCS_INTERVAL_MS = 60;
+
+const MANY_SERVERS = 6;
 
 class Ring {
   /** @type {RingState} */
@@ -37,6 +40,7 @@ class Ring {
     this.visible = true;
     this.request = 0;
     this.arcsDrawn = 0;
+    this.laidOut = ""; // the sides for which the layout was made
     /** @type {string[]} */
     this.highlightedServers = []; // those that the narration is about
     /** @type {number | null} */
@@ -45,6 +49,7 @@ class Ring {
     this.clock = makeClock();
     this.selection = new Selection(() => this.onSelect());
     const layer = (/** @type {string} */ name) => svg("g", { class: name });
+    this.sides = layer("sides");
     this.lines = layer("lines");
     this.targets = layer("targets");
     this.transfers = layer("transfers");
@@ -52,14 +57,15 @@ class Ring {
     this.notes = layer("notes");
     const messages = layer("messages");
     this.traffic = new Traffic(messages, (id) => this.selection.toggleMessage(id));
-    const layers = [this.lines, this.targets, this.transfers, this.servers, this.notes, messages];
+    const layers = [this.sides, this.lines, this.targets, this.transfers, this.servers, this.notes, messages];
     this.svg = svg("svg", { class: "rl-ring-svg", role: "group", "aria-label": "the cluster" }, ...layers);
     this.refreshTabStop = shareTabStop(this.svg, REACHABLE);
-    this.notices = new Notices(send);
-    const box = html("div", { class: "rl-ring-box" }, this.svg, this.traffic.canvas.node, this.notices.node);
-    root.append(box, html("div", { class: "rl-beside" }, this.notices.quorums, makeLegend()));
+    this.corners = new Corners(send);
+    this.quorums = html("div", { class: "rl-quorums", role: "group", "aria-label": "majorities", hidden: true });
+    const box = html("div", { class: "rl-ring-box" }, this.svg, this.traffic.canvas.node, this.corners.node);
+    root.append(box, this.quorums);
     this.menu = new SelectionMenu(root, send, this.selection);
-    this.tip = new Tip(root, this.svg);
+    this.tip = new Tip(root);
     this.listen();
     this.observers = [
       new IntersectionObserver(([entry]) => this.setVisible(entry.isIntersecting)),
@@ -99,49 +105,51 @@ class Ring {
   /** @param {RingState} state */
   update(state) {
     this.state = state;
-    this.root.classList.toggle("rl-many", state.servers.length > MAX_LOW);
+    this.root.classList.toggle("rl-many", state.servers.length > MANY_SERVERS);
     this.traffic.absorb(state, this.clock.absorb(state, performance.now()));
-    if (!this.ring || this.ring.positions.size !== state.servers.length) this.layOut();
-    else this.refresh();
+    updateQuorums(this.quorums, state.membership);
+    this.corners.update(state);
+    if (this.isLaidOut) this.refresh();
+    else this.layOut();
     if (this.reducedMotion.matches) this.clock.catchUp();
     this.requestFrame();
   }
 
   layOut() {
     const { width, height } = this.svg.getBoundingClientRect();
-    if (!this.state || !width) return;
+    if (!this.state || !width || !height) return;
     const ids = this.state.servers.map((server) => server.id);
-    this.ring = ringLayout(ids, width, height);
-    setAttributes(this.svg, { viewBox: this.ring.viewBox });
+    this.ring = ringLayout(ids, this.state.sides, width, height);
+    this.laidOut = this.state.sides.join(" ");
+    updateSides(this.sides, this.state.sides, this.ring);
     this.refresh();
     this.menu.place();
     this.requestFrame();
   }
 
+  /** False while a new state waits for its layout, since a hidden ring has no size. */
+  get isLaidOut() {
+    return Boolean(this.ring) && this.laidOut === this.state.sides.join(" ");
+  }
+
   refresh() {
-    if (!this.ring) return;
+    if (!this.isLaidOut) return;
     const { state, ring } = this;
     const leaders = state.servers.filter((server) => server.alive && server.role === "leader");
     this.refreshLinks();
     reconcile(
       this.servers,
       state.servers,
-      (server) => `${server.id} ${ring.disc}`, // a new disc size needs a new node
-      (server) => makeServer(server, ring, (id, adding) => this.selection.toggleServer(id, adding)),
+      (server) => server.id,
+      (server) => makeServer(server, (id, adding) => this.selection.toggleServer(id, adding)),
       (node, server) => {
         const violated = state.violated?.includes(server.id) ?? false;
         const highlighted = this.highlightedServers.includes(server.id);
-        updateServer(node, server, ring, {
-          selected: this.selection.servers.has(server.id),
-          leaders: leaders.length,
-          violated,
-          highlighted,
-        });
+        updateServer(node, server, ring, { selected: this.selection.servers.has(server.id), violated, highlighted });
       },
     );
-    updateAllNotes(this.notes, state.servers, ring);
+    updateNotes(this.notes, state.servers, ring);
     updateTransfers(this.transfers, leaders, ring);
-    this.notices.update(state, leaders, this.selection.isEmpty);
     this.menu.update(state, this.traffic);
     this.refreshTabStop();
   }
@@ -158,7 +166,7 @@ class Ring {
     );
     reconcile(
       this.targets,
-      isAvailable(state) ? pairs : [],
+      isAvailable(state, "SetLink") ? pairs : [],
       (pair) => pair.name,
       (pair) => makeLinkTarget(pair, (name) => this.selection.toggleLink(name)),
       (node, pair) => updateLinkTarget(node, pair, ring),
@@ -172,12 +180,13 @@ class Ring {
   }
 
   requestFrame() {
-    if (!this.request && this.ring && this.visible) this.request = requestAnimationFrame((now) => this.animate(now));
+    if (!this.request && this.visible) this.request = requestAnimationFrame((now) => this.animate(now));
   }
 
   /** @param {number} now */
   animate(now) {
     this.request = 0;
+    if (!this.isLaidOut) return;
     const reducedMotion = this.reducedMotion.matches;
     const shown_ms = reducedMotion ? this.state.now_ms : this.clock.tick(now);
     this.traffic.move(this.ring, shown_ms, now, reducedMotion);
@@ -194,13 +203,14 @@ class Ring {
     if (!this.state) return false;
     const server = this.state.servers[Number(name) - 1];
     if (server) this.selection.set([server.id]);
-    return Boolean(server) || this.notices.key(name, this.state) || this.menu.key(name, this.state);
+    return Boolean(server) || this.corners.key(name, this.state) || this.menu.key(name, this.state);
   }
 
   stop() {
     cancelAnimationFrame(this.request);
     this.visible = false;
     this.menu.stop();
+    this.tip.hide();
     for (const observer of this.observers) observer.disconnect();
   }
 }

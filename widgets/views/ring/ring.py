@@ -34,7 +34,7 @@ from widgets.text.quorums import current_quorums
 from widgets.views.base import View
 from widgets.views.cluster_states import ClusterState, DropState, FlightState, LinkState, MessageKind, RingState
 from widgets.views.ring.ring_svg import ring_svg
-from widgets.views.ring.servers import membership_state, server_state
+from widgets.views.ring.servers import membership_state, server_state, sides
 
 MAX_FLIGHTS = 200
 MAX_DROPS = 40
@@ -47,7 +47,7 @@ class Ring(View):
     """Sends actions on servers and links (play/commands.py). available_commands: the names of those that it offers; None: all."""
 
     _esm = read_assets("js/dist/ring.js")
-    _css = read_assets("views/ring/ring.css", "views/ring/narrow.css", "views/ring/traffic.css", "views/ring/menu.css")
+    _css = read_assets("views/ring/ring.css", "views/ring/servers.css", "views/ring/traffic.css", "views/ring/menu.css")
 
     def __init__(self, run: Run | None = None, available_commands: Iterable[str] | None = None) -> None:
         self._available_commands = None if available_commands is None else list(available_commands)
@@ -117,6 +117,10 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
         "healthy_loss": config.loss,
         "healthy_sync_ms": config.sync_ms,
         "election_timeout_ms": list(config.election_timeout_ms),
+        "pre_vote": config.pre_vote,
+        "leader_guard": config.leader_guard,
+        "has_snapshots": any(one.snapshots for one in view.servers.values()),
+        "sides": sides(view),
         "servers": [server_state(view, one, configuration, config.sync_ms, one.id in syncing) for one in view.servers.values()],
         "membership": membership_state(view),
         "links": links(view),
@@ -179,7 +183,7 @@ def term_of(message: Message) -> Term:
 
 
 def message_kind(message: Message) -> MessageKind:
-    """The kind of a message, which gives its shape (messages.js)."""
+    """The kind of a message, which gives its shape (marks.js)."""
     match message:
         case ClientRequest() | ClientReply():
             return "client"

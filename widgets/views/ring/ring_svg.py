@@ -1,40 +1,36 @@
 """The static picture of the ring."""
 
-from math import cos, pi, sin
+from itertools import permutations
+from math import atan2, cos, degrees, pi, sin
 
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from widgets.palette import term_colours
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.quorums import current_quorums
-from widgets.views.ring.servers import groups_of, place
+from widgets.views.ring.servers import groups_of, place, sides
 from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
 
 RING_HEIGHT = 395
+GAP = 0.8
+"""The room between two sides of a partition, in seats."""
 MEMBER_NOTES = {"voter": (), "learner": ("learner",), "outsider": ("not a member",)}
 
 
 def ring_svg(view: ClusterView) -> str:
     """Servers, links, messages in flight, and the majorities."""
-    seats = {
-        server: (200 + 130 * cos(2 * pi * place / len(view.servers) - pi / 2), 185 + 130 * sin(2 * pi * place / len(view.servers) - pi / 2))
-        for place, server in enumerate(view.servers)
-    }
+    groups_apart = sides(view)
+    seats = seats_of(groups_apart)
+    areas = [area([seats[server] for server in side]) for side in groups_apart] if len(groups_apart) > 1 else []
     lines = [
         half_link(view.links.get((source, target)), view.config.healthy_link, seats[source], seats[target])
-        for source in seats
-        for target in seats
-        if source != target
+        for side in groups_apart
+        for source, target in permutations(side, 2)
     ]
     flights = [
-        circle(
-            *between(seats[one.source], seats[one.target], flown(one.at_ms, one.deliver_at_ms, view.held_ms.get(one.id, view.at_ms))),
-            5,
-            fill=INK,
-            stroke=PANEL,
-        )
+        arrow(seats[one.source], seats[one.target], flown(one.at_ms, one.deliver_at_ms, view.held_ms.get(one.id, view.at_ms)))
         for one in view.messages.values()
         if one.source in seats and one.target in seats
     ]
@@ -44,7 +40,29 @@ def ring_svg(view: ClusterView) -> str:
     quorums = [f"{name}{group.text(verb)}" for name, group in zip(names, groups, strict=False)]
     captions = [text(392, RING_HEIGHT - 7 - 15 * row, line, fill=SOFT, anchor="end") for row, line in enumerate(reversed(quorums))]
     moment = text(8, RING_HEIGHT - 7, f"{view.at_ms:,.0f} ms", fill=SOFT, anchor="start")
-    return picture(400, RING_HEIGHT, *lines, *discs, *flights, *captions, moment)
+    return picture(400, RING_HEIGHT, *areas, *lines, *discs, *flights, *captions, moment)
+
+
+def seats_of(groups: list[list[ServerId]]) -> dict[ServerId, Point]:
+    """The servers clockwise from the top, with a gap after each side of a partition."""
+    gap = GAP if len(groups) > 1 else 0
+    in_order = [(server, number) for number, side in enumerate(groups) for server in side]
+    step = 2 * pi / (len(in_order) + gap * len(groups))
+    angles = {server: step * (seat + gap * side) for seat, (server, side) in enumerate(in_order)}
+    return {server: (200 + 130 * sin(angle), 185 - 130 * cos(angle)) for server, angle in angles.items()}
+
+
+def area(seats: list[Point]) -> str:
+    """The shade behind one side of a partition."""
+    corners = "L".join(f"{x:.1f} {y:.1f}" for x, y in seats)
+    return f'<path d="M{corners}Z" fill="#f1f3f5" stroke="#f1f3f5" stroke-width="80" stroke-linejoin="round" stroke-linecap="round"/>'
+
+
+def arrow(start: Point, end: Point, share: float) -> str:
+    """A message, which points to its receiver."""
+    x, y = between(start, end, share)
+    heading = degrees(atan2(end[1] - start[1], end[0] - start[0]))
+    return f'<path d="M-5 -5 8 0 -5 5z" transform="translate({x:.1f},{y:.1f}) rotate({heading:.0f})" fill="{INK}" stroke="{PANEL}"/>'
 
 
 def flown(sent_ms: float, deliver_ms: float, now_ms: float) -> float:

@@ -10,6 +10,7 @@ export class Selection {
     this.link = null;
     /** @type {number | null} */
     this.message = null;
+    this.hasMenu = false;
   }
 
   get isEmpty() {
@@ -21,6 +22,14 @@ export class Selection {
     this.servers = new Set(servers);
     this.link = link;
     this.message = message;
+    this.hasMenu = true;
+    this.onChange();
+  }
+
+  /** After an action. Servers stay selected, so that keys still act on them. */
+  closeMenu() {
+    this.link = this.message = null;
+    this.hasMenu = false;
     this.onChange();
   }
 
@@ -39,7 +48,7 @@ export class Selection {
     const others = [...this.servers].filter((one) => one !== id);
     const wasSelected = this.servers.has(id);
     if (adding) this.set(wasSelected ? others : [...others, id]);
-    else this.set(wasSelected && others.length === 0 ? [] : [id]);
+    else this.set(wasSelected && this.hasMenu && others.length === 0 ? [] : [id]);
   }
 
   /** @param {string} name */

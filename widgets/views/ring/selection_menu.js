@@ -16,12 +16,14 @@ export class SelectionMenu {
   constructor(root, send, selection) {
     this.root = root;
     this.selection = selection;
-    this.servers = new ServerMenu(send, selection, () => this.menu.place());
-    this.link = makeLinkMenu(send);
+    this.servers = new ServerMenu(send, selection);
+    this.link = makeLinkMenu(send, () => selection.closeMenu());
     this.message = makeMessageMenu(send, (id) => selection.toggleMessage(id));
     this.menu = new Menu(root, [this.servers.node, this.link.node, this.message.node], () => selection.clear());
     this.closeOutside = (/** @type {PointerEvent} */ event) => this.onPointerDown(event);
     document.addEventListener("pointerdown", this.closeOutside, true);
+    this.place = () => this.menu.place();
+    document.addEventListener("scroll", this.place, true);
     root.addEventListener("keydown", (event) => {
       if (event.key !== "Escape" || selection.isEmpty) return;
       event.preventDefault();
@@ -40,8 +42,9 @@ export class SelectionMenu {
   /** @param {RingState} state @param {Traffic} traffic */
   update(state, traffic) {
     const opened = this.openedServers(state) ?? this.openedLink(state) ?? this.openedMessage(state, traffic);
-    this.menu.update(opened);
+    this.menu.update(this.selection.hasMenu ? opened : null);
     if (!opened) this.selection.forget();
+    if (!this.menu.opened) this.servers.showsMore = false;
   }
 
   /** @param {RingState} state @returns {Opened | null} */
@@ -72,10 +75,6 @@ export class SelectionMenu {
     return { title: `${flight.source} → ${flight.target}`, content: this.message.node, anchor, key: String(id) };
   }
 
-  place() {
-    this.menu.place();
-  }
-
   /** Whether it handled the key. @param {string} name @param {RingState} state */
   key(name, state) {
     return this.servers.key(name, state);
@@ -83,5 +82,6 @@ export class SelectionMenu {
 
   stop() {
     document.removeEventListener("pointerdown", this.closeOutside, true);
+    document.removeEventListener("scroll", this.place, true);
   }
 }

@@ -7,9 +7,9 @@ import { downText, PAUSED, REFUSALS } from "../../text/controls.js";
 /**
  * `refuses`: why it can't be done, or "". `commands`: what it sends. `pressed`: whether it is switched on for a server.
  * `needsNoServer`: its key works without a selection. `isForSeveral`: it is offered only for several servers.
- * `type`: the action, for views that offer only some of them (isAvailable). `replaces`: of these two, only the one that can be done is shown.
+ * `type`: the action, for views that offer only some of them (isAvailable). Those views offer no control without one.
  * @typedef {{
- *   name: ControlName, key?: string, needsNoServer?: boolean, isForSeveral?: boolean, type?: string, replaces?: ControlName,
+ *   name: ControlName, key?: string, needsNoServer?: boolean, isForSeveral?: boolean, type?: string,
  *   refuses?: (selected: ServerState[], state: RingState) => string,
  *   commands: (selected: ServerState[], state: RingState) => Command[],
  *   pressed?: (server: ServerState) => boolean,
@@ -18,9 +18,15 @@ import { downText, PAUSED, REFUSALS } from "../../text/controls.js";
 
 const SLOW_SYNC_MS = 80;
 
-/** Whether this view offers an action; the model checker's views offer few. @param {RingState} state @param {string} [type] */
+/** Whether this view offers an action; those of a challenge or the model checker offer few. @param {RingState} state @param {string} [type] */
 export function isAvailable(state, type = "") {
   return !state.available_commands || state.available_commands.includes(type);
+}
+
+/** Whether the menu of these servers has the control now. @param {Control} control @param {ServerState[]} selected @param {RingState} state */
+export function isOffered(control, selected, state) {
+  const fitsSelection = !control.isForSeveral || selected.length > 1;
+  return isAvailable(state, control.type) && fitsSelection && !control.refuses?.(selected, state);
 }
 
 /** @param {RingState} state */
@@ -28,23 +34,31 @@ function leadersOf(state) {
   return state.servers.filter((server) => server.alive && !server.paused && server.role === "leader");
 }
 
+/** @typedef {(server: ServerState, state: RingState) => string} Refuses */
+
 /**
  * A command for each selected server that does not refuse it.
- * @param {(server: ServerState) => string} refuses @param {(server: ServerState) => Command} command @returns {Omit<Control, "name">}
+ * @param {Refuses} refuses @param {(server: ServerState) => Command} command @returns {Omit<Control, "name">}
  */
 function forEachServer(refuses, command) {
   return {
-    refuses: (selected) => (selected.some((server) => !refuses(server)) ? "" : refuses(selected[0])),
-    commands: (selected) => selected.filter((server) => !refuses(server)).map(command),
+    refuses: (selected, state) => (selected.some((server) => !refuses(server, state)) ? "" : refuses(selected[0], state)),
+    commands: (selected, state) => selected.filter((server) => !refuses(server, state)).map(command),
   };
 }
 
 /**
- * @param {ControlName} name @param {string} key @param {"Crash" | "Restart" | "Pause" | "Resume" | "TimeOut" | "Isolate"} type
- * @param {(server: ServerState) => string} refuses @param {ControlName} [replaces] @returns {Control}
+ * @param {ControlName} name @param {string} key
+ * @param {"Crash" | "Restart" | "Pause" | "Resume" | "TimeOut" | "Isolate" | "TakeSnapshot"} type @param {Refuses} refuses @returns {Control}
  */
-function basicControl(name, key, type, refuses, replaces) {
-  return { name, key, type, replaces, ...forEachServer(refuses, ({ id }) => ({ type, server: id })) };
+function basicControl(name, key, type, refuses) {
+  return { name, key, type, ...forEachServer(refuses, ({ id }) => ({ type, server: id })) };
+}
+
+/** @type {Refuses} */
+function refusesIsolate(server, state) {
+  const isAlone = state.sides.some((side) => side.length === 1 && side[0] === server.id);
+  return downText(server) || (isAlone ? REFUSALS.isolated : "");
 }
 
 /** @param {ServerState} server */
@@ -61,20 +75,22 @@ function refusesTransfer(selected, state) {
   if (selected.length > 1) return REFUSALS.oneOnly;
   const leader = leaders.find((server) => server.id === target.id);
   if (leader) return leader.transfer ? "" : REFUSALS.isLeader;
+  if (!target.alive) return downText(target);
+  if (target.paused) return PAUSED;
   if (target.place !== "voter") return REFUSALS.votersOnly;
   return leaders.some((server) => server.transfer === target.id) ? REFUSALS.inTransfer : "";
 }
 
-/** The controls that are always in the menu. @type {Control[]} */
+/** The first controls of the menu. Those that depend on a role come last, so that the others keep their place. @type {Control[]} */
 export const MAIN = [
   basicControl("crash", "c", "Crash", (server) => (server.alive ? "" : REFUSALS.crashed)),
-  basicControl("restart", "r", "Restart", (server) => (server.alive ? REFUSALS.running : ""), "crash"),
+  basicControl("restart", "r", "Restart", (server) => (server.alive ? REFUSALS.running : "")),
   basicControl("pause_server", "p", "Pause", (server) => downText(server) || (server.paused ? REFUSALS.paused : "")),
-  basicControl("resume_server", "p", "Resume", (server) => downText(server) || (server.paused ? "" : REFUSALS.notPaused), "pause_server"),
-  basicControl("time_out", "t", "TimeOut", refusesTimeOut),
-  basicControl("isolate", "i", "Isolate", downText),
+  basicControl("resume_server", "p", "Resume", (server) => downText(server) || (server.paused ? "" : REFUSALS.notPaused)),
+  basicControl("isolate", "i", "Isolate", refusesIsolate),
   {
     name: "partition",
+    type: "Partition",
     isForSeveral: true,
     refuses: (selected, state) => (selected.length < state.servers.length ? "" : REFUSALS.noOtherSide),
     commands: (selected, state) => {
@@ -82,8 +98,10 @@ export const MAIN = [
       return [{ type: "Partition", groups: [selected, others].map((side) => side.map((server) => server.id)) }];
     },
   },
+  basicControl("time_out", "t", "TimeOut", refusesTimeOut),
   {
     name: "transfer",
+    type: "TransferLeadership",
     key: "l",
     refuses: refusesTransfer,
     commands: ([target]) => [{ type: "TransferLeadership", target: target.id }],
@@ -105,6 +123,7 @@ function refusesServer(state) {
 function membershipControl(name, place, already) {
   return {
     name,
+    type: "ChangeMembership",
     refuses: (selected, state) => refusesChange(state) || (selected.some((server) => server.place !== place) ? "" : already),
     commands: (selected) => [{ type: "SetMembership", servers: selected.map((server) => server.id), become: place }],
   };
@@ -139,7 +158,7 @@ function refusesSnapshot(server) {
 
 /** @type {Control[]} */
 const SERVER = [
-  { name: "take_snapshot", key: "s", ...forEachServer(refusesSnapshot, ({ id }) => ({ type: "TakeSnapshot", server: id })) },
+  basicControl("take_snapshot", "s", "TakeSnapshot", refusesSnapshot),
   { name: "kill", ...forEachServer(downText, ({ id }) => ({ type: "Crash", server: id, power_loss: false })) },
 ];
 
@@ -147,6 +166,7 @@ const SERVER = [
 function clockControl(name, rate) {
   return {
     name,
+    type: "SetClockRate",
     commands: (selected) => selected.map(({ id }) => ({ type: "SetClockRate", server: id, rate })),
     pressed: (server) => server.clock_rate === rate,
   };
@@ -161,6 +181,7 @@ function timersControl(name, shareOf) {
   const timed = (/** @type {RingState} */ state) => state.servers.filter((server) => server.timer && !server.paused);
   return {
     name,
+    type: "SetTimers",
     refuses: (_selected, state) => (timed(state).length > 1 ? "" : REFUSALS.noTimers),
     commands: (_selected, state) => {
       const [least, most] = state.election_timeout_ms;
@@ -188,6 +209,7 @@ const CLOCK = [
 function diskControl(name, fault, on, off) {
   return {
     name,
+    type: "SetDisk",
     commands: (selected, state) => {
       const change = selected[0].disk[fault] ? off(state) : on;
       return selected.map((server) => ({ type: "SetDisk", server: server.id, ...change }));
@@ -203,7 +225,7 @@ const DISK = [
   diskControl("disk-full", "full", { capacity_bytes: 0 }, () => ({ capacity_bytes: null })),
   diskControl("disk-loses_writes", "loses_writes", { loses_writes: true }, () => ({ loses_writes: false })),
   diskControl("disk-reads_fail", "reads_fail", { reads_fail: true }, () => ({ reads_fail: false })),
-  { name: "flip_bit", commands: (selected) => selected.map(({ id }) => ({ type: "FlipBit", server: id })) },
+  { name: "flip_bit", type: "FlipBit", commands: (selected) => selected.map(({ id }) => ({ type: "FlipBit", server: id })) },
 ];
 
 /** The controls behind "More". */

@@ -4,33 +4,33 @@ import { reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
 import { serverText } from "../../text/ring.js";
 import { CROSS_MARK, pathBetween, positionOf, round, translateTo } from "./geometry.js";
-import { updateGroups } from "./membership.js";
 
-/** @import { Layout } from "./geometry.js" */
+/** @import { Layout } from "./layout.js" */
 
 const LONG_PRESS_MS = 500;
-const SMALL_DISC = 23; // has no room for the word "term"
-const PAUSE_MARK = "M-4 -5h2.6v10h-2.6zM1.4 -5h2.6v10h-2.6z";
+export const PAUSE_MARK = "M-3.2 -4h2v8h-2zM1.2 -4h2v8h-2z";
 
-/** @param {ServerState} server @param {Layout} ring @param {(id: string, adding: boolean) => void} select */
-export function makeServer(server, ring, select) {
-  const { disc } = ring;
-  const corner = { x: disc * 0.82, y: -disc * 0.88 };
-  const r = disc + 5;
+/** The circles of a server, and by how much each is larger than its disc. */
+const CIRCLES = { halo: 8, focus: 8, "timer-track": 3.5, timer: 3.5, disc: 0 };
+const VOTE_RADII = { held: 3.5, flying: 3.5, refused: 5.5, none: 2.5 };
+const LETTER_EM = 0.57; // the mean width, in a wide font
+const MAX_SQUEEZE = 1.35;
+
+/** @param {ServerState} server @param {(id: string, adding: boolean) => void} select */
+export function makeServer(server, select) {
   const node = svg(
     "g",
     { class: "server", tabindex: "-1", role: "button", "data-server": server.id },
-    svg("circle", { class: "halo", r: disc + 13 }),
-    svg("circle", { class: "focus", r: disc + 10 }),
-    svg("circle", { class: "timer-track", r }),
-    svg("circle", { class: "timer", r, pathLength: 100, transform: "rotate(-90)" }),
-    svg("circle", { class: "disc", r: disc }),
+    svg("circle", { class: "halo" }),
+    svg("circle", { class: "focus" }),
+    svg("circle", { class: "timer-track" }),
+    svg("circle", { class: "timer", pathLength: 100, transform: "rotate(-90)" }),
+    svg("circle", { class: "disc" }),
     svg("text", { class: "name", y: -2 }, server.id),
-    svg("text", { class: "term", y: 15 }),
-    svg("g", { class: "groups" }),
+    svg("text", { class: "term", lengthAdjust: "spacingAndGlyphs" }),
+    svg("g", { class: "badge role" }, svg("circle", { r: 8.5 }), svg("text", { y: 4 })),
+    svg("g", { class: "badge health" }, svg("circle", { r: 8.5 }), svg("path")),
     svg("g", { class: "votes" }),
-    svg("g", { class: "badge role", transform: translateTo(corner) }, svg("circle", { r: 11 }), svg("text", { y: 4.2 })),
-    svg("g", { class: "badge health", transform: translateTo({ x: -corner.x, y: corner.y }) }, svg("circle", { r: 11 }), svg("path")),
   );
   const stopPress = onLongPress(node, () => select(server.id, true));
   node.addEventListener("click", (event) => stopPress() || select(server.id, event.shiftKey));
@@ -49,7 +49,7 @@ function onLongPress(node, act) {
   node.addEventListener("pointerdown", (/** @type {any} */ event) => {
     acted = false;
     if (event.pointerType !== "touch") return;
-    timer = setTimeout(() => {
+    timer = window.setTimeout(() => {
       acted = true;
       act();
     }, LONG_PRESS_MS);
@@ -61,9 +61,9 @@ function onLongPress(node, act) {
 
 /**
  * @param {Element} node @param {ServerState} server @param {Layout} ring
- * @param {{ selected: boolean, leaders: number, violated: boolean, highlighted: boolean }} marks highlighted: the narration is about it.
+ * @param {{ selected: boolean, violated: boolean, highlighted: boolean }} marks highlighted: the narration is about it.
  */
-export function updateServer(node, server, ring, { selected, leaders, violated, highlighted }) {
+export function updateServer(node, server, ring, { selected, violated, highlighted }) {
   const inner = (/** @type {string} */ name) => /** @type {Element} */ (node.querySelector(`.${name}`));
   const condition = server.alive ? (server.paused ? "paused" : "") : "crashed";
   const classes = [
@@ -72,7 +72,6 @@ export function updateServer(node, server, ring, { selected, leaders, violated, 
     server.asking ? "asking" : "",
     server.place,
     condition,
-    server.alive && server.role === "leader" && leaders > 1 ? "split" : "",
     server.lacks_majority ? "lacks-majority" : "",
     highlighted ? "highlighted" : "",
     violated ? "violated" : "",
@@ -85,18 +84,33 @@ export function updateServer(node, server, ring, { selected, leaders, violated, 
     "aria-label": `${serverText(server)}${violated ? ", part of a violation" : ""}`,
     "aria-pressed": String(selected),
   });
-  const term = `${ring.disc < SMALL_DISC ? "t" : "term "}${server.term}`;
-  setAttributes(inner("term"), { text: server.alive ? term : server.halted ? "halted" : "crashed" });
+  for (const [name, larger] of Object.entries(CIRCLES)) setAttributes(inner(name), { r: ring.disc + larger });
+  setAttributes(inner("name"), { "font-size": Math.round(ring.disc * 0.58) });
+  setAttributes(inner("term"), termLabel(server, ring.disc));
   const display = server.timer || server.lease ? null : "none";
   setAttributes(inner("timer-track"), { display });
   setAttributes(inner("timer"), { display });
   const letter = roleLetter(server);
-  setAttributes(inner("role"), { display: letter ? null : "none" });
+  const corner = 0.75 * (ring.disc + 3);
+  setAttributes(inner("role"), { display: letter ? null : "none", transform: translateTo({ x: corner, y: -corner }) });
   setAttributes(inner("role").children[1], { text: letter });
-  setAttributes(inner("health"), { display: condition ? null : "none" });
+  setAttributes(inner("health"), { display: condition ? null : "none", transform: translateTo({ x: -corner, y: -corner }) });
   setAttributes(inner("health").children[1], { d: condition === "paused" ? PAUSE_MARK : CROSS_MARK });
   updateVotes(inner("votes"), server, ring);
-  updateGroups(inner("groups"), server, ring);
+}
+
+/**
+ * The text below a server's name, narrowed to fit its disc. Only where that would be illegible, "term" becomes "t".
+ * @param {Pick<ServerState, "alive" | "halted" | "term">} server @param {number} disc
+ */
+export function termLabel(server, disc) {
+  const size = disc > 26 ? 12 : disc > 21 ? 11 : 10;
+  const y = size - 1.5;
+  const room = 2 * Math.sqrt(Math.max(1, (disc - 1.5) ** 2 - y ** 2));
+  const widthOf = (/** @type {string} */ text) => text.length * LETTER_EM * size;
+  const [long, short] = server.alive ? [`term ${server.term}`, `t${server.term}`] : [server.halted ? "halted" : "crashed", "down"];
+  const text = widthOf(long) > room * MAX_SQUEEZE ? short : long;
+  return { text, y, "font-size": size, textLength: widthOf(text) > room ? round(room) : null };
 }
 
 /** @param {ServerState} server */
@@ -110,13 +124,19 @@ function updateVotes(node, server, ring) {
   reconcile(
     node,
     server.votes,
-    (vote) => vote.peer,
-    () => svg("circle", { r: 4.5 }),
+    (vote) => `${vote.peer} ${vote.state}`,
+    (vote) => makeVote(vote.state),
     (dot, vote) => {
       const { unit } = pathBetween(ring, server.id, vote.peer);
-      setAttributes(dot, { class: vote.state, cx: round(unit.x * (ring.edge + 3)), cy: round(unit.y * (ring.edge + 3)) });
+      setAttributes(dot, { transform: translateTo({ x: unit.x * ring.edge, y: unit.y * ring.edge }) });
     },
   );
+}
+
+/** @param {VoteState["state"]} state */
+export function makeVote(state) {
+  const cross = state === "refused" ? [svg("path", { d: "M-2.2 -2.2 2.2 2.2M2.2 -2.2-2.2 2.2" })] : [];
+  return svg("g", { class: `ballot ${state}` }, svg("circle", { r: VOTE_RADII[state] }), ...cross);
 }
 
 /**

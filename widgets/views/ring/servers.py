@@ -5,8 +5,8 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import PreVoteReply, RequestVoteReply
 from widgets.text.cluster_status import can_commit
-from widgets.text.faults import disk_fault_texts
-from widgets.text.quorums import Quorum, current_quorums
+from widgets.text.faults import connected_groups, disk_fault_texts
+from widgets.text.quorums import Quorum, current_quorums, quorums, tally
 from widgets.views import cluster_states
 
 
@@ -29,7 +29,8 @@ def server_state(
         "groups": groups_of(server.id, configuration),
         "timer": [server.timer_ms[1] - view.config.election_timeout_ms[1], server.timer_ms[1]] if timed and server.timer_ms else None,
         "asking": is_asking(server),
-        "votes": votes(view, server) if server.alive and (server.role is Role.CANDIDATE or is_asking(server)) else [],
+        "votes": votes(view, server) if campaigns(server) else [],
+        "tally": vote_tally(server),
         "lease": lease_span(server) if view.config.leader_guard else None,
         "lacks_majority": leads and not server.paused and not can_commit(view, server),
         "transfer": server.transfer.target if server.transfer else None,
@@ -45,15 +46,32 @@ def is_asking(server: ServerView) -> bool:
     return server.alive and bool(server.pre_votes) and server.role is not Role.LEADER
 
 
+def campaigns(server: ServerView) -> bool:
+    """Whether it collects votes or pre-votes."""
+    return is_asking(server) or (server.alive and server.role is Role.CANDIDATE)
+
+
+def held_votes(candidate: ServerView) -> tuple[ServerId, ...]:
+    return candidate.pre_votes if is_asking(candidate) else candidate.votes
+
+
+def vote_tally(server: ServerView) -> str:
+    """How many votes it has of those that it needs, in each group of its configuration; "" if it asks for none."""
+    groups = quorums(server.configuration, held_votes(server)) if campaigns(server) else []
+    return " and ".join(f"{min(len(group.counted), group.majority)} of {group.majority}" for group in groups)
+
+
 def votes(view: ClusterView, candidate: ServerView) -> list[cluster_states.VoteState]:
     """For each other voter, the status of its vote or pre-vote."""
-    held = candidate.pre_votes if is_asking(candidate) else candidate.votes
+    held = held_votes(candidate)
     flying = {sent.source for sent in view.messages.values() if sent.target == candidate.id and is_granted(sent.message, candidate)}
 
     def state(peer: ServerId) -> cluster_states.VoteStatus:
         if peer in held:
             return "held"
-        return "flying" if peer in flying else "none"
+        if peer in flying:
+            return "flying"
+        return "refused" if peer in candidate.denied else "none"
 
     peers = candidate.configuration.all_voters or tuple(view.servers)
     return [{"peer": peer, "state": state(peer)} for peer in peers if peer != candidate.id and peer in view.servers]
@@ -94,6 +112,11 @@ def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> clust
     }
 
 
+def sides(view: ClusterView) -> list[list[ServerId]]:
+    """The servers that links connect: one side, or those of a partition."""
+    return connected_groups(list(view.servers), {ends for ends, link in view.links.items() if not link.up})
+
+
 # ---- membership
 
 
@@ -123,4 +146,4 @@ def membership_state(view: ClusterView) -> cluster_states.MembershipState:
 
 def quorum_state(name: cluster_states.QuorumName, group: Quorum, verb: str) -> cluster_states.QuorumState:
     servers: list[cluster_states.QuorumMember] = [{"id": voter, "counts": voter in group.counted} for voter in group.voters]
-    return {"name": name, "servers": servers, "text": group.text(verb)}
+    return {"name": name, "servers": servers, "is_met": group.is_met, "tally": f"{tally([group])} {verb}", "text": group.text(verb)}

@@ -2,17 +2,23 @@
 
 import { setAttributes, svg, viewOf } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { ASIDE, CROSS_MARK, pathBetween, pointOn, translateTo } from "./geometry.js";
+import { ASIDE, apart, CROSS_MARK, degrees, pathBetween, pointOn, translateTo } from "./geometry.js";
 import { makeMark } from "./marks.js";
 import { MessageCanvas } from "./message_canvas.js";
 
-/** @import { Layout, Point } from "./geometry.js" */
-/** @typedef {{ flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Point | null, hides?: number[], look?: string }} Flying hides: the ids of messages that can't be told apart from it; undefined if it is hidden itself. */
+/** @import { Point } from "./geometry.js" */
+/** @import { Layout } from "./layout.js" */
+/** @typedef {Point & { heading: number | null }} Place heading: the direction of a message in degrees, if it is drawn. */
+/** @typedef {{ flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Place | null, hides?: number[], look?: string }} Flying hides: the ids of messages that can't be told apart from it; undefined if it is hidden itself. */
 /** @typedef {{ count: number, held: boolean, chosen: boolean, highlighted: boolean }} Look */
 
 const FALL_MS = 700;
 const NEAR_PX = 9;
-const HIT_PX = 13;
+const INSET_PX = 9; // at both ends of a way, so that a message covers no server
+const CROWD = 30; // More messages move without arrowheads and counts, and pass behind the servers.
+const HIT_PX = 12;
+const HEADING_STEP = 10; // each heading of each mark is a picture of its own
+export const HOLD_MARK = "M-6 -9h-4v18h4M6 -9h4v18h-4";
 
 /**
  * Bundles messages that fly the same way and can't be told apart: the first one stands for the others.
@@ -44,7 +50,7 @@ export class Traffic {
     this.select = select;
     /** @type {Map<number, Flying>} */
     this.flying = new Map();
-    /** @type {Map<number, { flight: FlightState, point: Point, since: number }>} */
+    /** @type {Map<number, { flight: FlightState, point: Place, since: number }>} */
     this.falling = new Map();
     /** @type {Set<number>} */
     this.fallen = new Set();
@@ -126,40 +132,54 @@ export class Traffic {
     bundle(this.flying.values());
     this.canvas.clear(ring);
     for (const entry of this.flying.values()) {
-      if (!entry.point) continue;
-      if (this.playing && !reducedMotion) this.paint(entry, entry.point);
-      else this.draw(entry, entry.point);
+      const { point } = entry;
+      if (!point) continue;
+      if (!this.playing || reducedMotion) this.draw(entry, point);
+      else if (this.flying.size <= CROWD) this.paint(entry, point);
+      else this.paintInCrowd(entry, point, ring);
     }
     for (const [id, drop] of this.falling) this.paintFall(id, drop, now, reducedMotion);
   }
 
-  /** Draws a message that moves. @param {Flying} entry @param {Point} point */
+  /** Draws a message that moves. @param {Flying} entry @param {Place} point */
   paint(entry, point) {
     const { flight, hides } = entry;
-    entry.node?.remove();
-    entry.node = null;
+    removeNode(entry);
     if (!hides) return;
     const look = this.lookOf(flight, hides);
     const make = () => {
-      const node = withHitArea(markOf(flight));
+      const node = withHitArea(markOf(flight, point));
       updateLook(node, look);
       return node;
     };
-    this.canvas.draw(`${markName(flight)} ${lookName(look)}`, make, point);
+    this.canvas.draw(`${markName(flight, point)} ${lookName(look)}`, make, point);
   }
 
-  /** Draws a message that can be selected. @param {Flying} entry @param {Point} point */
+  /** Draws one of very many messages that move. @param {Flying} entry @param {Place} point @param {Layout} ring */
+  paintInCrowd(entry, point, ring) {
+    const { flight, hides } = entry;
+    removeNode(entry);
+    if (!hides) return;
+    for (const server of ring.positions.values()) if (apart(server, point) < ring.disc) return;
+    const place = { x: point.x, y: point.y, heading: null };
+    this.canvas.draw(markName(flight, place), () => markOf(flight, place), place);
+  }
+
+  /** Draws a message that can be selected. @param {Flying} entry @param {Place} point */
   draw(entry, point) {
     const { hides, flight } = entry;
     if (!entry.node) {
-      entry.node = this.layer.appendChild(makeFlight(flight, this.select));
+      entry.node = this.layer.appendChild(makeFlight(flight, point, this.select));
       entry.look = undefined;
     }
     setAttributes(entry.node, { transform: translateTo(point), display: hides ? null : "none" });
     if (!hides) return;
     const look = this.lookOf(flight, hides);
-    if (entry.look !== lookName(look)) updateLook(entry.node, look);
-    entry.look = lookName(look);
+    const name = `${point.heading} ${lookName(look)}`;
+    if (entry.look === name) return;
+    entry.look = name;
+    entry.node.replaceChildren(...withHitArea(markOf(flight, point)).children);
+    updateLook(entry.node, look);
   }
 
   /** @param {FlightState} flight @param {number[]} hides @returns {Look} */
@@ -173,13 +193,13 @@ export class Traffic {
     };
   }
 
-  /** @param {FlightState} flight @param {Point | null} point @param {number} now */
+  /** @param {FlightState} flight @param {Place | null} point @param {number} now */
   startFall(flight, point, now) {
     this.fallen.add(flight.id);
-    if (point) this.falling.set(flight.id, { flight, point, since: now });
+    if (point) this.falling.set(flight.id, { flight, point: { ...point, heading: null }, since: now });
   }
 
-  /** @param {number} id @param {{ flight: FlightState, point: Point, since: number }} drop @param {number} now @param {boolean} reducedMotion */
+  /** @param {number} id @param {{ flight: FlightState, point: Place, since: number }} drop @param {number} now @param {boolean} reducedMotion */
   paintFall(id, { flight, point, since }, now, reducedMotion) {
     const share = (now - since) / FALL_MS;
     if (share >= 1) {
@@ -188,9 +208,15 @@ export class Traffic {
     }
     const moved = reducedMotion ? 0 : share;
     const opacity = 1 - moved * moved;
-    this.canvas.draw(markName(flight), () => markOf(flight), point, { down: 34 * moved * moved, turn: moved, opacity });
+    this.canvas.draw(markName(flight, point), () => markOf(flight, point), point, { down: 34 * moved * moved, turn: moved, opacity });
     this.canvas.draw("lost", () => svg("path", { class: "lost", d: CROSS_MARK }), point, { opacity });
   }
+}
+
+/** @param {Flying} entry */
+function removeNode(entry) {
+  entry.node?.remove();
+  entry.node = null;
 }
 
 /** @param {FlightState} flight */
@@ -198,15 +224,15 @@ function clientOf(flight) {
   return flight.reply ? flight.target : flight.source;
 }
 
-/** @param {FlightState} flight */
-function markOf(flight) {
-  return makeMark(flight, flight.term, clientOf(flight));
+/** @param {FlightState} flight @param {Place} place */
+function markOf(flight, { heading }) {
+  return makeMark(flight, heading, clientOf(flight));
 }
 
-/** Two messages whose marks have the same name look the same. @param {FlightState} flight */
-function markName(flight) {
+/** Two messages whose marks have the same name look the same. @param {FlightState} flight @param {Place} place */
+function markName(flight, { heading }) {
   const { kind, reply, ok, hollow } = flight;
-  return [kind, reply, ok, hollow, kind === "client" ? clientOf(flight) : ""].join();
+  return [kind, reply, ok, hollow, heading, kind === "client" ? clientOf(flight) : ""].join();
 }
 
 /** @param {Look} look */
@@ -220,9 +246,9 @@ function withHitArea(mark) {
   return mark;
 }
 
-/** @param {FlightState} flight @param {(id: number) => void} select */
-function makeFlight(flight, select) {
-  const node = withHitArea(markOf(flight));
+/** @param {FlightState} flight @param {Place} place @param {(id: number) => void} select */
+function makeFlight(flight, place, select) {
+  const node = markOf(flight, place);
   setAttributes(node, { "data-flight": flight.id, role: "button", tabindex: "-1", "aria-label": flight.label });
   setAttributes(node, { "data-lm-suppress-shortcuts": "true" });
   node.addEventListener("click", () => select(flight.id));
@@ -234,8 +260,7 @@ function makeFlight(flight, select) {
 function updateLook(node, { count, held, chosen, highlighted }) {
   node.classList.toggle("chosen", chosen);
   node.classList.toggle("highlighted", highlighted);
-  for (const extra of node.querySelectorAll(".count, .hold")) extra.remove();
-  if (held) node.append(svg("path", { class: "hold", d: "M-7 -12h-5v24h5M7 -12h5v24h-5" }));
+  if (held) node.append(svg("path", { class: "hold", d: HOLD_MARK }));
   if (count > 1) node.append(svg("text", { class: "count", x: 13, y: -6 }, `×${count}`));
 }
 
@@ -250,5 +275,8 @@ function shareOfWay(flight, at_ms) {
  */
 function pointAt(flight, ring, share) {
   if (!ring.positions.has(flight.source) && !ring.positions.has(flight.target)) return null;
-  return pointOn(pathBetween(ring, flight.source, flight.target), share, ASIDE);
+  const path = pathBetween(ring, flight.source, flight.target);
+  const inset = Math.min(1 / 3, INSET_PX / (path.end - path.start));
+  const { x, y } = pointOn(path, inset + share * (1 - 2 * inset), ASIDE);
+  return { x, y, heading: HEADING_STEP * Math.round(degrees(path) / HEADING_STEP) };
 }

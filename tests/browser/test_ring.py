@@ -1,0 +1,57 @@
+"""The small ring and the messages panel in a real JupyterLab: menu, legend, partition, and messages by hand."""
+
+from playwright.sync_api import Page, expect
+
+from browser.lab_page import LIMIT_MS, button, open_tab, opened, server
+
+BY_HAND = """from raftcore.recipes import by_hand
+from widgets import Lab
+cluster = by_hand({f"S{number}": "1" for number in range(1, 6)}, senders=["S1"])
+for _ in range(2):
+    cluster.time_out("S1")
+    cluster.run_for(10)
+lab = Lab(cluster, playing=False)
+lab"""
+IS_ON_TOP = """(node) => {
+    const { left, top, right, bottom } = node.getBoundingClientRect();
+    return [[left + 4, top + 4], [right - 4, bottom - 4]].every(([x, y]) => node.contains(document.elementFromPoint(x, y)));
+}"""
+
+
+def test_menus_and_the_legend_are_not_clipped_and_a_link_between_sides_is_restored(notebook: Page):
+    lab = opened(notebook, BY_HAND)
+    menu = lab.locator(".rl-menu")
+    for name in ("S1", "S3", "S5"):
+        server(lab, name).click()
+        assert menu.evaluate(IS_ON_TOP)
+        assert server(lab, name).locator(".name").evaluate("(node) => node.closest('.server').matches(':hover')")
+        button(lab, "more").click()
+        assert menu.evaluate(IS_ON_TOP)
+        lab.keyboard.press("Escape")
+
+    button(lab, "legend").click()
+    legend = lab.locator(".rl-legend")
+    expect(legend).to_contain_text("RequestVote")
+    expect(legend).not_to_contain_text("PreVote")
+    lab.keyboard.press("Escape")
+
+    server(lab, "S2").click()
+    button(lab, "isolate").click()
+    expect(lab.locator(".rl-ring .side")).to_have_count(2, timeout=LIMIT_MS)
+    lab.locator(".rl-ring [data-link=S2-S3]").click(force=True)
+    button(lab, "restore").click()
+    expect(lab.locator(".rl-ring .side")).to_have_count(0, timeout=LIMIT_MS)
+
+
+def test_each_message_has_its_actions_and_outdated_ones_are_folded(notebook: Page):
+    lab = opened(notebook, BY_HAND)
+    expect(lab.locator(".rl-ring [data-notes=S1]")).to_contain_text("1 of 3")
+    expect(lab.locator(".rl-ring .still .flight:visible .head")).to_have_count(4)
+    open_tab(lab, "Messages")
+    rows = lab.locator(".rl-messages li")
+    expect(rows).to_have_count(4, timeout=LIMIT_MS)
+    expect(rows.first.locator("[data-do]:visible")).to_have_text(["Deliver", "Hold", "Drop"])
+
+    lab.locator(".rl-messages").get_by_role("button", name="4 folded away").click()
+    expect(rows).to_have_count(8)
+    expect(rows.last).to_contain_text("its candidate has stopped asking")

@@ -1,0 +1,147 @@
+// The legend, behind a button: everything that the ring draws, except what this cluster can't produce.
+
+import { button, html, reconcile, svg, termClass, viewOf } from "../../js/nodes.js";
+import { LEGEND, SHAPES } from "../../text/ring.js";
+import { CROSS_MARK, showBeside } from "./geometry.js";
+import { makeMark } from "./marks.js";
+import { isAvailable } from "./server_controls.js";
+import { makeVote, PAUSE_MARK } from "./servers.js";
+import { HOLD_MARK } from "./traffic.js";
+
+/** @import { Mark } from "./marks.js" */
+/** @typedef {{ name: keyof typeof SHAPES, draw: () => Element[], canOccur?: (state: RingState) => boolean }} Entry */
+
+const group = (/** @type {string} */ name, /** @type {Element[]} */ ...parts) => svg("g", { class: name }, ...parts);
+const circle = (/** @type {string} */ name, r = 8) => svg("circle", { class: name, r });
+const path = (/** @type {string} */ name, /** @type {string} */ d) => svg("path", { class: name, d });
+const line = (x1 = -15, x2 = 15) => svg("line", { x1, x2 });
+const disc = (/** @type {string} */ name) => group(`${name} ${termClass(1)}`, circle("disc"));
+const arc = () => path("timer", "M0 -7A7 7 0 1 1 -7 0");
+
+/** A disc with this border, and its badge. @param {string} name @param {Element} sign */
+function withBadge(name, sign) {
+  const badge = svg("g", { class: "badge", transform: "translate(18,0)" }, svg("circle", { r: 8 }), sign);
+  return [svg("g", { class: name, transform: "translate(-6,0)" }, disc(""), badge)];
+}
+
+const letter = (/** @type {string} */ text) => svg("text", { y: 4 }, text);
+const message = (/** @type {Partial<Mark>} */ mark) => [
+  makeMark({ kind: "append", reply: false, ok: true, hollow: false, ...mark }, 0, "C1"),
+];
+
+/** @param {RingState} state @param {FlightState["kind"]} kind */
+function flies(state, kind) {
+  return state.flights.some((flight) => flight.kind === kind);
+}
+
+/** @param {RingState} state */
+function hasPreVotes(state) {
+  return state.pre_vote || flies(state, "prevote") || state.servers.some((server) => server.asking);
+}
+
+/** @param {RingState} state */
+function hasTransfers(state) {
+  return isAvailable(state, "TransferLeadership") || flies(state, "timeout") || state.servers.some((server) => server.transfer);
+}
+
+/** @param {RingState} state @param {ServerState["place"]} place */
+function hasPlace(state, place) {
+  return state.servers.some((server) => server.place === place);
+}
+
+/** @type {Entry[]} */
+const SERVERS = [
+  { name: "follower", draw: () => [disc("")] },
+  { name: "asking", draw: () => withBadge("asking", letter("?")), canOccur: hasPreVotes },
+  { name: "candidate", draw: () => withBadge("candidate", letter("C")) },
+  { name: "leader", draw: () => withBadge("leader", letter("L")) },
+  { name: "crashed", draw: () => withBadge("crashed", path("", CROSS_MARK)) },
+  { name: "paused", draw: () => withBadge("paused", path("", PAUSE_MARK)) },
+  { name: "learner", draw: () => [disc("learner")], canOccur: (state) => hasPlace(state, "learner") },
+  { name: "outsider", draw: () => [disc("outsider")], canOccur: (state) => hasPlace(state, "outsider") },
+  { name: "timer", draw: () => [arc()] },
+  { name: "lease", draw: () => [group("leader", arc())], canOccur: (state) => state.leader_guard },
+  { name: "lacksMajority", draw: () => [group("lacks-majority", circle("halo"))] },
+  { name: "violated", draw: () => [group("violated", circle("halo"))], canOccur: (state) => Boolean(state.violated?.length) },
+  { name: "highlighted", draw: () => [group("highlighted", circle("halo", 9))] },
+];
+
+/** @type {Entry[]} */
+const VOTES = /** @type {const} */ (["held", "flying", "refused", "none"]).map((name) => ({ name, draw: () => [makeVote(name)] }));
+
+/** @type {Entry[]} */
+const MESSAGES = [
+  { name: "append", draw: () => message({}) },
+  { name: "heartbeat", draw: () => message({ hollow: true }) },
+  { name: "vote", draw: () => message({ kind: "vote" }) },
+  { name: "prevote", draw: () => message({ kind: "prevote" }), canOccur: hasPreVotes },
+  { name: "snapshot", draw: () => message({ kind: "snapshot" }), canOccur: (state) => state.has_snapshots },
+  { name: "timeout", draw: () => message({ kind: "timeout" }), canOccur: hasTransfers },
+  { name: "client", draw: () => message({ kind: "client" }) },
+  { name: "reply", draw: () => message({ reply: true }) },
+  { name: "onHold", draw: () => [path("hold", HOLD_MARK)] },
+  { name: "bundle", draw: () => [group("flight", svg("text", { class: "count", y: 4 }, "×2"))] },
+  { name: "lost", draw: () => [path("lost", CROSS_MARK)] },
+];
+
+/** @type {Entry[]} */
+const LINKS = [
+  { name: "lossy", draw: () => [group("half lossy", line())] },
+  { name: "slow", draw: () => [group("half slow", line())] },
+  { name: "cut", draw: () => [group("half cut", line(-15, -4), line(15, 4))] },
+  { name: "oneWay", draw: () => [group("half", line(-15, 0), path("arrow", "M-5 -4 2 0 -5 4")), group("half cut", line(15, 6))] },
+  { name: "partition", draw: () => [path("divider", "M0 -9V9")] },
+  { name: "transfer", draw: () => [group("transfer", line(-15, 12), path("", "M6 -5 14 0 6 5"))], canOccur: hasTransfers },
+];
+
+const SECTIONS = [
+  { title: LEGEND.servers, entries: SERVERS },
+  { title: LEGEND.votes, entries: VOTES },
+  { title: LEGEND.messages, entries: MESSAGES },
+  { title: LEGEND.links, entries: LINKS },
+];
+
+/** The sections with what can occur in this cluster. @param {RingState} state */
+export function legendOf(state) {
+  return SECTIONS.map(({ title, entries }) => ({ title, entries: entries.filter(({ canOccur }) => canOccur?.(state) ?? true) }));
+}
+
+export function makeLegend() {
+  /** @type {RingState} */
+  let latest;
+  let isOpen = false;
+  const opener = button(LEGEND.open, { "data-do": "legend" });
+  const sections = html("div", { class: "rl-legend" });
+  const hint = html("p", { class: "rl-soft" }, LEGEND.hint);
+  const panel = html("div", { class: "rl-popover", popover: "auto" }, sections, hint);
+  opener.popoverTargetElement = panel;
+  panel.addEventListener("toggle", () => {
+    if (isOpen)
+      showBeside(panel, viewOf(panel).getBoundingClientRect(), []); // not over the picture that it explains
+    else panel.style.translate = "";
+  });
+  panel.addEventListener("beforetoggle", (/** @type {any} */ event) => {
+    isOpen = event.newState === "open";
+    update(latest);
+  });
+
+  /** A closed legend has no nodes. @param {RingState} state */
+  function update(state) {
+    latest = state;
+    hint.hidden = !isAvailable(state);
+    reconcile(
+      sections,
+      isOpen ? legendOf(state) : [],
+      ({ title }) => title,
+      ({ title }) => html("section", {}, html("b", {}, title), html("ul")),
+      (section, { entries }) => reconcile(section.children[1], entries, ({ name }) => name, makeEntry),
+    );
+  }
+
+  return { opener, panel, update };
+}
+
+/** @param {Entry} entry */
+function makeEntry({ name, draw }) {
+  return html("li", {}, svg("svg", { viewBox: "-17 -10 40 20", "aria-hidden": "true" }, ...draw()), SHAPES[name]);
+}

@@ -1,0 +1,60 @@
+// The notes beside the servers. Each gets the longest wording for which there is room; the server's tip and menu have the full text.
+
+import { reconcile, setAttributes, svg } from "../../js/nodes.js";
+import { noteWordings } from "../../text/ring.js";
+import { round } from "./geometry.js";
+import { freeBoxBeside, middleOf } from "./layout.js";
+
+/** @import { Box } from "./geometry.js" */
+/** @import { Layout } from "./layout.js" */
+
+const LINE_PX = 13;
+const LETTER_PX = 6;
+const DISTANCE_PX = 4;
+
+/** The notes that each layout shows, since the search for their places takes time. @type {WeakMap<Layout, string>} */
+const drawn = new WeakMap();
+
+/**
+ * The lines and the place of each note; no lines if even the shortest wording has no room.
+ * @param {Layout} ring @param {{ id: string, wordings: string[][] }[]} notes
+ * @returns {{ id: string, lines: string[], box?: Box }[]}
+ */
+export function placeNotes(ring, notes) {
+  /** @type {Box[]} */
+  const taken = [];
+  return notes.map(({ id, wordings }) => {
+    for (const lines of wordings) {
+      const size = { width: LETTER_PX * Math.max(...lines.map((line) => line.length)) + 4, height: LINE_PX * lines.length };
+      const box = freeBoxBeside(ring, id, size, DISTANCE_PX, taken);
+      if (!box) continue;
+      taken.push(box);
+      return { id, lines, box };
+    }
+    return { id, lines: [] };
+  });
+}
+
+/** @param {Element} layer @param {ServerState[]} servers @param {Layout} ring */
+export function updateNotes(layer, servers, ring) {
+  const notes = servers.map((server) => ({ id: server.id, wordings: noteWordings(server) }));
+  const text = JSON.stringify(notes);
+  if (drawn.get(ring) === text) return;
+  drawn.set(ring, text);
+  reconcile(
+    layer,
+    placeNotes(ring, notes),
+    ({ id }) => id,
+    ({ id }) => svg("text", { "data-notes": id }),
+    (node, { lines, box }) => {
+      const [x, top] = box ? [middleOf(box).x, box.top] : [0, 0];
+      reconcile(
+        node,
+        lines,
+        (line) => line,
+        (line) => svg("tspan", {}, line),
+        (part, line) => setAttributes(part, { x: round(x), y: round(top + 10 + LINE_PX * lines.indexOf(line)) }),
+      );
+    },
+  );
+}

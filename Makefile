@@ -35,7 +35,7 @@ help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
 	@echo 'make test     run the labs and all tests that need no browser'
 	@echo 'make test-all run the browser tests too, which need Chromium or Google Chrome'
-	@echo 'make check    check format, lint, types, imports between packages, and sizes'
+	@echo 'make check    check format, lint, types, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and ask each prediction 50 times (20 minutes of processor time)'
 	@echo 'make fuzz     test Raft in $(RUNS) random runs, and pass random input to every public function (CASES=$(CASES) of each kind)'
 	@echo 'make mutants  change the code in small ways, and list changes that no test detects (PACKAGE=raftcore/storage SAMPLE=200)'

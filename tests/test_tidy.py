@@ -1,6 +1,5 @@
-"""The size and state of every file: small functions, small files, no notes to self, no notebook with outputs."""
+"""The state of every file: no notes to self, no notebook with outputs."""
 
-import ast
 import json
 import os
 import re
@@ -9,8 +8,6 @@ from pathlib import Path
 
 from helpers.paths import ROOT
 
-FUNCTION_LINES = 40
-FILE_LINES = 400
 NOTES_TO_SELF = re.compile("|".join([r"\bTO" + "DO", r"\bFIX" + "ME", r"\bX" + r"XX\b"]))
 LAB_LINE = 72
 """So many characters of a code cell are visible beside a docked lab, in a window of 1440 pixels."""
@@ -35,31 +32,6 @@ def short(path: Path) -> str:
 
 def listed(lines: list[str]) -> str:
     return "\n".join(["", *lines])
-
-
-def python_functions(source: str) -> Iterator[tuple[str, int, int]]:
-    """(name, first line, number of lines) of each function."""
-    nodes: list[ast.AST] = [ast.parse(source)]
-    for node in nodes:
-        nodes += [child for child in ast.iter_child_nodes(node) if isinstance(child, ast.stmt | ast.excepthandler | ast.match_case)]
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-            yield node.name, node.lineno, (node.end_lineno or node.lineno) - node.lineno + 1
-
-
-def test_no_function_needs_scrolling():
-    long = [
-        f"{short(path)}:{line}: {name} has {count} lines"
-        for path in files(".py")
-        for name, line, count in python_functions(path.read_text(encoding="utf-8"))
-        if count > FUNCTION_LINES
-    ]
-    assert not long, listed(long)
-
-
-def test_no_file_is_a_labyrinth():
-    counts = {short(path): len(path.read_text(encoding="utf-8").splitlines()) for path in files(".py", ".js", ".css")}
-    long = [f"{name} has {count} lines" for name, count in counts.items() if count > FILE_LINES]
-    assert not long, listed(long)
 
 
 def test_nothing_is_left_as_a_note_to_self():

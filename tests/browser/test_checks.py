@@ -111,7 +111,7 @@ def test_entries_that_show_a_violation_are_marked(notebook: Page):
     expect(entry("S2")).not_to_have_attribute("title", shows)
     place = strip(notebook).locator("[data-property='State Machine Safety'] .rl-evidence button").first
     place.click()
-    expect(entry("S1")).to_have_attribute("aria-label", re.compile("^entry 2 of S1 is not committed: why\\?, part of"), timeout=LIMIT_MS)
+    expect(entry("S1")).to_have_attribute("aria-label", re.compile("^entry 2 of S1 is not known to be committed: why\\?, part of"), timeout=LIMIT_MS)
     expect(entry("S5")).not_to_contain_class("rl-shows")  # it has no such entry yet
 
 
@@ -136,7 +136,7 @@ def answer(page: Page):
 
 def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explained(notebook: Page):
     opened(notebook, CUT_OFF)
-    entry = notebook.get_by_role("button", name=re.compile(r"^entry \d+ of S\d is not committed: why\?")).first
+    entry = notebook.get_by_role("button", name=re.compile(r"^entry \d+ of S\d is not known to be committed: why\?")).first
     entry.click()
     expect(answer(notebook)).to_contain_text(
         re.compile(r"not committed\?.*3 of 5 servers have stored it.*cut off.* §5\.3"), timeout=LIMIT_MS

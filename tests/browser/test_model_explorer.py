@@ -73,7 +73,7 @@ def test_what_a_disk_has_not_synced_is_said_where_it_is(notebook: Page):
     note = notebook.locator(".rl-ring [data-notes=S1]")
     expect(note).to_contain_text("disk", timeout=LIMIT_MS)
     entry = notebook.locator(".rl-log [data-log=S1] [data-index='1'] .rl-entry")
-    expect(entry).to_have_attribute("title", re.compile(r"\(not committed, not synced\)"))
+    expect(entry).to_have_attribute("title", re.compile(r"\(not known to be committed, not synced\)"))
     choices(notebook).get_by_text("S1's disk syncs").click()
     expect(note).to_have_text("", timeout=LIMIT_MS)
     expect(entry).to_have_attribute("title", re.compile(r"\(committed\)"))

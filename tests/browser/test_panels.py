@@ -113,7 +113,7 @@ def test_a_message_is_held_selected_and_dropped_and_an_event_opens_its_moment(la
     expect(told).to_contain_text(" ms: ")
     at_ms = int(float(told.inner_text().partition(" ms: ")[0]))
     lab.keyboard.press("Enter")
-    expect(lab.locator(".rl-status")).to_contain_text(re.compile(f"You are viewing ({at_ms}|{at_ms + 1}) ms"), timeout=LIMIT_MS)
+    expect(lab.locator("[data-clock]")).to_have_text(re.compile(f"^({at_ms}|{at_ms + 1}) ms"), timeout=LIMIT_MS)
 
 
 def test_arrows_go_from_tab_to_tab_and_a_command_without_a_key_gets_advice(lab: Page):

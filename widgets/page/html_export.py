@@ -171,7 +171,6 @@ PAGE = """<!DOCTYPE html>
 <main>
 <header class="replay-head">
 <h1>{title}</h1>
-<p>{facts}</p>
 <button type="button" class="replay-button" data-do="theme">Light or dark</button>
 </header>
 <p data-wait role="status">Loading the run …</p>
@@ -186,6 +185,7 @@ PAGE = """<!DOCTYPE html>
 <div class="rl-lab-row"><div data-part="events"></div></div>
 </div>
 <div class="replay-details">
+<p>{facts}</p>
 <p>{invariants}</p>
 <p>Space: play, pause · ← →: one event · Home, End · 1–9: select a server · click a plot to go there. {left_out}</p>
 <details {repeatable}>

@@ -186,7 +186,7 @@ class ReplayController {
     models.log.show(this.logState(state.log));
     const commits = Object.fromEntries(state.log.servers.filter((server) => server.alive).map((server) => [server.id, server.commit]));
     models.commit.show({ at_ms: now / 1000, end_ms: replayData.end / 1000, commits, drawing: 0 });
-    models.kv.show(state.kv);
+    models.kv.show({ ...state.kv, discontinuity });
     models.status.show(state.status);
     models.narration.show({ ...replayData.narrationAt(now), playing });
     const servers = state.ring.servers.map((server) => server.id);

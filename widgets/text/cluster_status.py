@@ -163,7 +163,7 @@ def election_text(view: ClusterView) -> str:
     rivals = [server for server in candidates if server.current_term == term]
     names = join_with_and(server.id for server in rivals)
     if len(rivals) == 1:
-        return f"{names} is a candidate in term {term} and has {tally(quorums(rivals[0].configuration, rivals[0].votes))} votes."
+        return f"{names} is a candidate in term {term} and has the votes of {tally(quorums(rivals[0].configuration, rivals[0].votes))}."
     if rivals:  # the labs ask who wins, and "Why?" explains a split vote
         return f"{names} compete for the votes of term {term}."
     asking = [server.id for server in running if server.pre_votes]

@@ -83,7 +83,7 @@ CASES = {
         "calm",
     ),
     "No leader yet. S2 asks who would vote for it.": (cluster_view(server("S1"), server("S2", pre_votes=("S2",)), server("S3")), "calm"),
-    "No leader yet. S2 is a candidate in term 1 and has 1 of 3 votes.": (
+    "No leader yet. S2 is a candidate in term 1 and has the votes of 1 of 3.": (
         cluster_view(server("S1"), server("S2", role=Role.CANDIDATE, votes=("S2",)), server("S3")),
         "calm",
     ),

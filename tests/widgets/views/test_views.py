@@ -215,7 +215,7 @@ def test_the_window_follows_the_commit_index_until_the_person_scrolls():
     assert (grid.state["first"], grid.state["last"]) == (100, 100 + COLUMNS - 1)
 
     grid._handle_custom_msg({"type": "ScrollLog", "from": None}, [])
-    assert grid.state["follow"]
+    assert grid.state["first"] == 200 - COLUMNS * 2 // 3
 
 
 @pytest.mark.parametrize("start", [-5, 0, 10**9, "7", 2.5])

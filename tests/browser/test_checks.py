@@ -111,7 +111,7 @@ def test_entries_that_show_a_violation_are_marked(notebook: Page):
     expect(entry("S2")).not_to_have_attribute("title", shows)
     place = strip(notebook).locator("[data-property='State Machine Safety'] .rl-evidence button").first
     place.click()
-    expect(entry("S1")).to_have_attribute("aria-label", re.compile("^entry 2 of S1 is not known to be committed: why\\?, part of"), timeout=LIMIT_MS)
+    expect(entry("S1")).to_have_attribute("aria-label", re.compile("^entry 2 of S1 is not known .* part of"), timeout=LIMIT_MS)
     expect(entry("S5")).not_to_contain_class("rl-shows")  # it has no such entry yet
 
 

@@ -76,6 +76,8 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         self._run: Callable[[], Run | None] = lambda: None  # the run of a view that is alone in a cell
         self.cells: set[str | None] = set()  # that have displayed it
         self.on_msg(self._on_message)
+        # A comm fires IPython's hooks for cells around each message. With them, matplotlib closes the figure that a cell is drawing.
+        self.comm.handle_msg = self._handle_msg
         if run is not None:
             self._run = _reference(run)
             try:

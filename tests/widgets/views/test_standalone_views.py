@@ -2,6 +2,7 @@
 
 import gc
 import weakref
+from unittest.mock import Mock
 
 import pytest
 
@@ -142,3 +143,15 @@ def test_a_closed_view_gets_no_frames():
     ring.close()
     ring.close()
     assert not player.is_running
+
+
+@pytest.mark.parametrize("content", [{"type": "ConfirmFrame", "frame": 1}, {"type": "OpenView"}, {"type": "PauseRun"}])
+def test_a_message_of_the_browser_fires_no_hooks_of_cells(content: dict[str, object], monkeypatch: pytest.MonkeyPatch):
+    """From these hooks, matplotlib shows and closes the figures of the cell that is running."""
+    shell, received, bar = Mock(), [], TransportBar()
+    monkeypatch.setattr("IPython.get_ipython", lambda: shell)
+    bar.on_msg(lambda _bar, message, _buffers: received.append(message))
+    bar.comm.handle_msg({"content": {"data": {"method": "custom", "content": content}}, "buffers": []})
+    assert received == [content]
+    shell.events.trigger.assert_not_called()
+    bar.close()

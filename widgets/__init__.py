@@ -9,6 +9,7 @@ with Uninterrupted(patience_s=IMPORTS_S):  # IPython and ipywidgets
     from widgets.challenge import Challenge
     from widgets.commit_plot.commit_plot import CommitPlot
     from widgets.lab import Lab
+    from widgets.live_plot.live_plot import LivePlot
     from widgets.model_explorer import ModelExplorer
     from widgets.own_rules import try_it
     from widgets.page.html_export import to_html
@@ -33,6 +34,7 @@ __all__ = [
     "EventFeed",
     "KvTable",
     "Lab",
+    "LivePlot",
     "LogGrid",
     "ModelExplorer",
     "Replay",

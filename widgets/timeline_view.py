@@ -6,8 +6,10 @@ from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
+from widgets.live_plot.live_plot import LivePlot
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
+from widgets.play.player import Player
 from widgets.timeline.drawing import NOTHING, browser_data, draw
 from widgets.timeline.outcome import Probability
 from widgets.timeline.static_timeline import timeline_svg
@@ -38,6 +40,7 @@ class Timeline(View):
         self._next_number = 0
         self._outcome: tuple[Trace, tuple[Probability, ...]] | None = None
         self._figure: DisplayHandle | None = None
+        self._plot: LivePlot | None = None
         super().__init__(run)
 
     def show(self, frame: Frame) -> None:
@@ -71,20 +74,27 @@ class Timeline(View):
     def handle_locally(self, command: UiCommand) -> bool:
         if command["type"] != "OpenFigure" or (player := self._player) is None:
             return False
-        player.guard(lambda: self._show_figure(player.playhead.main.branch.run))
+        player.guard(lambda: self._show_figure(player))
         return True
 
     def reserve_figure(self) -> None:
-        """Reserve the place below, for the timeline of the whole run as a plotly figure, which is shown on request."""
+        """Reserve the place below for a live plot, which is shown on request."""
         self._figure = display({"text/html": ""}, raw=True, display_id=True)
 
-    def _show_figure(self, run: Run) -> None:
+    def _show_figure(self, player: Player) -> None:
         if self._figure is None:
             return
         self._figure.update({"text/plain": "Loading plotly …"}, raw=True)
-        from widgets import figures  # noqa: PLC0415  plotly takes seconds to load, and a lab does not need it
+        earlier, self._plot = self._plot, LivePlot(player.playhead.main.branch.run)
+        self._figure.update(self._plot.output_data(), raw=True)
+        if earlier is not None:
+            earlier.close()
+        player.confirmation = "The plot is in the notebook, below the cell of this lab."
 
-        self._figure.update(figures.timeline(run)._repr_mimebundle_(), raw=True)
+    def close(self) -> None:
+        if self._plot is not None:
+            self._plot.close()
+        super().close()
 
     def _ipython_display_(self) -> None:
         super()._ipython_display_()

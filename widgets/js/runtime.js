@@ -9,7 +9,7 @@ import { answerQuestions } from "./why.js";
 
 /**
  * Commands that the kernel's side of a view handles itself.
- * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number } | { type: "ScrollLog", from: number | null } | { type: "FilterKeys", text: string } | { type: "OpenFigure" }} ViewCommand
+ * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number } | { type: "ScrollLog", from: number | null } | { type: "FilterKeys", text: string } | { type: "OpenFigure" } | { type: "ZoomPlot", span: number[] | null }} ViewCommand
  */
 /** @typedef {{ type: "CommitAnswer", given: string | number | string[] } | { type: "ShowContinuation" } | { type: "AskAgain" }} PredictionCommand */
 /** @typedef {KernelCommand | ViewCommand | PredictionCommand | { type: "ChooseNext", index: number }} Command */

@@ -51,7 +51,7 @@ class Timeline {
       make("zoom-in", "+", "Timeline: zoom in (+)", () => this.zoom(1 / ZOOM_STEP)),
       make("zoom-out", "−", "Timeline: zoom out (−)", () => this.zoom(ZOOM_STEP)),
       make("fit", "↔", "Timeline: undo zoom and pan (0)", () => this.fit()),
-      make("figure", "⤢", "Open the whole run as a figure below", () => this.send({ type: "OpenFigure" })),
+      make("figure", "⤢", "Open a live plotly figure in the notebook", () => this.send({ type: "OpenFigure" })),
     );
     shareTabStop(buttons, "button")();
     return buttons;

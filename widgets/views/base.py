@@ -82,7 +82,7 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
             self._run = _reference(run)
             try:
                 with Uninterrupted(), LIFECYCLE_LOCK:
-                    self.follow(Player.of(run))
+                    self.follow(self.player_of(run))
                     self._register_output()
             except BaseException:  # nobody has this view, so nobody could close it
                 self.close()
@@ -95,6 +95,10 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
             cell_outputs.register_output(_StandaloneView(self), "alone", self._player)
         elif cell is not None:
             cell_outputs.register_output(_ViewInCell(self, cell), ("alone", cell), execution)
+
+    def player_of(self, run: Run) -> Player:
+        """The player that it follows when it is alone in a cell."""
+        return Player.of(run)
 
     def follow(self, player: Player) -> Self:
         """Show the frames of this player, and send it the commands."""
@@ -233,14 +237,18 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         if not self._open_count:
             self.release()
         elif self._player is None:
-            self.follow(Player.of(run))
+            self.follow(self.player_of(run))
+
+    def output_data(self) -> dict[str, Any]:
+        """The data of a cell's output that shows this view."""
+        bundle = self._repr_mimebundle_()
+        assert bundle  # an anywidget always has one
+        return {**bundle[0], "text/plain": NO_KERNEL_TEXT}
 
     def _ipython_display_(self) -> None:
         """Display the view and then a static picture, which the view's style hides while a kernel runs."""
         self.cells.add(cell_outputs.current_execution()[0])
-        bundle = self._repr_mimebundle_()
-        assert bundle  # an anywidget always has one
-        display(bundle[0] | {"text/plain": NO_KERNEL_TEXT}, metadata=bundle[1], raw=True)
+        display(self.output_data(), raw=True)
         if self._latest_frame is not None and self.static_svg(self._latest_frame.view):
             self._static_output.display(self._latest_frame.view)
 

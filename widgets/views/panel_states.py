@@ -96,3 +96,11 @@ class SpaceTimeState(TypedDict):
     lanes: list[Address]
     messages: list[SentMessageState]
     points: list[EventPointState]
+
+
+class LivePlotState(TypedDict):
+    """figure: plotly's JSON. moment: the time shown, in words. problem: what went wrong in the user's function, or ""."""
+
+    figure: str
+    moment: str
+    problem: str

@@ -1,0 +1,191 @@
+"""A plotly figure that follows a run.
+
+It is a view like the others, and no FigureWidget: each of those brings its own 5 MB of plotly.js, which the browser never releases, and
+queues the updates that it can't draw in time. Here all plots share one plotly.js, and the browser draws only the latest update.
+
+A plot has a pacer of its own, so neither plotly nor the user's function delays the lab.
+"""
+
+from functools import partial
+from inspect import signature
+from threading import RLock
+from typing import TYPE_CHECKING, Literal, Self, TypeAlias, get_args
+
+from raftcore.interrupts import IMPORTS_S, Uninterrupted
+from raftcore.trace.run import Run, require_run
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from widgets.assets import read_assets
+from widgets.live_plot.samples import Measure, Span
+from widgets.play.commands import UiCommand
+from widgets.play.frame import Frame
+from widgets.play.pacer import start_pacer
+from widgets.play.player import LIFECYCLE_LOCK, Player, players_showing
+from widgets.text.error_text import error_text
+from widgets.views.base import View
+from widgets.views.panel_states import LivePlotState
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+    from widgets.figures.canvas import Figure
+
+Part: TypeAlias = Literal["logs", "commit_index", "kv_store"]
+
+INTERVAL_S = 0.25
+"""From the end of one update to the beginning of the next."""
+
+
+class LivePlot(View):
+    """A plotly figure that follows a cluster or a recording, and the moment and the run that a lab on it shows. It lets no time pass.
+
+    LivePlot(cluster)  # logs, key-value stores and commit indexes
+    LivePlot(cluster, "commit_index")  # one of them; or "logs", or "kv_store"
+    LivePlot(cluster, lambda view: {"in flight": len(view.messages)})  # your own numbers over time
+
+    Your function gets a ClusterView, and returns a dict of names and numbers; None leaves a gap. It is called for up to 500 evenly spaced
+    moments of the run, also past ones, so it should depend only on its view. What lies between them appears when you zoom in. If it
+    raises an error, the plot shows that, and the run goes on. Raises ConfigError for other arguments.
+    """
+
+    _css = read_assets("live_plot/live_plot.css")
+
+    @checks_keywords
+    def __init__(self, run: Run, what: Part | Measure | None = None) -> None:
+        require_run(run)
+        _require_subject(what)
+        with Uninterrupted(patience_s=IMPORTS_S):  # plotly and pandas take seconds to load, and a lab does not need them
+            from plotly.offline import get_plotlyjs  # noqa: PLC0415
+
+            from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
+        if "_esm" not in vars(LivePlot):
+            LivePlot._esm = f"{get_plotlyjs()};\n{read_assets('js/dist/live_plot.js')}"
+        self._live = LiveFigure(what)
+        self._drawing = RLock()  # held while the figure changes; the player never waits for it
+        self._zoom: Span | None = None
+        self._is_stale = True
+        self._following: object = None  # another object each time that it begins to follow a player
+        super().__init__(run)
+        self._catch_up()
+
+    @property
+    def figure(self) -> "Figure":
+        """The plotly figure, with the data of this moment. Style it or add to it, and the live plot follows within a second.
+
+        plot.figure.update_layout(height=400).add_hline(y=3)
+        """
+        self._catch_up()
+        return self._live.figure
+
+    @property
+    def data(self) -> "pd.DataFrame":
+        """What the plot shows at this moment, as a new table. Its first column is at_ms, in simulated milliseconds.
+
+        A function: a column for each name. "commit_index": server, commit_index. "logs": server, index, term, command, committed.
+        "kv_store": server, key, value. All three: their rows below each other, after a column `part`. What a crashed server does not
+        have is missing.
+        """
+        self._catch_up()
+        with self._drawing:
+            return self._live.table()
+
+    def _catch_up(self) -> None:
+        """Put into the figure what a cell has just done to the run."""
+        self._rejoin()
+        if (player := self._player) is not None:
+            player.guard(player.flush)
+        with self._drawing:
+            if (frame := self._latest_frame) is not None:
+                self._live.update(frame, self._zoom)
+
+    # ---- frames
+
+    def player_of(self, run: Run) -> Player:
+        """That of a lab that shows this run, also as a fork."""
+        return next(iter(players_showing([run])), None) or Player.of(run)
+
+    def follow(self, player: Player) -> Self:
+        super().follow(player)
+        self._following = object()
+        start_pacer(partial(self._tick, self._following))
+        return self
+
+    def release(self) -> None:
+        self._following = None
+        super().release()
+
+    def release_trace(self) -> None:
+        """Keep the figure and its table, but no frame."""
+        self._latest_frame = None
+        self._live.forget()
+
+    def end(self, _reason: str) -> None:
+        """Its lab has closed. The run may go on, in code or in another lab, so `_rejoin` finds its next player."""
+        self._player = None
+
+    def _rejoin(self) -> None:
+        if self._player is not None:
+            return
+        with LIFECYCLE_LOCK:
+            run = self._run()
+            if run is None:
+                self._following = None
+                self.release_trace()
+            elif self._following is not None and self._player is None:
+                super().follow(self.player_of(run))
+
+    def show(self, frame: Frame) -> None:
+        """Keep the frame for the next update."""
+        self._latest_frame, self._is_stale = frame, True
+
+    def beat(self, count: int) -> None:
+        """Also look for changes that the user has made to the figure."""
+        super().beat(count)
+        self._is_stale = True
+
+    def handle_locally(self, command: UiCommand) -> bool:
+        match command:
+            case {"type": "ZoomPlot", "span": [int(from_ms) | float(from_ms), int(to_ms) | float(to_ms)]}:
+                self._zoom = from_ms, to_ms
+            case _:
+                self._zoom = None
+        return True
+
+    def _tick(self, following: object, _woken: bool) -> float | None:
+        self._rejoin()
+        if following is not self._following:
+            return None
+        if self._is_stale and (frame := self._latest_frame) is not None:
+            self._is_stale = False
+            self.state = dict(self.view_state(frame))
+        return INTERVAL_S
+
+    def view_state(self, frame: Frame) -> LivePlotState:
+        with self._drawing:
+            try:
+                problem = self._live.update(frame, self._zoom)
+                figure = self._live.to_json()
+            except Exception as error:  # noqa: BLE001  a cell may change the figure in any way, and at any time
+                figure, problem = self.state.get("figure", "{}"), error_text(error)
+        return {"figure": figure, "moment": _moment_text(frame), "problem": problem}
+
+    def static_svg(self, _view: ClusterView) -> str:
+        return ""  # `plot.figure` at the end of a cell is saved with the notebook
+
+
+def _require_subject(what: object) -> None:
+    if what is None or (isinstance(what, str) and what in get_args(Part)):
+        return
+    example = 'lambda view: {"in flight": len(view.messages)}'
+    if not callable(what):
+        raise ConfigError(f'{short_repr(what)} can\'t be plotted; give "logs", "commit_index", "kv_store", or a function such as {example}')
+    try:
+        signature(what).bind(None)
+    except (TypeError, ValueError):
+        raise ConfigError(f"the function must take one argument, the view of a moment, as in {example}") from None
+
+
+def _moment_text(frame: Frame) -> str:
+    run = f"{frame.run_name}, " if len(frame.lab.branches) > 1 else ""
+    return f"{run}{frame.view.at_ms:,.0f} ms" + (f" of {frame.end_ms:,.0f} ms" if frame.past else "")

@@ -1,0 +1,102 @@
+"""The values of a function of the cluster's view at evenly spaced moments of a run.
+
+The moments are multiples of a power of two. So when the run grows, the earlier moments stay or are thinned out, and their number has a
+bound however long the run is.
+"""
+
+import traceback
+from collections.abc import Callable, Mapping
+from math import ceil, floor, isfinite, log2, nan
+from typing import SupportsFloat, TypeAlias
+
+from msgspec import Struct
+
+from raftcore.trace.trace import Trace
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import short_repr
+from widgets.text.format import clip
+
+Measure: TypeAlias = Callable[[ClusterView], Mapping[str, SupportsFloat | None]]
+Span: TypeAlias = tuple[float, float]
+
+MAX_MOMENTS = 500
+MIN_STEP_MS = 1 / 16
+
+
+class Sample(Struct, frozen=True):
+    """What the function returned at a moment, with NaN for no value; or its error, and no values."""
+
+    at_ms: float
+    values: dict[str, float]
+    error: str = ""
+
+
+class Sampler:
+    """Calls the function, and keeps the samples that it may need again."""
+
+    def __init__(self, measure: Measure) -> None:
+        self._measure = measure
+        self._trace: Trace | None = None
+        self._known: dict[float, Sample] = {}
+
+    def up_to(self, view: ClusterView, trace: Trace, end_ms: float, zoom: Span | None) -> list[Sample]:
+        """The samples of a run that ends at `end_ms`, up to this view of it, which is the last. zoom: a part that gets as many again."""
+        moments = {*spaced(0.0, end_ms), *(spaced(*zoom) if zoom else ())}
+        known = self._known if trace is self._trace else {}
+        known = {at_ms: sample for at_ms, sample in known.items() if at_ms in moments}
+        earlier = sorted(at_ms for at_ms in moments if 0 <= at_ms < view.at_ms)  # at the view's own time more may still happen
+        for at_ms in earlier:
+            if at_ms not in known:
+                known[at_ms] = self._sample(trace.view_at(at_ms))
+        self._trace, self._known = trace, known
+        return [*(known[at_ms] for at_ms in earlier), self._sample(view)]
+
+    def forget(self) -> None:
+        """Keep nothing of the run."""
+        self._trace, self._known = None, {}
+
+    def _sample(self, view: ClusterView) -> Sample:
+        try:
+            return Sample(view.at_ms, _numbers(self._measure(view)))
+        except Exception as error:  # noqa: BLE001  the user's function may raise anything
+            return Sample(view.at_ms, {}, _describe(error))
+
+
+def spaced(from_ms: float, to_ms: float) -> list[float]:
+    """Evenly spaced moments in this span: at most MAX_MOMENTS steps.
+
+    >>> spaced(0, 2_000)[:3], spaced(0, 2_001)[:3], spaced(1_001, 2_000)[:3]
+    ([0.0, 4.0, 8.0], [0.0, 8.0, 16.0], [1002.0, 1004.0, 1006.0])
+    """
+    step_ms = 2.0 ** ceil(log2(max((to_ms - from_ms) / MAX_MOMENTS, MIN_STEP_MS)))
+    return [number * step_ms for number in range(ceil(from_ms / step_ms), floor(to_ms / step_ms) + 1)]
+
+
+def failure_text(samples: list[Sample]) -> str:
+    """The function's latest error, and how often it failed; "" if it never did."""
+    failed = [sample for sample in samples if sample.error]
+    if not failed:
+        return ""
+    often = f"{len(failed):,} of {len(samples):,} moments"
+    return f"Your function failed at {often}, which are left out. At {failed[-1].at_ms:,.0f} ms: {failed[-1].error}"
+
+
+def _numbers(result: object) -> dict[str, float]:
+    if not isinstance(result, Mapping):
+        raise ConfigError(f'it returned {short_repr(result)}; return a dict of names and numbers, such as {{"behind": 3}}')
+    numbers = {}
+    for name, value in result.items():
+        if value is not None and not hasattr(value, "__float__"):
+            raise ConfigError(f"{short_repr(name)} is {short_repr(value)}; give a number, or None for a gap")
+        number = nan if value is None else float(value)
+        numbers[str(name)] = number if isfinite(number) else nan
+    return numbers
+
+
+def _describe(error: Exception) -> str:
+    """The error, and the line of the user's function that caused it."""
+    called = traceback.extract_tb(error.__traceback__)[1:]
+    if not called or called[0].filename == __file__:
+        return clip(str(error))
+    return clip(f"{type(error).__name__}: {error}") + clip(f" (line {called[0].lineno}: {called[0].line})" if called[0].line else "")

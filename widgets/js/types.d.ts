@@ -694,3 +694,10 @@ interface SpaceTimeState {
   messages: SentMessageState[];
   points: EventPointState[];
 }
+
+/** figure: plotly's JSON. moment: the time shown, in words. problem: what went wrong in the user's function, or "". */
+interface LivePlotState {
+  figure: string;
+  moment: string;
+  problem: string;
+}

@@ -1,5 +1,6 @@
 """The plotly figure of a live plot. An update changes only its data, so the styles that the user gave it stay."""
 
+import numpy as np
 import pandas as pd
 import plotly.graph_objects as go
 import plotly.io as pio
@@ -32,7 +33,10 @@ class LiveFigure:
     def __init__(self, what: str | Measure | None) -> None:
         self._panels: list[Panel] = [Lines(what)] if callable(what) else [part() for part in PARTS if what in (None, part.name)]
         self._view = ClusterView(at_ms=0.0, servers={})  # that of the latest update
+        self._latest: dict[str, Props] = {}  # what the latest update gave the layout and each trace
         self.figure: Figure = go.Figure(layout=LAYOUT)
+        if all(isinstance(panel, Lines) for panel in self._panels):
+            self.figure.layout.hovermode = "x unified"  # all values of a moment; it does not suit rows of boxes
         for panel in self._panels:
             x, y = f"x{panel.number}", f"y{panel.number}"
             self.figure.layout[f"xaxis{panel.number}"] = {**panel.xaxis, "anchor": y}
@@ -51,7 +55,7 @@ class LiveFigure:
             layout |= {f"xaxis{panel.number}.{path}": value for path, value in drawing.xaxis.items()}
             layout |= {f"yaxis{panel.number}.{path}": value for path, value in drawing.yaxis.items()}
             traces |= {(f"x{panel.number}", trace.name): trace for trace in drawing.traces}
-        self.figure.plotly_relayout(layout)
+        self.figure.plotly_relayout(self._changes("layout", layout))
         self._put_traces(traces)
         return " ".join(drawing.problem for drawing in drawings if drawing.problem)
 
@@ -91,9 +95,16 @@ class LiveFigure:
         kept = [drawn for drawn in figure.data if drawn.meta in wanted or not str(drawn.meta).startswith(OWN)]
         if len(kept) < len(figure.data):
             figure.data = kept
+            self._latest = {}
         places = {drawn.meta: place for place, drawn in enumerate(kept)}
         for mark, (axis, trace) in wanted.items():
             if mark not in places:
                 places[mark] = len(figure.data)
                 figure.add_trace({**trace.style, "name": trace.name, "meta": mark, "xaxis": axis, "yaxis": axis.replace("x", "y")})
-            figure.plotly_restyle({path: [value] for path, value in trace.values.items()}, places[mark])
+                self._latest[mark] = {}
+            figure.plotly_restyle({path: [value] for path, value in self._changes(mark, trace.data).items()}, places[mark])
+
+    def _changes(self, owner: str, props: Props) -> Props:
+        """What differs from the update before. Plotly takes long to set a property, also to the value that it has."""
+        before, self._latest[owner] = self._latest.get(owner, {}), props
+        return {path: value for path, value in props.items() if isinstance(value, np.ndarray) or value != before.get(path)}

@@ -3,7 +3,7 @@
 import { html, setAttributes } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
 
-const CONFIG = { displaylogo: false, doubleClick: "autosize", showTips: false };
+const CONFIG = { displaylogo: false, doubleClick: "autosize", showTips: false, showSendToCloud: false };
 
 /** Tells the kernel which time the person has zoomed in on, so that it sends more moments of it. @param {any} plot @param {import("../js/runtime.js").Send} send */
 function reportZoom(plot, send) {
@@ -13,6 +13,39 @@ function reportZoom(plot, send) {
   });
 }
 
+/**
+ * Calls `draw` once before the next paint, however often `request` is called: but not out of sight, and not while the person drags.
+ * @param {HTMLElement} plot @param {() => void} draw
+ */
+function scheduleDrawing(plot, draw) {
+  let [isVisible, isDragged, frame] = [false, false, 0];
+  const request = () => {
+    cancelAnimationFrame(frame);
+    if (isVisible && !isDragged) frame = requestAnimationFrame(draw);
+  };
+  const noteDrag = (/** @type {Event} */ event) => {
+    isDragged = event.type === "pointerdown";
+    request();
+  };
+  const sight = new IntersectionObserver((entries) => {
+    isVisible = entries.some((entry) => entry.isIntersecting);
+    request();
+  });
+  const size = new ResizeObserver(request);
+  const listening = new AbortController();
+  sight.observe(plot);
+  size.observe(plot);
+  plot.addEventListener("pointerdown", noteDrag);
+  for (const name of ["pointerup", "pointercancel"]) window.addEventListener(name, noteDrag, { signal: listening.signal });
+  const stop = () => {
+    cancelAnimationFrame(frame);
+    sight.disconnect();
+    size.disconnect();
+    listening.abort();
+  };
+  return { request, stop };
+}
+
 export default defineView("live-plot", (root, send) => {
   const { Plotly } = /** @type {any} */ (window);
   const moment = html("div", { class: "rl-live-plot-moment" });
@@ -20,47 +53,24 @@ export default defineView("live-plot", (root, send) => {
   const problem = html("p", { class: "rl-live-plot-problem", hidden: true });
   root.append(moment, plot, problem);
   let [latest, drawn, drawnWidth] = ["", "", 0];
-  let [isVisible, isDragged, request] = [false, false, 0];
-
-  const draw = () => {
-    request = 0;
+  const drawing = scheduleDrawing(plot, () => {
     const width = plot.clientWidth;
-    if (!latest || !isVisible || isDragged || (latest === drawn && width === drawnWidth)) return;
+    if (!latest || (latest === drawn && width === drawnWidth)) return;
     const { data, layout } = JSON.parse(latest);
     Plotly.react(plot, data, { width, ...layout }, CONFIG);
     if (!drawn) reportZoom(plot, send);
     [drawn, drawnWidth] = [latest, width];
-  };
-  const drawSoon = () => {
-    request ||= requestAnimationFrame(draw);
-  };
-  const setDragged = (/** @type {Event} */ event) => {
-    isDragged = event.type === "pointerdown";
-    drawSoon();
-  };
-  const sight = new IntersectionObserver((entries) => {
-    isVisible = entries.some((entry) => entry.isIntersecting);
-    drawSoon();
   });
-  const size = new ResizeObserver(drawSoon);
-  sight.observe(root);
-  size.observe(root);
-  plot.addEventListener("pointerdown", setDragged);
-  for (const name of ["pointerup", "pointercancel"]) window.addEventListener(name, setDragged);
-
   return {
     /** @param {LivePlotState} state */
     update(state) {
       setAttributes(moment, { text: state.moment });
       setAttributes(problem, { text: state.problem, hidden: !state.problem });
       latest = state.figure;
-      drawSoon();
+      drawing.request();
     },
     stop() {
-      cancelAnimationFrame(request);
-      sight.disconnect();
-      size.disconnect();
-      for (const name of ["pointerup", "pointercancel"]) window.removeEventListener(name, setDragged);
+      drawing.stop();
       Plotly.purge(plot);
     },
   };

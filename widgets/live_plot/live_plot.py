@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 Part: TypeAlias = Literal["logs", "commit_index", "kv_store"]
 
-INTERVAL_S = 0.25
+INTERVAL_S = 0.3
 """From the end of one update to the beginning of the next."""
 
 
@@ -167,7 +167,7 @@ class LivePlot(View):
                 problem = self._live.update(frame, self._zoom)
                 figure = self._live.to_json()
             except Exception as error:  # noqa: BLE001  a cell may change the figure in any way, and at any time
-                figure, problem = self.state.get("figure", "{}"), error_text(error)
+                figure, problem = self.state.get("figure", ""), error_text(error)
         return {"figure": figure, "moment": _moment_text(frame), "problem": problem}
 
     def static_svg(self, _view: ClusterView) -> str:

@@ -14,15 +14,17 @@ from msgspec import Struct
 from msgspec.structs import astuple
 
 from raftcore.trace.view import ClusterView, ServerView
-from widgets.figures.canvas import CLEAR, FAINT, GREY, GRID, ORANGE, TIME_AXIS, Props, plain
+from widgets.figures.canvas import CLEAR, FAINT, GREY, GRID, TIME_AXIS, Props, plain
 from widgets.live_plot import tables
 from widgets.live_plot.samples import Measure, Sample, Sampler, Span, failure_text
-from widgets.palette import server_colour, term_colours
+from widgets.palette import SERVERS, server_colour, term_colours
 from widgets.play.frame import Frame
 from widgets.text.format import clip
 
 ROW_PX = 22
-MAX_LINES = 20
+MAX_LINES = 2 * len(SERVERS)
+"""Each colour is used for a solid line and a dotted one."""
+
 SHADE = "rgba(119, 131, 143, 0.14)"
 STORE_CHARACTERS = 42
 """So many fit into a row of the stores beside a docked lab."""
@@ -42,11 +44,11 @@ ROWS: Props = {"fixedrange": True, "showgrid": False, "zeroline": False, "ticksu
 
 
 class Trace(Struct, frozen=True):
-    """A plotly trace. style: set once, so that the user can change it. values: set with each update, by their paths."""
+    """A plotly trace. style: set once, so that the user can change it. data: set with each update, by paths."""
 
     name: str
     style: Props
-    values: Props
+    data: Props
 
 
 class Drawing(Struct, frozen=True):
@@ -154,8 +156,8 @@ class Stores(Panel):
 
     def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
         view = frame.view
-        rows, keys, latest = list(view.servers), tables.shown_keys(view), tables.most_advanced(view).kv_store
-        width = max(len(keys), 1)
+        rows, keys, ahead = list(view.servers), tables.shown_keys(view), tables.most_advanced(view)
+        width, latest = max(len(keys), 1), ahead.kv_store
         same, other = list[Box](), list[Box]()
         for cell in tables.store_cells(view):
             column, shown = keys.index(cell.key), "–" if cell.value is None else plain(clip(cell.value, STORE_CHARACTERS // width))
@@ -166,13 +168,14 @@ class Stores(Panel):
         notes = [Box(row, 0, width - 1, "empty" if server.alive else "no store while crashed", server.id) for row, server in without]
         traces = [
             _boxes("values", same, {"color": SHADE}),
-            _boxes("values that differ", other, {"color": CLEAR, "line": {"width": 1.5, "color": ORANGE}}),
+            _boxes("values that differ", other, {"color": CLEAR, "line": {"width": 1.5, "color": GREY}}),
             _boxes("store notes", notes, {"color": CLEAR}),
         ]
         labels = [plain(clip(key, STORE_CHARACTERS // width)) for key in keys] or [" "]
         xaxis = {"range": [-0.5, width - 0.5], "tickvals": list(range(width)), "ticktext": labels}
         which = f"{len(keys)} of {len(latest):,} keys" if len(latest) > len(keys) else "value of each key"
-        return Drawing(f"<b>kvStore</b>  {which}; outlined if not the latest", traces, xaxis, _rows(view))
+        outlined = f"; outlined if it differs from {ahead.id}'s" if other else ""
+        return Drawing(f"<b>kvStore</b>  {which}{outlined}", traces, xaxis, _rows(view))
 
     def table(self, view: ClusterView) -> pd.DataFrame:
         return _table(view, tables.store_cells(view), dict.fromkeys(("server", "key", "value"), "string"))
@@ -184,7 +187,7 @@ class Lines(Panel):
     name, number = "lines", ""
     title = ""
     xaxis: Props = {**TIME_AXIS, "nticks": 6, "tickangle": 0, "hoverformat": ",.1f", "spikethickness": 1, "spikecolor": GREY}  # noqa: RUF012
-    yaxis: Props = {**GRID, "rangemode": "tozero", "nticks": 6, "exponentformat": "none", "ticklabelstandoff": 4}  # noqa: RUF012
+    yaxis: Props = {**GRID, "autorangeoptions": {"include": 0}, "nticks": 6, "exponentformat": "none", "ticklabelstandoff": 4}  # noqa: RUF012
 
     def __init__(self, measure: Measure) -> None:
         self._sampler = Sampler(measure)
@@ -195,7 +198,7 @@ class Lines(Panel):
 
     def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
         self._samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, zoom)
-        times, names = np.array([sample.at_ms for sample in self._samples]), self._names()
+        times, names = np.array([sample.at_ms for sample in self._samples], dtype=float), self._names()
         traces = [
             Trace(plain(name), self._style(position, len(names)), {"x": times, "y": np.array(self._column(name))})
             for position, name in enumerate(names[:MAX_LINES])
@@ -212,15 +215,17 @@ class Lines(Panel):
         self._sampler.forget()
 
     def _names(self) -> list[str]:
-        return list(islice(dict.fromkeys(chain.from_iterable(sample.values for sample in self._samples)), MAX_LINES + 1))
+        return list(islice(dict.fromkeys(chain.from_iterable(sample.numbers for sample in self._samples)), MAX_LINES + 1))
 
     def _column(self, name: str) -> list[float]:
-        return [sample.values.get(name, nan) for sample in self._samples]
+        return [sample.numbers.get(name, nan) for sample in self._samples]
 
     def _style(self, position: int, count: int) -> Props:
         """Earlier lines are wider, so that equal ones do not hide each other."""
         width = 1.8 + min(1.2, 5 / count) * max(0, count - 1 - position)
-        return {"type": "scatter", "mode": "lines", "line": {"shape": "hv", "color": server_colour(position), "width": width}}
+        is_dotted, colour = divmod(position, len(SERVERS))
+        line = {"shape": "hv", "color": server_colour(colour), "width": width, "dash": "dot" if is_dotted else "solid"}
+        return {"type": "scatter", "mode": "lines", "line": line}
 
 
 class CommitIndexes(Lines):

@@ -25,10 +25,10 @@ MIN_STEP_MS = 1 / 16
 
 
 class Sample(Struct, frozen=True):
-    """What the function returned at a moment, with NaN for no value; or its error, and no values."""
+    """What the function returned at a moment, with NaN for no value; or its error, and no numbers."""
 
     at_ms: float
-    values: dict[str, float]
+    numbers: dict[str, float]
     error: str = ""
 
 
@@ -99,4 +99,5 @@ def _describe(error: Exception) -> str:
     called = traceback.extract_tb(error.__traceback__)[1:]
     if not called or called[0].filename == __file__:
         return clip(str(error))
-    return clip(f"{type(error).__name__}: {error}") + clip(f" (line {called[0].lineno}: {called[0].line})" if called[0].line else "")
+    place = [it for it in called if it.filename == called[0].filename][-1]
+    return clip(f"{type(error).__name__}: {error}") + (f", in line {place.lineno}: {clip(place.line)}" if place.line else "")

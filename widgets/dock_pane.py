@@ -3,6 +3,9 @@
 The package sidecar opens it. Other front ends have no such pane, and show nothing.
 """
 
+import os
+from pathlib import Path
+
 from IPython.core.getipython import get_ipython
 from ipywidgets import DOMWidget
 from sidecar import Sidecar
@@ -48,7 +51,7 @@ class DockPane:
         self._sidecar = self._shown = None
 
     def _open(self) -> None:
-        self._sidecar = Sidecar(title="Raft lab", anchor="split-right")
+        self._sidecar = Sidecar(title=_title(), anchor="split-right")
         shell = get_ipython()
         if shell is not None:
             shell.events.register("post_run_cell", self._close_after_widget)
@@ -57,6 +60,12 @@ class DockPane:
         """A cell that runs again ends its old lab first, and mostly shows a new one in the same pane."""
         if self._shown is not None and self._shown.comm is None:
             self.close()
+
+
+def _title() -> str:
+    """With the name of the kernel's notebook, since a pane stays open beside other notebooks."""
+    notebook = Path(os.environ.get("JPY_SESSION_NAME", ""))
+    return f"Raft lab: {notebook.stem}" if notebook.suffix == ".ipynb" else "Raft lab"
 
 
 dock_pane = DockPane()

@@ -59,6 +59,17 @@ def test_after_a_kernel_restart_the_picture_stays_until_a_new_lab_takes_its_plac
     browser_errors[:] = [error for error in browser_errors if "Canceled future" not in error]  # JupyterLab's requests during a restart
 
 
+def test_after_a_kernel_restart_only_one_of_the_views_in_sight_says_so(notebook: Page, browser_errors: list[str]):
+    opened(notebook, DOCKED, "from widgets import LogGrid\nLogGrid(lab.cluster)", "LogGrid(lab.cluster)")
+    expect(notebook.locator(".jp-Notebook .rl-view")).to_have_count(2, timeout=LIMIT_MS)
+    notebook.evaluate(f"() => {NOTEBOOK}.sessionContext.session.kernel.restart()")
+    expect(notebook.locator(".jp-Notebook .rl-stopped")).to_have_count(2, timeout=LIMIT_MS)
+    expect(notebook.get_by_text("The kernel stopped.").locator("visible=true")).to_have_count(1, timeout=LIMIT_MS)
+    notebook.wait_for_function(CONNECTED, timeout=LIMIT_MS)
+    opened(notebook, DOCKED)  # the new kernel can close this pane, but not the old one
+    browser_errors[:] = [error for error in browser_errors if "Canceled future" not in error]  # JupyterLab's requests during a restart
+
+
 def test_a_stopped_kernel_is_reported(notebook: Page):
     lab = opened(notebook, LAB)
     lab.evaluate(f"() => {NOTEBOOK}.sessionContext.shutdown()")

@@ -83,6 +83,19 @@ export function shareInLab(node, name, detail) {
 
 // ---- views
 
+/** Whether a person sees this sentence of an overlay: it is neither hidden nor scrolled away. @param {Element} text */
+function isInSight(text) {
+  const { x, y, width, height } = text.getBoundingClientRect();
+  return width > 0 && document.elementFromPoint(x + width / 2, y + height / 2)?.closest(".rl-overlay") === text.parentElement;
+}
+
+/** Whether a later view in sight says the same, as all do when their kernel has stopped. @param {Element} text */
+function isRepeated(text) {
+  if (!isInSight(text)) return false;
+  const all = [...document.querySelectorAll(".rl-stopped > .rl-overlay span")];
+  return all.slice(all.indexOf(text) + 1).some((other) => other.textContent === text.textContent && isInSight(other));
+}
+
 /**
  * Covers a view when its lab has ended, with the reason, or when the kernel has stopped, which only its missing heartbeat shows.
  * @param {Model} model @param {Model} heartbeat @param {HTMLElement} root
@@ -91,19 +104,26 @@ function watchKernel(model, heartbeat, root) {
   const text = html("span");
   root.append(html("div", { class: "rl-overlay", role: "status" }, text));
   let missed = 0; // checks without a heartbeat; not the time, since a busy browser handles both late
-  const show = (/** @type {string} */ reason) => {
+  let isDisconnected = false;
+  const show = () => {
+    const silence = missed > MAX_MISSED_HEARTBEATS ? LAB.kernelSilent : "";
+    const reason = model.get("ended") || (isDisconnected ? LAB.kernelStopped : silence);
     root.classList.toggle("rl-stopped", reason !== "");
     setAttributes(text, { text: reason });
+    text.style.visibility = reason && isRepeated(text) ? "hidden" : "";
   };
   const onHeartbeat = () => {
-    missed = 0;
-    show(model.get("ended"));
+    [missed, isDisconnected] = [0, false];
+    show();
   };
   const check = () => {
     missed = document.hidden ? 0 : missed + 1;
-    if (missed > MAX_MISSED_HEARTBEATS) show(model.get("ended") || LAB.kernelSilent);
+    if (missed > MAX_MISSED_HEARTBEATS || root.classList.contains("rl-stopped")) show();
   };
-  const onDisconnect = () => show(model.get("ended") || LAB.kernelStopped);
+  const onDisconnect = () => {
+    isDisconnected = true;
+    show();
+  };
   heartbeat.on("change:second", onHeartbeat);
   heartbeat.on("comm_live_update", onDisconnect);
   model.on("change:ended", onHeartbeat);

@@ -1,8 +1,8 @@
 """A lab in a real JupyterLab: how soon it appears, how smoothly it moves, how fast it reacts, and what it costs.
 
 Two labs are measured in the browser of the tests: five servers with 5 commands per second, and nine servers over bad links, with about
-130 messages in flight. The frame rate is compared with that of the notebook without a lab, and the growth of the browser's heap with that
-of a cell that shows one slider.
+130 messages in flight. The first is also measured beside a LivePlot. The frame rate is compared with that of the notebook without a lab,
+and the growth of the browser's heap with that of a cell that shows one slider.
 
 python -m bench.live_lab MINUTES: play for so long, and print how much memory the browser and the kernel use.
 """
@@ -20,7 +20,7 @@ from bench.measurement import Measurement, at_most
 sys.path.append(str(Path(__file__).parents[1] / "tests"))
 
 from browser.jupyter_server import FLAGS, WINDOW, find_browser, run_jupyter
-from browser.notebook_page import open_notebook, put, run_all, write_notebook
+from browser.notebook_page import LIMIT_MS, open_notebook, put, run_all, write_notebook
 from playwright.sync_api import Page, sync_playwright
 
 SETTLE_S, SPAN_S = 5.0, 15.0
@@ -28,7 +28,7 @@ CLICKS = 40
 PEAK_MEMORY_KB = "__import__('resource').getrusage(0).ru_maxrss"
 RERUNS = 20
 
-IMPORTS = "import threading, time\nfrom raftcore import Cluster\nfrom widgets import Lab"
+IMPORTS = "import threading, time\nfrom raftcore import Cluster\nfrom widgets import Lab, LivePlot"
 LAB = "cluster = Cluster(size=5, seed=7)\nlab = Lab(cluster)\nlab"
 SLIDER = "import ipywidgets\nipywidgets.IntSlider()"
 LOAD = """
@@ -179,6 +179,17 @@ def quiet_measurements(page: Page, empty: float) -> list[Measurement]:
     ]
 
 
+def plot_measurements(page: Page, empty: float) -> list[Measurement]:
+    """Five servers in a docked lab, beside a LivePlot."""
+    put(page, f"{LAB}.dock()", "LivePlot(cluster)")
+    page.locator(".rl-live-plot .scatterlayer .trace").first.wait_for(state="attached", timeout=LIMIT_MS)
+    page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")
+    time.sleep(SETTLE_S)
+    frames, playing = page.evaluate(FRAMES, 5_000), kernel_share(page)
+    page.evaluate(EVALUATE, "globals().update(loading=False)")
+    return [frame_rate("5 servers and a LivePlot", frames, empty, 45), at_most("kernel with a LivePlot", playing, 0.15, "{:.1%} of a core")]
+
+
 def chaos_measurements(page: Page, empty: float) -> list[Measurement]:
     """Nine servers over bad links."""
     put(page, CHAOS)
@@ -197,6 +208,7 @@ def measurements() -> list[Measurement]:
         empty = page.evaluate(FRAMES, 3_000)
         figures = [*quiet_measurements(page, empty), *chaos_measurements(page, empty)]
         slider, growth = reruns_growth(page, SLIDER), reruns_growth(page, LAB)
+        figures += plot_measurements(page, empty)  # last, since plotly.js stays in the browser's heap
     name, theirs = f"browser's heap, {RERUNS} re-runs", f"{slider:+.0%} with one slider"
     return [*figures, Measurement(name, f"{growth:+.0%}", theirs, (1 + growth) / (1 + slider), "< 10 %", growth < 0.1)]
 

@@ -14,7 +14,7 @@ from raftcore import Cluster, diff
 from raftcore.checks.linearizability import KEY_VALUE
 from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.recording import Recording
-from widgets import CommandBar, EventFeed, KvTable, Lab, LogGrid, ModelExplorer, Replay, Ring, StatusLine, Timeline, TransportBar
+from widgets import CommandBar, EventFeed, KvTable, Lab, LivePlot, LogGrid, ModelExplorer, Replay, Ring, StatusLine, Timeline, TransportBar
 from widgets import figures as fig
 from widgets.play.commands import ClusterCommand, PlayerCommand
 from widgets.play.player import Player
@@ -26,6 +26,8 @@ SCREENS: tuple[Callable[[Any], Any], ...] = (
     EventFeed,
     KvTable,
     Lab,
+    LivePlot,
+    lambda what: LivePlot(_run(), what),
     LogGrid,
     TransportBar,
     Replay,

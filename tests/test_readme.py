@@ -61,7 +61,7 @@ def test_data_page_examples_run(tmp_path, monkeypatch):
     names: dict[str, object] = {}
     for example in examples(page):
         exec(example, names)
-    assert names["run"].now_ms == 2_000
+    assert names["run"].now_ms == names["plot"].data["at_ms"].max() == 2_000
     assert SHIVIZ_PARSER in page
 
 

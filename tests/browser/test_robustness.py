@@ -74,7 +74,7 @@ def test_a_stopped_kernel_is_reported(notebook: Page):
     lab = opened(notebook, LAB)
     lab.evaluate(f"() => {NOTEBOOK}.sessionContext.shutdown()")
     expect(lab.locator(".rl-ring > .rl-overlay")).to_contain_text("The kernel does not answer.", timeout=LIMIT_MS)
-    expect(lab.locator(".rl-timeline [data-title]").first).to_be_visible()  # the last state stays
+    expect(lab.locator(".rl-ring [data-server=S1]")).to_be_visible()  # the last state stays
     lab.evaluate(f"() => {NOTEBOOK}.sessionContext.startKernel()")
     lab.wait_for_function(CONNECTED, timeout=LIMIT_MS)
 

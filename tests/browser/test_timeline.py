@@ -1,4 +1,4 @@
-"""The timeline of a lab in a real JupyterLab: a click goes to its moment, zoom and pan stay, and a button opens a plotly figure."""
+"""The timeline of a lab in a real JupyterLab: a click goes to its moment, zoom and pan stay, and a button opens a live plot."""
 
 from playwright.sync_api import Locator, Page, expect
 
@@ -58,6 +58,6 @@ def test_a_click_goes_to_its_moment_and_a_chosen_window_stays_while_time_passes(
     wait_until(lab, lambda: first_tick(lab) == "0 ms")
 
     button(lab, "pause").click()
-    assert lab.locator(".jp-RenderedPlotly").count() == 0
+    assert lab.locator(".rl-live-plot").count() == 0
     button(lab, "figure").click()
-    expect(lab.locator(".jp-RenderedPlotly")).to_contain_text("leader · term 1", timeout=3 * LIMIT_MS)
+    expect(lab.locator(".rl-live-plot")).to_contain_text("Commit index", timeout=3 * LIMIT_MS)

@@ -54,7 +54,7 @@ def test_a_timeline_alone_follows_its_run_and_goes_to_a_moment():
     timeline.close()
 
 
-def test_the_whole_run_is_shown_as_a_figure_on_request():
+def test_a_live_plot_is_shown_on_request_and_closes_with_the_timeline():
     cluster = Cluster(size=3, seed=1)
     cluster.run_for(1_000)
     timeline = Timeline(cluster)
@@ -62,5 +62,7 @@ def test_the_whole_run_is_shown_as_a_figure_on_request():
     timeline._figure = SimpleNamespace(update=lambda bundle, **_: shown.append(bundle))
     timeline._on_message(timeline, {"type": "OpenFigure"}, [])
     assert len(shown) == 2  # a sentence, while plotly is loaded
+    assert shown[1] == timeline._plot.output_data()
     assert timeline._player.notice == ""
     timeline.close()
+    assert timeline._plot.comm is None

@@ -26,7 +26,7 @@ MAX_LINES = 2 * len(SERVERS)
 """Each colour is used for a solid line and a dotted one."""
 
 SHADE = "rgba(119, 131, 143, 0.14)"
-STORE_CHARACTERS = 42
+STORE_CHARACTERS = 48
 """So many fit into a row of the stores beside a docked lab."""
 
 BOX: Props = {

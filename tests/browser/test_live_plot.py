@@ -1,0 +1,41 @@
+"""A live plot beside a docked lab in a real JupyterLab."""
+
+from playwright.sync_api import Locator, Page, expect
+
+from browser.lab_page import LIMIT_MS, button, opened, wait_until
+from browser.notebook_page import DARK, run_all, use_theme
+
+DOCKED = """from raftcore import Cluster
+from widgets import Lab, LivePlot
+cluster = Cluster(size=3, seed=1)
+cluster.run_for(2_000)
+lab = Lab(cluster, playing=False).dock()"""
+
+
+def time_shown(plot: Locator) -> list[float]:
+    return list(plot.get_by_role("figure").evaluate("(figure) => figure.layout.xaxis.range"))
+
+
+def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page):
+    page = opened(notebook, DOCKED, "LivePlot(cluster)")
+    plot = page.locator(".rl-live-plot")
+    expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
+    plot.locator(".barlayer .point").first.hover(force=True)
+    expect(plot.locator(".hoverlayer")).to_contain_text("S1, index 1, term 1", timeout=LIMIT_MS)
+
+    area = plot.locator(".xy > .nsewdrag").bounding_box()
+    page.mouse.move(area["x"] + 50, area["y"] + 50)
+    page.mouse.down()
+    page.mouse.move(area["x"] + 150, area["y"] + 50, steps=5)
+    page.mouse.up()
+    wait_until(page, lambda: time_shown(plot)[1] < 1_500)
+    zoomed = time_shown(plot)
+    button(page, "play").click()
+    wait_until(page, lambda: plot.get_by_role("figure").evaluate("(figure) => figure._fullData.at(-1).x.at(-1)") > 2_020)
+    assert time_shown(plot) == zoomed
+
+    use_theme(page, DARK)
+    expect(plot.locator(".xtick text").first).to_have_css("fill", "rgb(255, 255, 255)")
+    run_all(page)
+    expect(plot).to_have_count(1, timeout=LIMIT_MS)
+    expect(plot).to_contain_text("Commit index", timeout=LIMIT_MS)

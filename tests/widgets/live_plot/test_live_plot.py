@@ -1,0 +1,192 @@
+"""A live plot shows the moment of its run that a lab shows, at a bounded cost, and says nothing false about a crashed server."""
+
+import json
+from collections.abc import Iterator
+
+import pytest
+from helpers.waiting import wait_until
+
+from raftcore import Cluster
+from raftcore.vocabulary.errors import ConfigError
+from widgets import Lab, LivePlot, cell_outputs
+from widgets.live_plot import live_plot
+from widgets.live_plot.samples import MAX_MOMENTS
+from widgets.live_plot.tables import COLUMNS, KEYS
+from widgets.play.player import _players
+
+
+@pytest.fixture
+def cluster() -> Iterator[Cluster]:
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_for(1_000)
+    write(cluster, "x", "1")
+    yield cluster
+    for output in cell_outputs.all_outputs():
+        output.close()
+
+
+def write(cluster: Cluster, key: str, value: str) -> None:
+    cluster.submit("C1", f"SET {key} {value}")
+    cluster.run_for(300)
+
+
+def follower(cluster: Cluster) -> str:
+    return next(name for name in cluster.view.servers if name != cluster.view.leader)
+
+
+def sent(plot: LivePlot) -> dict:
+    wait_until(lambda: plot.state)
+    return json.loads(plot.state["figure"])
+
+
+def test_by_default_it_shows_logs_stores_and_commit_indexes_and_follows_a_cell(cluster: Cluster):
+    plot = LivePlot(cluster)
+    write(cluster, "x", "2")
+    parts = dict(list(plot.data.groupby("part")))
+    assert list(parts["kv_store"]["value"]) == ["2"] * 3
+    assert list(parts["logs"]["command"])[-1] == "x=2"
+    assert parts["commit_index"]["commit_index"].max() == cluster.view.servers["S1"].commit_index
+    wait_until(lambda: plot.state.get("moment") == "1,600 ms")
+
+
+def test_a_crashed_server_has_no_commit_index_and_no_store(cluster: Cluster):
+    crashed = follower(cluster)
+    cluster.crash(crashed)
+    cluster.run_for(100)
+    commits = LivePlot(cluster, "commit_index").data.query("server == @crashed")
+    assert list(commits["commit_index"].isna()) == list(commits["at_ms"] >= 1_300)
+    assert crashed not in set(LivePlot(cluster, "kv_store").data["server"])
+    logs = LivePlot(cluster, "logs").data
+    assert list(logs["committed"].isna()) == list(logs["server"] == crashed)
+
+
+def test_an_uncommitted_entry_is_not_filled(cluster: Cluster):
+    leader = cluster.view.leader
+    for other in set(cluster.view.servers) - {leader}:
+        cluster.crash(other)
+    cluster.submit("C1", "SET x 2")
+    cluster.run_for(50)
+    traces = {trace.name: trace for trace in LivePlot(cluster, "logs").figure.data}
+    (hover,) = traces["not known to be committed"].hovertext
+    assert "x=2" in hover
+    assert traces["not known to be committed"].marker.color == "rgba(0, 0, 0, 0)"
+    assert not any("x=2" in text for text in traces["committed"].hovertext)
+
+
+def test_a_snapshot_and_a_log_that_ends_before_the_columns_are_named(cluster: Cluster):
+    cluster.isolate(follower(cluster))
+    for number in range(COLUMNS + 2):
+        write(cluster, f"k{number:02}", "1")
+    cluster.take_snapshot(cluster.view.leader)
+    cluster.run_for(100)
+    plot = LivePlot(cluster)
+    (notes,) = plot.figure.select_traces({"name": "log notes"})
+    assert sorted(notes.text) == ["snapshot", "← ends at index 3"]
+    assert plot.data["key"].nunique() == KEYS
+
+
+def test_it_follows_the_scrubber_and_a_fork_of_a_lab(cluster: Cluster):
+    with Lab(cluster, playing=False) as lab:
+        plot = LivePlot(cluster, "commit_index")
+        lab.show(cluster, 700, playing=False)
+        assert plot.data["at_ms"].max() == 700
+        fork = cluster.fork(at_ms=100)
+        lab.show(fork, 100, playing=False)
+        assert plot.data["commit_index"].max() == 0
+        of_fork = LivePlot(fork, "commit_index")
+        lab.show(fork, 50, playing=False)
+        assert of_fork.data["at_ms"].max() == 50
+
+
+def test_it_goes_on_when_its_lab_closes(cluster: Cluster):
+    with Lab(cluster, playing=False):
+        plot = LivePlot(cluster, "commit_index")
+    cluster.run_for(700)
+    wait_until(lambda: plot.state.get("moment") == "2,000 ms")
+    with Lab(cluster, playing=False) as lab:
+        lab.show(cluster, 700, playing=False)
+        assert plot.data["at_ms"].max() == 700
+
+
+def test_a_function_is_called_for_a_bounded_number_of_moments_and_once_for_each(cluster: Cluster):
+    cluster.run_for(60_000)
+    called = []
+    plot = LivePlot(cluster, lambda view: called.append(view.at_ms) or {"time": view.at_ms, "gap": None})
+    cluster.run_for(1_000)
+    data = plot.data
+    assert list(data["time"]) == list(data["at_ms"])
+    assert data["gap"].isna().all()
+    earlier = [at_ms for at_ms in called if at_ms < 61_300]
+    assert MAX_MOMENTS / 2 <= len(earlier) == len(set(earlier)) <= MAX_MOMENTS
+
+
+def test_zooming_in_adds_moments(cluster: Cluster):
+    plot = LivePlot(cluster, lambda _: {"one": 1})
+    before = len(plot.data)
+    plot._on_message(plot, {"type": "ZoomPlot", "span": [100, 110.5]}, [])
+    assert plot.data["at_ms"].between(100, 110.5).sum() > 100
+    plot._on_message(plot, {"type": "ZoomPlot", "span": None}, [])
+    assert len(plot.data) == before
+
+
+def test_frames_are_sent_only_by_its_pacer_and_only_the_latest(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+    ticks, states = [], []
+    monkeypatch.setattr(live_plot, "start_pacer", ticks.append)
+    plot = LivePlot(cluster, "commit_index")
+    plot.observe(lambda change: states.append(change.new["moment"]), "state")
+    for _ in range(5):
+        cluster.run_for(100)
+        plot._player.publish()
+    assert ticks[0](False) >= 1 / 4
+    assert states == ["1,800 ms"]
+    plot.close()
+    assert ticks[0](False) is None
+
+
+@pytest.mark.parametrize(
+    "function, said",
+    [
+        (lambda view: {"term": view.servers[view.leader].current_term}, "KeyError: None, in line"),
+        (lambda _: 3, "it returned 3; return a dict"),
+        (lambda _: {"leader": "S1"}, "'leader' is 'S1'; give a number"),
+        (lambda view: {f"at {view.at_ms}": 1}, "more than 18 names"),
+    ],
+)
+def test_a_mistake_in_the_function_is_shown_in_place_and_the_lab_goes_on(cluster: Cluster, function, said: str):
+    with Lab(cluster) as lab:
+        plot = LivePlot(cluster, function)
+        wait_until(lambda: said in plot.state.get("problem", "") and cluster.now_ms > 1_310)
+        assert lab.playing
+        assert lab.notice == ""
+
+
+def test_styles_and_traces_of_the_user_are_sent_and_stay(cluster: Cluster):
+    plot = LivePlot(cluster, "commit_index")
+    sent(plot)
+    plot.figure.update_layout(height=333).update_traces(line_width=9).add_scatter(x=[0], y=[1], name="mine")
+    wait_until(lambda: len(sent(plot)["data"]) == 4)
+    write(cluster, "x", "2")
+    wait_until(lambda: plot.state["moment"] == "1,600 ms")
+    assert (sent(plot)["layout"]["height"], sent(plot)["data"][0]["line"]["width"], sent(plot)["data"][3]["name"]) == (333, 9, "mine")
+
+
+def test_running_its_cell_again_leaves_one_plot(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(cell_outputs, "has_kernel", lambda: True)
+    plots = []
+    for execution in ("first", "second"):
+        monkeypatch.setattr(cell_outputs, "current_execution", lambda execution=execution: ("cell", execution))
+        plots.append(LivePlot(cluster))
+    assert [plot.comm is None for plot in plots] == [True, False]
+    assert plots[0].code is plots[1].code
+    assert plots[0].data.equals(plots[1].data)
+    plots[1].close()
+    assert cluster not in _players
+
+
+@pytest.mark.parametrize("what, said", [("log", 'give "logs", "commit_index"'), (["logs"], "can't be plotted"), (dict, "one argument")])
+def test_other_arguments_are_refused(cluster: Cluster, what: object, said: str):
+    with pytest.raises(ConfigError, match=said):
+        LivePlot(cluster, what)
+    with pytest.raises(ConfigError, match="is not a run"):
+        LivePlot(what)
+    assert cluster not in _players

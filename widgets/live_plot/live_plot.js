@@ -1,9 +1,19 @@
-// A live plotly figure. It draws only the latest update, so none is ever queued. The kernel puts plotly.js before this script.
+// A live plotly figure. It draws only the latest update, so none is ever queued.
 
 import { html, setAttributes } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
 
 const CONFIG = { displaylogo: false, doubleClick: "autosize", showTips: false, showSendToCloud: false };
+
+const page = /** @type {any} */ (window);
+/** @type {Promise<unknown> | undefined} */
+let loading;
+
+/** The kernel puts plotly.js before this script as a text: as code, it may take longer than the two seconds that anywidget waits for a script. */
+function loadPlotly() {
+  loading ??= import(URL.createObjectURL(new Blob([page.rlPlotlySource], { type: "text/javascript" })));
+  return loading;
+}
 
 /** Tells the kernel which time the person has zoomed in on, so that it sends more moments of it. @param {any} plot @param {import("../js/runtime.js").Send} send */
 function reportZoom(plot, send) {
@@ -38,6 +48,7 @@ function scheduleDrawing(plot, draw) {
   plot.addEventListener("pointerdown", noteDrag);
   for (const name of ["pointerup", "pointercancel"]) window.addEventListener(name, noteDrag, { signal: listening.signal });
   const stop = () => {
+    isVisible = false;
     cancelAnimationFrame(frame);
     sight.disconnect();
     size.disconnect();
@@ -47,7 +58,6 @@ function scheduleDrawing(plot, draw) {
 }
 
 export default defineView("live-plot", (root, send) => {
-  const { Plotly } = /** @type {any} */ (window);
   const moment = html("div", { class: "rl-live-plot-moment" });
   const plot = html("div", { role: "figure", "aria-label": "live plot" });
   const problem = html("p", { class: "rl-live-plot-problem", hidden: true });
@@ -55,12 +65,13 @@ export default defineView("live-plot", (root, send) => {
   let [latest, drawn, drawnWidth] = ["", "", 0];
   const drawing = scheduleDrawing(plot, () => {
     const width = plot.clientWidth;
-    if (!latest || (latest === drawn && width === drawnWidth)) return;
+    if (!page.Plotly || !latest || (latest === drawn && width === drawnWidth)) return;
     const { data, layout } = JSON.parse(latest);
-    Plotly.react(plot, data, { width, ...layout }, CONFIG);
+    page.Plotly.react(plot, data, { width, ...layout }, CONFIG);
     if (!drawn) reportZoom(plot, send);
     [drawn, drawnWidth] = [latest, width];
   });
+  loadPlotly().then(drawing.request);
   return {
     /** @param {LivePlotState} state */
     update(state) {
@@ -71,7 +82,7 @@ export default defineView("live-plot", (root, send) => {
     },
     stop() {
       drawing.stop();
-      Plotly.purge(plot);
+      page.Plotly?.purge(plot);
     },
   };
 });

@@ -6,6 +6,7 @@ queues the updates that it can't draw in time. Here all plots share one plotly.j
 A plot has a pacer of its own, so neither plotly nor the user's function delays the lab.
 """
 
+import json
 from functools import partial
 from inspect import signature
 from threading import RLock
@@ -60,7 +61,7 @@ class LivePlot(View):
 
             from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
         if "_esm" not in vars(LivePlot):
-            LivePlot._esm = f"{get_plotlyjs()};\n{read_assets('js/dist/live_plot.js')}"
+            LivePlot._esm = f"window.rlPlotlySource = {json.dumps(get_plotlyjs())};\n{read_assets('js/dist/live_plot.js')}"
         self._live = LiveFigure(what)
         self._drawing = RLock()  # held while the figure changes; the player never waits for it
         self._zoom: Span | None = None

@@ -4,7 +4,7 @@
 
 const OPENED = "raft-lab-pane-opened";
 
-/** As in dock_pane.py. Other widgets may have panes too. */
+/** How its title begins, as in dock_pane.py. Other widgets may have panes too. */
 const TITLE = "Raft lab";
 
 /**
@@ -35,6 +35,6 @@ export function keepOnePane(model, root) {
 async function closePanes(model, isOld) {
   const models = await Promise.allSettled(Object.values(model.widget_manager?._models ?? {}));
   for (const { value } of /** @type {any[]} */ (models)) {
-    if (value?.get("_model_name") === "SidecarModel" && value.get("title") === TITLE && isOld(value)) value.close(true);
+    if (value?.get("_model_name") === "SidecarModel" && value.get("title").startsWith(TITLE) && isOld(value)) value.close(true);
   }
 }

@@ -49,7 +49,7 @@ class LiveFigure:
         servers = len(frame.view.servers)
         layout = self._arrange(servers) if servers != len(self._view.servers) else {}
         self._view = frame.view
-        traces = {}
+        traces: dict[tuple[str, str], Trace] = {}
         for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
             layout[f"annotations[{place}].text"] = drawing.title
             layout |= {f"xaxis{panel.number}.{path}": value for path, value in drawing.xaxis.items()}

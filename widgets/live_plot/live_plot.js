@@ -9,10 +9,12 @@ const page = /** @type {any} */ (window);
 /** @type {Promise<unknown> | undefined} */
 let loading;
 
-/** The kernel puts plotly.js before this script as a text: as code, it may take longer than the two seconds that anywidget waits for a script. */
-function loadPlotly() {
-  loading ??= import(URL.createObjectURL(new Blob([page.rlPlotlySource], { type: "text/javascript" })));
-  return loading;
+/** The kernel puts plotly.js before this script, packed: as code, it may take longer than the two seconds that anywidget waits for a script. */
+async function loadPlotly() {
+  const packed = await fetch(`data:application/gzip;base64,${page.rlPackedPlotly}`).then((answer) => answer.blob());
+  const unpacked = packed.stream().pipeThrough(new DecompressionStream("gzip"));
+  const script = await new Response(unpacked, { headers: { "Content-Type": "text/javascript" } }).blob();
+  await import(URL.createObjectURL(script));
 }
 
 /** Tells the kernel which time the person has zoomed in on, so that it sends more moments of it. @param {any} plot @param {import("../js/runtime.js").Send} send */
@@ -71,7 +73,8 @@ export default defineView("live-plot", (root, send) => {
     if (!drawn) reportZoom(plot, send);
     [drawn, drawnWidth] = [latest, width];
   });
-  loadPlotly().then(drawing.request);
+  loading ??= loadPlotly();
+  loading.then(drawing.request);
   return {
     /** @param {LivePlotState} state */
     update(state) {

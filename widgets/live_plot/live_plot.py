@@ -6,7 +6,6 @@ queues the updates that it can't draw in time. Here all plots share one plotly.j
 A plot has a pacer of its own, so neither plotly nor the user's function delays the lab.
 """
 
-import json
 from functools import partial
 from inspect import signature
 from threading import RLock
@@ -57,11 +56,10 @@ class LivePlot(View):
         require_run(run)
         _require_subject(what)
         with Uninterrupted(patience_s=IMPORTS_S):  # plotly and pandas take seconds to load, and a lab does not need them
-            from plotly.offline import get_plotlyjs  # noqa: PLC0415
-
+            from widgets.figures.html_renderer import packed_plotly  # noqa: PLC0415
             from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
         if "_esm" not in vars(LivePlot):
-            LivePlot._esm = f"window.rlPlotlySource = {json.dumps(get_plotlyjs())};\n{read_assets('js/dist/live_plot.js')}"
+            LivePlot._esm = f"window.rlPackedPlotly = '{packed_plotly()}';\n{read_assets('js/dist/live_plot.js')}"
         self._live = LiveFigure(what)
         self._drawing = RLock()  # held while the figure changes; the player never waits for it
         self._zoom: Span | None = None

@@ -5,6 +5,9 @@ import { defineView } from "../js/runtime.js";
 
 const CONFIG = { displaylogo: false, doubleClick: "autosize", showTips: false, showSendToCloud: false };
 
+/** After each drawing the plot rests so many times as long as that took, which leaves most of the browser's time to the lab. */
+const REST_FACTOR = 6;
+
 const page = /** @type {any} */ (window);
 /** @type {Promise<unknown> | undefined} */
 let loading;
@@ -26,14 +29,19 @@ function reportZoom(plot, send) {
 }
 
 /**
- * Calls `draw` once before the next paint, however often `request` is called: but not out of sight, and not while the person drags.
+ * Calls `draw` once after its rest, however often `request` is called: but not out of sight, and not while the person drags.
  * @param {HTMLElement} plot @param {() => void} draw
  */
 function scheduleDrawing(plot, draw) {
-  let [isVisible, isDragged, frame] = [false, false, 0];
+  let [isVisible, isDragged, timer, restedAt] = [false, false, 0, 0];
+  const drawAndRest = () => {
+    const began = performance.now();
+    draw();
+    restedAt = performance.now() + REST_FACTOR * (performance.now() - began);
+  };
   const request = () => {
-    cancelAnimationFrame(frame);
-    if (isVisible && !isDragged) frame = requestAnimationFrame(draw);
+    clearTimeout(timer);
+    if (isVisible && !isDragged) timer = window.setTimeout(drawAndRest, restedAt - performance.now());
   };
   const noteDrag = (/** @type {Event} */ event) => {
     isDragged = event.type === "pointerdown";
@@ -51,7 +59,7 @@ function scheduleDrawing(plot, draw) {
   for (const name of ["pointerup", "pointercancel"]) window.addEventListener(name, noteDrag, { signal: listening.signal });
   const stop = () => {
     isVisible = false;
-    cancelAnimationFrame(frame);
+    clearTimeout(timer);
     sight.disconnect();
     size.disconnect();
     listening.abort();

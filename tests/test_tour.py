@@ -87,6 +87,13 @@ def two_servers_lead_one_term(cluster: Cluster, _: Names) -> None:
     assert {"Vote Once", "Election Safety"} <= {violation.property for violation in cluster.violations}
 
 
+def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Names) -> None:
+    cluster.client("C1").set("x", "1")
+    assert names["behind"](cluster.view)["S4"] >= 1
+    cluster.restart("S4")
+    cluster.run_until(lambda view: not any(names["behind"](view).values()), limit_ms=500)
+
+
 def votes_are_printed(cluster: Cluster, names: Names) -> None:
     elections = cluster.recording.elections
     printed = names["printed"].splitlines()
@@ -102,6 +109,7 @@ CLAIMS: list[Callable[[Cluster, Names], None]] = [
     only_the_majority_commits,
     another_server_wins_in_the_fork,
     two_servers_lead_one_term,
+    the_crashed_server_falls_behind_and_catches_up,
     votes_are_printed,
 ]
 

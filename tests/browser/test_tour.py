@@ -7,7 +7,7 @@ from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, leader, opened, server
 
-_, _, CRASH, SPLIT, _, BROKEN_RULE, _ = code_cells("00_tour.ipynb")
+_, _, CRASH, SPLIT, _, BROKEN_RULE, *_ = code_cells("00_tour.ipynb")
 
 
 def click(page: Page, name: str) -> None:

@@ -84,9 +84,20 @@ def vote_arrives(scene: Scene, voter: str, what: str, name: str, count: str) -> 
     )
 
 
-def commits(scene: Scene, name: str, count: str, last: str) -> bool:
+def has_committed(scene: Scene, name: str, last: str, applies: str | None) -> bool:
+    server = scene.after.servers[name]
+    return (server.last_applied if applies else server.commit_index) >= int(last)
+
+
+def commits(scene: Scene, name: str, last: str, count: str, applies: str | None) -> bool:
+    holders = scene.holders(name, int(last))
+    return has_committed(scene, name, last, applies) and counts(count, scene.before.servers[name], holders, at_least=True)
+
+
+def waits_for_own_term(scene: Scene, name: str, count: str, index: str) -> bool:
     leader = scene.after.servers[name]
-    return leader.commit_index >= int(last) and counts(count, scene.before.servers[name], scene.holders(name, int(last)), at_least=True)
+    is_waiting = leader.commit_index < int(index) and _term(leader, int(index)) < leader.current_term
+    return is_waiting and counts(count, leader, scene.holders(name, int(index)), at_least=True)
 
 
 def refuses_for_log(scene: Scene, voter: str, candidate: str, asked: str, own: str) -> bool:
@@ -116,11 +127,10 @@ CLAIMS: dict[str, Callable[..., object]] = {
         and s.before.servers[name].current_term == s.after.servers[name].current_term
     ),
     rf"{S} is no longer a voter and steps down\.": lambda s, name: name not in s.after.servers[name].configuration.all_voters,
-    rf"{S} knows that {COUNT} servers have (?:entry |entries \d+–){N}.*,(?: and)? commits .*\.": commits,
+    rf"{S} commits (?:entry |entries \d+–){N}: it knows that {COUNT} have [^.]*\.( It applies .*)?": commits,
+    rf"{S} knows that {COUNT} have entry {N}, but can't commit it: its term is too old\.": waits_for_own_term,
     rf"{S}, the only voter, commits (?:entry |entries \d+–){N}.*\.": lambda s, name, last: s.after.servers[name].commit_index == int(last),
-    rf"{S} (?:appends .* and )?learns(?: from S\d+)? that (?:entry |entries \d+–){N} (?:is|are) committed\.": lambda s, name, last: (
-        s.after.servers[name].commit_index >= int(last)
-    ),
+    rf"{S} (?:appends .* and )?learns(?: from S\d+)? that (?:entry |entries \d+–){N} \w+ committed(, and applies \w+)?\.": has_committed,
     rf"{S} refuses {S} (?:its vote|a pre-vote): \2's last entry is of term {N}, and \1's of term {N}\.": refuses_for_log,
     rf"{S} refuses {S} (?:its vote|a pre-vote): \2's log ends at entry {N}, and \1's at entry {N}\.": refuses_for_log,
     rf"{S} refuses {S} (?:its vote|a pre-vote): \1 has voted for (S\d+|itself) in term {N}\.": lambda s, name, _, whom, term: (
@@ -145,7 +155,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} deletes (?:entry |entries \d+–){N}(?:: the log of {S}, its leader, differs there)?\.": lambda s, name, last, leader: (
         s.before.servers[name].log.last_index == int(last) and leader in (None, s.after.servers[name].leader)
     ),
-    rf"{S}(?:, the leader of term {N},)? crashes\. It loses its memory; its disk keeps .*\.": lambda s, name, term: (
+    rf"{S}(?:, the leader of term {N},)? crashes\. Its disk keeps .*\.": lambda s, name, term: (
         not s.after.servers[name].alive and (s.before.servers[name].role is Role.LEADER) == (term is not None)
     ),
     rf"{S} restarts as a follower\. Its disk kept term {N} and .*\.": lambda s, name, term: (
@@ -168,7 +178,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
         not any(link.up for (source, target), link in s.after.links.items() if name in (source, target) and source[0] == target[0] == "S")
     ),
     r"All servers can reach each other again\.|All links work again: .*": lambda s: all(link.up for link in s.after.links.values()),
-    r"The network is split: (.*)\. Only a side with a majority can elect a leader\.": lambda s, sides: all(
+    r"The network is split: (.*)\. Only a majority can elect a leader\.": lambda s, sides: all(
         not s.after.links[one, other].up
         for side in sides.split(" | ")
         for one in side.split()

@@ -91,6 +91,7 @@ class Frame(Struct, frozen=True, kw_only=True):
     events: those since the frame before; after a discontinuity the latest ones up to this moment. position: how many events there are up to
     this moment. discontinuity: counts the jumps in time and from run to run. changed_keys: the keys whose values changed in any store since
     the frame before, None if a whole store may have changed.
+    paused_position: the position at which this run was last shown paused.
     syncing: the servers whose disks are syncing, where a sync lasts until somebody ends it (model checker).
     """
 
@@ -107,6 +108,7 @@ class Frame(Struct, frozen=True, kw_only=True):
     check_report: CheckReport = CheckReport()
     events: tuple[AnyEvent, ...] = ()
     position: int = 0
+    paused_position: int = 0
     discontinuity: int = 0
     changed_keys: frozenset[str] | None = None
     syncing: tuple[ServerId, ...] = ()

@@ -15,16 +15,20 @@ from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason
 from widgets.play.run_checker import ViolationReport
 
-NotableKind: TypeAlias = Literal["election", "commit", "refusal", "truncation", "fault", "snapshot", "membership", "violation"]
+NotableKind: TypeAlias = Literal[
+    "election", "request", "copy", "commit", "apply", "read", "refusal", "truncation", "fault", "snapshot", "membership", "violation"
+]
 
 KINDS: dict[type[Event], NotableKind] = {
+    events.Invoked: "request",
+    events.ReadServed: "read",
     events.LogTruncated: "truncation",
     events.Restarted: "fault",
     events.SnapshotTaken: "snapshot",
     events.SnapshotInstalled: "snapshot",
     events.MembershipChangeEnded: "membership",
 }
-"""The events that are notable whatever they say. `NotableEvents._kind_of` decides on the others."""
+"""The events that are notable whatever they say. `NotableEvents` decides on the others."""
 
 QUIET_ACTIONS = (actions.Submit, actions.Crash, actions.Restart, actions.TakeSnapshot)
 """Actions that are no faults, or whose own events are notable."""
@@ -43,8 +47,9 @@ class NotableEvent(Struct, frozen=True, gc=False):
 class NotableEvents:
     """Finds them while the run continues. Each event is read once, and a look-up takes as long in a long run as in a short one.
 
-    A lost leadership counts as an election. Of equal refusals in a row only the first is notable, and of the commits only those that answer
-    a client. A follower that tells a client who leads refuses its request.
+    A lost leadership counts as an election. Of equal refusals in a row only the first is notable. A follower that tells a client who leads
+    refuses its request. A write has four: the request, the leader's entry, the commit that answers the client, and the first follower that
+    applies it. Copies and commits of entries that a leader has from earlier terms are notable, too (§5.4.2).
     """
 
     def __init__(self, trace: Trace) -> None:
@@ -52,6 +57,10 @@ class NotableEvents:
         self._position = 0
         self._found: dict[NotableKind, list[NotableEvent]] = {kind: [] for kind in get_args(NotableKind)}
         self._leaders: set[ServerId] = set()
+        self._no_op: Index = 0  # of the latest leader; the entries before it are of earlier terms
+        self._copied: dict[ServerId, Index] = {}  # how many of those each follower has confirmed
+        self._committed: Index = 0
+        self._unapplied: Index = 0  # the entry of the latest answer, until a follower applies it
         self._refused: dict[ServerId, Index] = {}  # where the latest refused AppendEntries began
         self._commit = NotableEvent(-1, -1.0, "commit")  # the latest, and whose it is
         self._committer: ServerId = ""
@@ -62,16 +71,17 @@ class NotableEvents:
             if type(event) is events.MessageSent:  # nearly half of all events
                 if type(event.message) is ClientReply:
                     self._add_reply(event, event.message, position)
-            elif kind := KINDS.get(type(event)) or self._kind_of(event, position):
+            elif kind := KINDS.get(type(event)) or self._kind_of(event) or self._kind_in_log(event, position):
                 self._found[kind].append(NotableEvent(position, event.at_ms, kind))
         self._position = max(self._position, end)
         found = (NotableEvent(it.detected_at_position, it.violation.at_ms, "violation") for it in violations)
         self._found["violation"] = sorted(found, key=_position)
 
-    def _kind_of(self, event: Event, position: int) -> NotableKind | None:
+    def _kind_of(self, event: Event) -> NotableKind | None:
         match event:
             case events.RoleChanged(role=Role.LEADER, server=server):
                 self._leaders.add(server)
+                self._no_op, self._copied = 0, {}
                 return "election"
             case events.RoleChanged(role=Role.CANDIDATE):
                 return "election"
@@ -90,8 +100,25 @@ class NotableEvents:
                 return "membership"
             case events.Acted(action=action) if not isinstance(action, QUIET_ACTIONS):
                 return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "fault"
-            case events.Committed(server=server, at_ms=at_ms):
-                self._commit, self._committer = NotableEvent(position, at_ms, "commit"), server
+        return None
+
+    def _kind_in_log(self, event: Event, position: int) -> NotableKind | None:
+        match event:
+            case events.EntriesAppended(server=server, first_index=index, entries=entries) if server in self._leaders:
+                self._no_op = index if entries[0].command is None else self._no_op
+                return "copy" if entries[-1].sequence_num > 0 else None
+            case events.ProgressChanged(follower=follower, match_index=index) if self._committed < index < self._no_op:
+                is_new = self._copied.get(follower) != index
+                self._copied[follower] = index
+                return "copy" if is_new else None
+            case events.Committed(server=server, index=index) if server in self._leaders:
+                has_earlier_terms = self._committed + 1 < self._no_op
+                self._commit, self._committer = NotableEvent(position, event.at_ms, "commit"), server
+                self._committed = max(self._committed, index)
+                return "commit" if has_earlier_terms else None
+            case events.Committed(index=index) if 0 < self._unapplied <= index:
+                self._unapplied = 0
+                return "apply"
         return None
 
     def _add_reply(self, sent: events.MessageSent, reply: ClientReply, position: int) -> None:
@@ -103,6 +130,7 @@ class NotableEvents:
         follows = (self._committer, self._commit.at_ms) == (sent.source, sent.at_ms)
         if follows and reply.is_answer and self._found["commit"][-1:] != [self._commit]:
             self._found["commit"].append(self._commit)
+            self._unapplied = self._committed
 
     def before(self, position: int) -> NotableEvent | None:
         """The latest notable event before this position of the trace; None if there is none."""

@@ -111,6 +111,8 @@ class Pane:
         jumped = reopened or branch is not self._latest_branch or not 0 <= position - before.position <= MAX_EVENTS
         events = latest_events(branch.run, position) if jumped else tuple(branch.run.trace[before.position : position])
         view = moment.view
+        goes_on = branch is self._latest_branch and position >= before.position
+        paused_position = before.paused_position if lab.playing and goes_on else position
         self._latest_branch = branch
         return Frame(
             view=view,
@@ -126,6 +128,7 @@ class Pane:
             check_report=branch.checker.report_at(position, not lab.playing, view),
             events=cast("tuple[AnyEvent, ...]", events),
             position=position,
+            paused_position=paused_position,
             discontinuity=before.discontinuity + jumped,
             changed_keys=None if jumped else changed_keys(events),
         )

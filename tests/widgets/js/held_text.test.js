@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { HeldText } from "../../../widgets/views/narration/narration.js";
+import { HeldText, VISIBLE_MS } from "../../../widgets/views/narration/narration.js";
 
-/** @returns {{ shown: string[], text: HeldText, pass(ms: number): void }} */
-function held() {
+/** @param {number} hold_ms @returns {{ shown: string[], text: HeldText, pass(ms: number): void }} */
+function held(hold_ms = 1000) {
   let now = 0;
   mock.timers.enable({ apis: ["setTimeout"] });
   mock.method(performance, "now", () => now);
@@ -13,7 +13,7 @@ function held() {
     now += ms;
     mock.timers.tick(ms);
   };
-  return { shown, text: new HeldText(1000, (told) => shown.push(told)), pass };
+  return { shown, text: new HeldText(hold_ms, (told) => shown.push(told)), pass };
 }
 
 test("while time passes, each text stays for a while, and the latest one follows", () => {
@@ -26,6 +26,17 @@ test("while time passes, each text stays for a while, and the latest one follows
   assert.deepEqual(shown, ["a"]);
   pass(400);
   assert.deepEqual(shown, ["a", "c"]);
+  mock.reset();
+  mock.timers.reset();
+});
+
+test("at the default speed, no step of a write is shown late or left out", () => {
+  const { shown, text, pass } = held(VISIBLE_MS);
+  for (const step of ["asked", "copied", "committed", "applied"]) {
+    text.update(step, true);
+    assert.equal(shown.at(-1), step);
+    pass(10 * 30); // the fastest message
+  }
   mock.reset();
   mock.timers.reset();
 });

@@ -38,23 +38,25 @@ def with_leader(size: int = 3) -> Cluster:
 ELECTED = ["election", "election"]
 """A server has become a candidate, and then the leader."""
 
+WRITTEN = ["copy", "commit", "apply"]
 
-def test_an_election_an_answered_commit_and_a_crash_are_notable():
+
+def test_an_election_the_steps_of_a_write_and_a_crash_are_notable():
     cluster = with_leader()
     assert kinds(cluster) == ELECTED
     cluster.submit("C1", "SET x 1")
-    cluster.run_for(200)
-    assert kinds(cluster) == [*ELECTED, "commit"]  # neither that of the no-op nor that of the session
+    cluster.run_for(300)
+    assert kinds(cluster) == [*ELECTED, "request", *WRITTEN]  # neither that of the no-op nor that of the session
     cluster.crash(cluster.leader)
-    assert kinds(cluster) == [*ELECTED, "commit", "fault"]
+    assert kinds(cluster) == [*ELECTED, "request", *WRITTEN, "fault"]
 
 
 def test_a_follower_that_tells_a_client_who_leads_is_notable():
     cluster = with_leader()
     cluster.run_for(50)
     cluster.submit("C1", "SET x 1", through=next(name for name in cluster.server_ids if name != cluster.leader))
-    cluster.run_for(200)
-    assert kinds(cluster) == [*ELECTED, "refusal", "commit"]
+    cluster.run_for(300)
+    assert kinds(cluster) == [*ELECTED, "request", "refusal", *WRITTEN]
 
 
 def test_the_restart_of_a_leader_that_crashed_ends_no_leadership():
@@ -65,7 +67,7 @@ def test_the_restart_of_a_leader_that_crashed_ends_no_leadership():
     cluster.restart(leader)
     cluster.run_for(100)
     assert cluster.view.servers[leader].current_term == 2
-    assert kinds(cluster) == [*ELECTED, "fault", *ELECTED, "fault"]
+    assert kinds(cluster) == [*ELECTED, "fault", *ELECTED, "commit", "fault"]  # the commit is that of the first no-op
 
 
 def test_a_refusal_that_is_repeated_is_notable_once():
@@ -119,16 +121,15 @@ def test_steps_go_through_the_notable_events_in_both_directions():
     cluster.submit("C1", "SET x 1")
     cluster.run_for(200)
     cluster.run_for(500)
-    _, election, commit = all_of(cluster)
+    *_, commit, applied = all_of(cluster)
     head = Playhead(cluster)
     moments = []
     for step in (head.previous_notable, head.previous_notable, head.next_notable):
         step()
         moments.append(head.shown_ms)
-    assert moments == [commit.at_ms, election.at_ms, commit.at_ms]
-    head.previous_notable()
-    head.previous_notable()
-    head.previous_notable()
+    assert moments == [applied.at_ms, commit.at_ms, applied.at_ms]
+    for _ in all_of(cluster):
+        head.previous_notable()
     assert head.shown_ms == 0.0
 
 

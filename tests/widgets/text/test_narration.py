@@ -17,7 +17,7 @@ from widgets.text.narration import BEGINNING, SENTENCES, Narration, narrate
 MOMENTS = 250
 """Moments of each random run: to compute the views around them takes most of the time."""
 
-SILENT = (ev.Started, ev.Applied, ev.TimerSet, ev.ProgressChanged, ev.QuorumHeard)
+SILENT = (ev.Started, ev.Applied, ev.TimerSet, ev.QuorumHeard)
 """Events that only accompany others."""
 
 BY_ACTIONS = (
@@ -151,6 +151,15 @@ def outdated_leader() -> Cluster:
     return cluster
 
 
+def figure_8() -> Cluster:
+    """S1 leads term 4, and copies its entry of term 2 before its no-op."""
+    cluster = by_hand({"S1": "1 2", "S2": "1", "S3": "1 3"}, entries_per_message=1)
+    cluster.crash("S3")
+    cluster.time_out("S1")
+    cluster.run_for(300)
+    return cluster
+
+
 @cache
 def story(scenario: object) -> dict[float, str]:
     """What is told at each moment of a scenario."""
@@ -173,9 +182,9 @@ EXAMPLES = {
         "S5 appends entry 1 (a no-op) from S1. §5.3",
         "S1 sends heartbeats, so that no other server starts an election. §5.2",
         "C1 asks S1 to set x=1. §8",
-        "S1 appends C1's “set x=1” as entry 3. §5.3",
+        "S1 appends C1's “set x=1” as entry 3, and starts to copy it to the others. §5.3",
         "S1's AppendEntries to S5 is lost: the link is cut. §5.5",
-        "S1 knows that 3 of 5 servers have entry 3, commits it and answers C1. §5.3",
+        "S1 commits entry 3: it knows that 3 of 5 have it. It applies it and answers C1. §5.3",
         "S2 appends entry 3 from S1, and learns that entry 2 is committed. §5.3",
         "C1 is told that “set x=1” was carried out. §8",
         "Before S1 answers C1's read, a majority must confirm that it still leads. Thesis 6.4",
@@ -186,12 +195,12 @@ EXAMPLES = {
         "S5 refuses S1's AppendEntries: it continues after entry 4, which S5 lacks. §5.3",
     ),
     partition: (
-        "The network is split: S1 S2 | S3 S4 S5. Only a side with a majority can elect a leader. §5.2",
+        "The network is split: S1 S2 | S3 S4 S5. Only a majority can elect a leader. §5.2",
         "No majority has answered S1 for an election timeout: it steps down. Thesis 6.2",
         "S2 deletes entry 2: the log of S4, its leader, differs there. §5.3",
     ),
     faults: (
-        "S1, the leader of term 1, crashes. It loses its memory; its disk keeps what was synced. Figure 2",
+        "S1, the leader of term 1, crashes. Its disk keeps what was synced. Figure 2",
         "S1 restarts as a follower. Its disk kept term 1 and its log up to entry 1. Figure 2",
         "S2 is paused. The others can't tell that from a crash. §5.5",
         "S2's clock runs at 2× from now on. Leases need nearly equal clocks. Thesis 6.4.1",
@@ -220,6 +229,10 @@ EXAMPLES = {
         "S2 refuses S3 its vote: S3's log ends at entry 1, and S2's at entry 3. §5.4.1",
         "S1 learns from S3 of the later term 3 and steps down. §5.1",
     ),
+    figure_8: (
+        "S1 knows that 2 of 3 have entry 2, but can't commit it: its term is too old. §5.4.2",
+        "S1 commits entries 1–3: it knows that 2 of 3 have entry 3, of its own term. §5.4.2",
+    ),
     outdated_leader: (
         "S2 refuses S1 its vote: S1's last entry is of term 1, and S2's of term 3. §5.4.1",
         "S3 refuses S1 its vote: S3 is already in term 3. §5.1",
@@ -237,6 +250,11 @@ def test_it_tells(scenario: object, sentence: str) -> None:
 def test_each_claim_that_is_checked_occurs_in_the_examples():
     seen = {form for scenario in EXAMPLES for text in story(scenario).values() for form, _ in claims_of(text)}
     assert set(CLAIMS) == seen
+
+
+def test_nearly_all_sentences_fit_one_line_of_a_docked_lab():
+    texts = [text for scenario in EXAMPLES for text in set(story(scenario).values())]
+    assert sum(len(text) > 85 for text in texts) < 0.05 * len(texts)
 
 
 def test_each_kind_of_event_is_told_or_silent():
@@ -257,7 +275,7 @@ def test_an_action_is_told_although_something_else_happened_at_the_same_time():
     cluster.isolate("S1")
     assert (
         narrate(cluster.trace, len(cluster.trace)).text
-        == "S1 is cut off from all other servers. Only a majority can elect a leader and commit. §5.2"
+        == "S1 is cut off from all other servers. Only a majority can elect and commit. §5.2"
     )
 
 
@@ -320,7 +338,7 @@ def test_a_restart_names_the_entries_that_the_disk_has_lost():
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(200)
     cluster.crash("S3")
-    assert "its disk may lose even what was synced" in latest(cluster).text
+    assert "Its disk may lose even what was synced" in latest(cluster).text
     cluster.restart("S3")
     assert "entries 2–3, which were synced, were lost" in latest(cluster).text
 

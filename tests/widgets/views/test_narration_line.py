@@ -1,15 +1,20 @@
 """The narration's state: which sentence is shown, and when."""
 
-import pytest
-from msgspec.structs import replace
+from itertools import groupby
 
-from raftcore import Cluster
+import pytest
+
+from raftcore import FIGURE_2, Cluster
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.recipes import by_hand
 from widgets import Lab
+from widgets.play.branch import Branch
+from widgets.play.frame import LabState
+from widgets.play.pane import Pane
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.text.narration import BEGINNING
-from widgets.views.narration.narration import NarrationLine, narrated_position, narration_of
+from widgets.views.narration.narration import NarrationLine
 
 
 @pytest.fixture
@@ -34,13 +39,45 @@ def test_after_a_step_it_tells_the_latest_event(led: Cluster):
         assert line.state["servers"]
 
 
-def test_while_time_passes_it_tells_the_latest_notable_event(led: Cluster):
-    with Lab(led, playing=False):
-        paused = line_of(led)._latest_frame
-        assert paused
-        playing = replace(paused, lab=replace(paused.lab, playing=True))
-        assert f"{led.leader} leads term" in narration_of(playing).text
-        assert narrated_position(playing) < paused.position
+def told_while_playing(cluster: Cluster, span_ms: int) -> list[str]:
+    """The sentence of the paused lab, and those that follow it after Play."""
+    pane, line, told = Pane(Branch(1, cluster)), NarrationLine(), []
+    pane.attach(line)
+    for passed_ms in range(span_ms):
+        pane.publish(pane.moment_at(None), LabState(playing=passed_ms > 0), lambda show: show())
+        told.append(line.state["text"])
+        cluster.run_for(1)
+    return [text for text, _ in groupby(told)]
+
+
+def test_play_does_not_go_back_to_an_older_event(led: Cluster):
+    (paused,) = told_while_playing(led, 100)
+    assert "leads term" not in paused
+
+
+def test_a_write_is_told_as_asked_copied_committed_and_applied():
+    cluster = Cluster(seed=2, config=FIGURE_2)
+    cluster.run_for(500)
+    cluster.submit("C1", "SET x 1", through="S2")
+    asked, copied, committed, applied = told_while_playing(cluster, 300)
+    assert asked == "C1 asks S2 to set x=1. §8"
+    assert copied == "S2 appends C1's “set x=1” as entry 2, and starts to copy it to the others. §5.3"
+    assert committed == "S2 commits entry 2: it knows that 3 of 5 have it. It applies it and answers C1. §5.3"
+    assert applied.endswith("learns from S2 that entry 2 is committed, and applies it. §5.3")
+
+
+def test_figure_8_by_hand_tells_what_each_delivered_message_causes():
+    cluster = by_hand({"S1": "1 2", "S2": "1", "S3": "1 3"}, senders=["S1"], entries_per_message=1)
+    cluster.cut("S1", "S3")
+    cluster.time_out("S1")
+    told = []
+    for _ in range(4):
+        cluster.run_for(5)
+        cluster.release_message(max(number for number, sent in cluster.view.messages.items() if sent.target == "S2"))
+        told += told_while_playing(cluster, 50)
+    assert told[-4].startswith("S2 appends entry 2")
+    assert told[-3] == "S1 knows that 2 of 3 have entry 2, but can't commit it: its term is too old. §5.4.2"
+    assert told[-1].startswith("S1 commits entries 1–3")
 
 
 def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: Cluster):

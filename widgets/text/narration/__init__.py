@@ -18,7 +18,7 @@ from widgets.text.narration.moment import EventContext, Moment, Narration
 
 __all__ = ["BEGINNING", "Narration", "narrate"]
 
-BEGINNING = Narration("All servers start as followers. The first whose election timeout is over asks for votes. §5.2")
+BEGINNING = Narration("All servers start as followers. The first whose timer runs out asks for votes. §5.2")
 
 MAX_MOMENTS = 50
 """Moments before the one asked about that may have nothing worth telling, such as a new timer."""
@@ -57,6 +57,7 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
     (events.SessionExpired, clients.session_expired),
     (events.LeaderRecognized, elections.leader_recognized),
     (events.RoleChanged, elections.term_entered),
+    (events.ProgressChanged, replication.not_committed),
     (events.Synced, replication.synced),
     (events.MessageDropped, deliveries.dropped),
     (events.MessageDelivered, deliveries.delivered),

@@ -23,7 +23,7 @@ def crashed(event: events.Crashed, context: EventContext) -> Narration:
         kept = "may lose even what was synced"
     else:
         kept = "keeps what was synced"
-    return Narration(f"{who} crashes. It loses its memory; its disk {kept}. Figure 2", (event.server,))
+    return Narration(f"{who} crashes. Its disk {kept}. Figure 2", (event.server,))
 
 
 def halted(event: events.Halted, context: EventContext) -> Narration:
@@ -70,13 +70,11 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     sides = [" ".join(group) for group in (*action.groups, rest) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
-    return Narration(f"The network is split: {' | '.join(sides)}. Only a side with a majority can elect a leader. §5.2")
+    return Narration(f"The network is split: {' | '.join(sides)}. Only a majority can elect a leader. §5.2")
 
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
-    return Narration(
-        f"{action.server} is cut off from all other servers. Only a majority can elect a leader and commit. §5.2", (action.server,)
-    )
+    return Narration(f"{action.server} is cut off from all other servers. Only a majority can elect and commit. §5.2", (action.server,))
 
 
 def _healed(action: actions.Heal, context: EventContext) -> Narration:
@@ -177,7 +175,10 @@ MESSAGE_ACTIONS = {
 }
 
 
-def _message_changed(action: actions.MessageAction, context: EventContext) -> Narration:
+def _message_changed(action: actions.MessageAction, context: EventContext) -> Narration | None:
+    """None for a message that has been delivered: what it causes matters more."""
+    if any(isinstance(event, events.MessageDelivered) and event.id == action.message for event in context.moment.events):
+        return None
     sent = context.before.messages.get(action.message)
     if sent is None:
         return Narration(f"A message {MESSAGE_ACTIONS[type(action)]}", (), action.message)

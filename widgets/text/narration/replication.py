@@ -3,7 +3,7 @@
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply, Entry, RequestVote, RequestVoteReply
@@ -11,6 +11,7 @@ from raftcore.vocabulary.reasons import Reason
 from widgets.text.commands import command_text
 from widgets.text.format import clip
 from widgets.text.narration.moment import EventContext, Narration, count_text, entries_text
+from widgets.text.quorums import quorums, tally
 
 
 def committed(event: events.Committed, context: EventContext) -> Narration:
@@ -22,24 +23,49 @@ def committed(event: events.Committed, context: EventContext) -> Narration:
     cause, new = context.delivery(name), context.earlier(events.EntriesAppended, name)
     source = f" from {cause.source}" if cause else ""
     learns = f"appends {_appended_text(new)}{source}, and learns" if new else f"learns{source}"
-    verb = "is" if event.index == server.commit_index + 1 else "are"
+    verb, pronoun = ("is", "it") if event.index == server.commit_index + 1 else ("are", "them")
+    applies = f", and applies {pronoun}" if _applies(event, context) else ""
     others = (cause.source,) if cause else ()
-    return Narration(f"{name} {learns} that {what} {verb} committed. §5.3", (name, *others), entry=event.index)
+    return Narration(f"{name} {learns} that {what} {verb} committed{applies}. §5.3", (name, *others), entry=event.index)
 
 
 def _counted(event: events.Committed, leader: ServerView, context: EventContext) -> str:
-    """The leader's count, and what follows from it: "S2 knows that 3 of 5 servers have entry 4: it commits it. §5.3"."""
+    """The leader's count, and what follows from it: "S2 commits entry 4: it knows that 3 of 5 have it. It applies it. §5.3"."""
     first, last = leader.commit_index + 1, event.index
-    stored = {name for name, progress in leader.progress.items() if progress.match_index >= last}
-    count = count_text(leader.configuration, stored | ({leader.id} if leader.synced_index >= last else set()))
+    count = count_text(leader.configuration, _known_holders(leader, last))
     answered = _answered(leader.id, context)
     answers = f" and answers {join_with_and(answered)}" if answered else ""
     if leader.configuration.all_voters == (leader.id,):
         return f"{leader.id}, the only voter, commits {entries_text(first, last)}{answers}. §5.3"
-    known, then = f"{leader.id} knows that {count} servers have", "," if answered else ", and"
+    commits, pronoun = f"{leader.id} commits {entries_text(first, last)}: it knows that {count} have", "it" if first == last else "them"
     if leader.log.term_at(first) < leader.current_term == leader.log.term_at(last):
-        return f"{known} entry {last}, which is of its own term{then} commits {entries_text(first, last)}{answers}. §5.4.2"
-    return f"{known} {entries_text(first, last)}{then} commits {'it' if first == last else 'them'}{answers}. §5.3"
+        return f"{commits} entry {last}, of its own term. §5.4.2"
+    applies = f" It applies {pronoun}{answers}." if _applies(event, context) else ""
+    return f"{commits} {pronoun}.{applies} §5.3"
+
+
+def _applies(event: events.Committed, context: EventContext) -> bool:
+    """Whether the server applies the entries at once. It does not while it waits for its disk."""
+    return context.after.servers[event.server].last_applied >= event.index
+
+
+def _known_holders(leader: ServerView, index: Index) -> set[ServerId]:
+    """The servers of which the leader knows that they have stored this entry."""
+    followers = {name for name, progress in leader.progress.items() if progress.match_index >= index}
+    return followers | ({leader.id} if leader.synced_index >= index else set())
+
+
+def not_committed(event: events.ProgressChanged, context: EventContext) -> Narration | None:
+    """A leader has learned that a majority has an entry of an earlier term. That is not enough to commit it (Figure 8)."""
+    leader, index = context.after.servers[event.server], event.match_index
+    is_earlier = leader.commit_index < index <= leader.log.last_index and leader.log.term_at(index) < leader.current_term
+    if not is_earlier or context.delivery(leader.id) is None:
+        return None
+    groups = quorums(leader.configuration, _known_holders(leader, index))
+    if not all(group.is_met for group in groups):
+        return None
+    text = f"{leader.id} knows that {tally(groups)} have entry {index}, but can't commit it: its term is too old. §5.4.2"
+    return Narration(text, (leader.id, event.follower), entry=index)
 
 
 def _answered(leader: ServerId, context: EventContext) -> tuple[str, ...]:
@@ -78,7 +104,8 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration:
     name, entries, cause = event.server, event.entries, context.delivery(event.server)
     last, what = event.first_index + len(entries) - 1, _appended_text(event)
     if context.server(name).role is Role.LEADER:
-        return Narration(f"{name} appends {_command(entries[0])} as {what}. §5.3", (name,), entry=last)
+        copies = ", and starts to copy it to the others" if len(context.server(name).configuration.members) > 1 else ""
+        return Narration(f"{name} appends {_command(entries[0])} as {what}{copies}. §5.3", (name,), entry=last)
     source = f" from {cause.source}" if cause else ""
     label = f" ({_command(entries[0])})" if len(entries) == 1 else ""
     return Narration(f"{name} appends {what}{label}{source}. §5.3", (name, *([cause.source] if cause else [])), entry=last)

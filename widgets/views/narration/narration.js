@@ -1,4 +1,4 @@
-// The narration. While time passes, a sentence stays long enough to be read, and a screen reader hears only some of them.
+// The narration. While time passes, sentences follow each other without flicker, and a screen reader hears only some of them.
 
 import { button, html, icon, setAttributes, setAvailability } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
@@ -7,7 +7,8 @@ import { NARRATION } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-const READING_MS = 2500;
+/** The shortest time that a message takes at the default speed. A longer one would leave the sentence behind the picture. */
+export const VISIBLE_MS = 300;
 const SPEAKING_MS = 8000;
 
 /** Shows texts that each stay for some time while the run plays. A later text replaces one that still waits. */
@@ -51,7 +52,7 @@ function startNarration(root, send) {
   const spoken = html("span", { class: "rl-spoken", role: "status", "aria-live": "polite" });
   root.append(previous, next, text, spoken);
   const refreshTabStop = shareTabStop(root, "[data-do]");
-  const visible = new HeldText(READING_MS, (sentence) => setAttributes(text, { text: sentence, title: sentence }));
+  const visible = new HeldText(VISIBLE_MS, (sentence) => setAttributes(text, { text: sentence, title: sentence }));
   const audible = new HeldText(SPEAKING_MS, (sentence) => setAttributes(spoken, { text: sentence }));
   let highlighted = "";
 

@@ -39,11 +39,11 @@ class NarrationLine(View):
 
 
 def narrated_position(frame: Frame) -> int:
-    """Up to where the events are narrated: while time passes, up to the latest notable one, since a sentence has to be read."""
+    """Up to where the events are narrated. While time passes, a sentence has to be read: only a notable event replaces it."""
     if not frame.lab.playing:
         return frame.position
     notable = frame.notable_events.before(frame.position)
-    return frame.trace.position_at(notable.at_ms) if notable else 0
+    return max(frame.paused_position, frame.trace.position_at(notable.at_ms) if notable else 0)
 
 
 def narration_of(frame: Frame) -> Narration:

@@ -92,8 +92,11 @@ def test_an_entry_on_a_majority_is_overwritten(lab: Page):
     restart(lab, "S5")
     time_out_alone(lab, "S5", 4)
     elect(lab, "S5", 5, "S2", "S3")
-    deliver(lab, "S5", "S2", "AppendEntries no-op, term 5")
-    deliver(lab, "S2", "S5", "AppendEntries reply −")
-    deliver(lab, "S5", "S2", "AppendEntries no-op, term 5, after entry 1 of term 1")
-    deliver(lab, "S2", "S5", "AppendEntries reply +, has the log up to entry 2")
-    assert printed(lab, f"{TERMS}[1], cluster.violations") == "[1, 3] ()"
+    for follower in ("S2", "S3"):  # S1 could bring the entry back until S5 commits
+        deliver(lab, "S5", follower, "AppendEntries no-op, term 5")
+        deliver(lab, follower, "S5", "AppendEntries reply −")
+        for before, index in (("entry 1 of term 1", 2), ("entry 2 of term 3", 3)):
+            deliver(lab, "S5", follower, f"AppendEntries no-op, term 5, after {before}")
+            deliver(lab, follower, "S5", f"AppendEntries reply +, has the log up to entry {index}")
+    expect(lab.locator(".rl-narration")).to_contain_text("S5 commits entries", timeout=LIMIT_MS)
+    assert printed(lab, f"{TERMS}[1:3], cluster.violations") == "[[1, 3, 5], [1, 3, 5]] ()"

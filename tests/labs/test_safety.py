@@ -78,6 +78,15 @@ def test_figure_7_takes_three_votes_and_three_messages():
     assert logs(cluster)["S5"] == logs(cluster)["S1"]
 
 
+def committed_after_s2_has_timed_out(cluster: Cluster) -> str:
+    """The term of the committed entry 2."""
+    for _ in range(2):
+        cluster.time_out("S2")
+        cluster.run_for(300)
+    server = next(server for server in cluster.view.servers.values() if server.commit_index >= 2)
+    return str(server.log.term_at(2))
+
+
 def test_figure_8_overwrites_an_entry_on_three_servers():
     cluster = cluster_of(LAB, 4)
     elect(cluster, "S1", "S2", "S3")
@@ -91,9 +100,19 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     elect(cluster, "S5", "S3")
     assert [(it.server, it.reason) for it in cluster.trace if isinstance(it, VoteDenied)] == [("S3", Reason.ALREADY_VOTED)]
     elect(cluster, "S5", "S3", "S4")
-    while logs(cluster)["S3"] == "1 2":
+    for _ in range(2):
         deliver(cluster, "S5", "S3")
     assert logs(cluster)["S3"] == "1 3"
+    assert committed_after_s2_has_timed_out(cluster.fork()) == "2"
+
+    for follower in ("S3", "S4", "S4", "S4"):
+        assert cluster.view.servers["S5"].commit_index == 0
+        deliver(cluster, "S5", follower)
+    assert cluster.view.servers["S5"].commit_index == 3
+    assert committed_after_s2_has_timed_out(cluster.fork()) == "3"
+    for _ in range(2):
+        deliver(cluster, "S5", "S2")
+    assert logs(cluster)["S2"] == "1 3"
     assert cluster.violations == ()
 
     deliver(committing, "S1", "S3")  # exercise 1

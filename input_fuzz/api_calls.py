@@ -189,9 +189,9 @@ MAKES: tuple[Callable[[Random], object], ...] = (
     lambda random: _recording().scenario.until(junk(random)),
     # predictions
     lambda random: Prediction(junk(random)),
-    lambda random: Prediction("Which server starts the next election?", junk(random)),
-    lambda random: Prediction("Which server starts the next election?", seed=junk(random)),
-    lambda random: Prediction("Which server starts the next election?", student=junk(random)),
+    lambda random: Prediction("Which servers become candidates in the next term?", junk(random)),
+    lambda random: Prediction("Which servers become candidates in the next term?", seed=junk(random)),
+    lambda random: Prediction("Which servers become candidates in the next term?", student=junk(random)),
     lambda random: Prediction(random.choice(list(QUESTIONS)), seed=1).commit(random.choice((junk(random), [junk(random)]))),
     lambda random: score(_invalid_path(random)),
     # paths

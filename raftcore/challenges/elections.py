@@ -6,7 +6,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, Heal, Isolate, Partition, Restart, SetLink, SetTimers, TimeOut
 from raftcore.vocabulary.basic_types import LEADER, ServerId
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import RoleChanged, VoteGranted
 from raftcore.vocabulary.quorum import is_quorum
 
@@ -68,7 +68,7 @@ def judge_split_votes(start: ClusterView) -> Judge:
 
 
 def start_split_votes(seed: int) -> Cluster:
-    cluster = led(seed, config=Config(pre_vote=False))
+    cluster = led(seed, config=FIGURE_2)
     leader, *_ = in_ring_order(cluster.view)
     cluster.crash(leader)
     cluster.run_for(140)
@@ -137,7 +137,7 @@ ELECTIONS = (
     Challenge(
         name="Two leaders",
         goal="Let two servers lead at the same time.",
-        start=lambda seed: led(seed, config=Config(check_quorum=False)),
+        start=lambda seed: led(seed, config=FIGURE_2),
         allowed=(Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=4,
         par=1,

@@ -1,8 +1,8 @@
 """The form of a question, and all questions by their text.
 
-@question("Which server starts the next election?", lab=1, start=leader_crashed)
-def next_candidate(run: Cluster) -> Answer:
-    \"\"\"The server with the lowest number, or the one with the longest log, does.\"\"\"
+@question("Which servers become candidates in the next term?", lab=1, start=leader_crashed)
+def next_candidates(run: Cluster) -> Answer:
+    \"\"\"All do, one after the other, or always only the first.\"\"\"
 
 The function gets a fork of the cluster that the question is about. It lets this run continue, and computes the answer from what happens.
 Its docstring is the mistake that the question addresses.

@@ -8,7 +8,7 @@ from browser.lab_page import LIMIT_MS, button, leader, server
 from browser.notebook_page import CONNECTED, PUT_CELLS
 
 CELLS = [cell.source for cell in nbformat.read(ROOT / "labs" / "01_elections.ipynb", 4).cells if cell.cell_type == "code"]
-QUESTION = "Which server starts the next election?"
+QUESTION = "Which servers become candidates in the next term?"
 CRASH = "() => { window.jupyterapp.shell.currentWidget.sessionContext.session.kernel.requestExecute({ code: 'import os; os._exit(1)' }); }"
 
 

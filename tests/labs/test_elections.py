@@ -2,9 +2,10 @@
 
 from helpers.notebooks import cluster_of
 
-from raftcore import Cluster, Role
-from raftcore.vocabulary.events import MessageSent, RoleChanged
-from raftcore.vocabulary.messages import AppendEntries
+from raftcore import FIGURE_2, Cluster, Role
+from raftcore.challenges import CHALLENGES
+from raftcore.predictions import Prediction
+from raftcore.vocabulary.events import AppendRefused, RoleChanged
 
 LAB = "01_elections.ipynb"
 
@@ -17,12 +18,16 @@ def elections(cluster: Cluster) -> list[tuple[str, str, str]]:
 
 def test_the_shortest_timer_wins_with_three_votes():
     cluster = cluster_of(LAB, 1)
+    assert Prediction("Which servers become candidates in the next term?", cluster).answer.right == ("S2",)
     cluster.run_for(100)
     assert elections(cluster) == [("S2", "3", "S2")]
 
 
 def test_one_of_three_candidates_wins():
     cluster = cluster_of(LAB, 2)
+    assert Prediction("Which servers can still give their vote in this term?", cluster).answer.right == ("S1", "S3")
+    cluster.run_for(20)
+    assert "split" not in Prediction("The votes are cast. Who becomes the leader of this term?", cluster).answer.reason
     cluster.run_for(100)
     assert elections(cluster) == [("S4 S2 S5", "3 1 1", "S4")]
     assert {server.leader for server in cluster.view.servers.values()} == {"S4"}
@@ -52,16 +57,16 @@ def test_clusters_with_equal_timeouts_elect_nobody(capsys):
     assert counts[0] == 0 < counts[1] < counts[2] == 20
 
 
-def test_a_resumed_leader_gives_no_orders():
+def test_an_old_leader_is_refused_and_steps_down_only_when_time_passes():
     cluster = cluster_of(LAB, 6)
-    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [("S2", 1), ("S4", 2)]
-    begin = len(cluster.trace)
-    cluster.resume("S2")
-    assert cluster.view.servers["S2"].role is Role.FOLLOWER
-    cluster.run_for(300)
-    assert not [
-        it for it in cluster.trace[begin:] if isinstance(it, MessageSent) and it.source == "S2" and isinstance(it.message, AppendEntries)
-    ]
+    cluster.heal()
+    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [("S2", 1), ("S5", 2)]
+    cluster.run_until(lambda view: view.servers["S2"].role is Role.FOLLOWER, limit_ms=50)
+    assert {it.server for it in cluster.trace if isinstance(it, AppendRefused) and it.leader == "S2"} == {"S1", "S3", "S4", "S5"}
+
+
+def test_the_first_two_challenges_use_no_extension():
+    assert [CHALLENGES[name].start(1).config for name in ("Two leaders", "Three split votes")] == [FIGURE_2, FIGURE_2]
 
 
 def test_half_of_the_votes_elect_two_leaders():

@@ -66,7 +66,7 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
     with pytest.raises(ControlError, match="needs a cluster with a leader"):
         Prediction("How many more servers may crash before nothing can be committed?", Cluster(5))
     for text, unsuitable in {
-        "Which server starts the next election?": Cluster(1),
+        "Which servers become candidates in the next term?": Cluster(1),
         "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}),
         "Which election timeouts elect a first leader soonest?": Cluster(config=Config(heartbeat_ms=120)),
         "In which order does this happen to the next command?": one_voter,

@@ -21,18 +21,18 @@ from raftcore.predictions.situations import (
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.config import FIGURE_2
-from raftcore.vocabulary.events import RoleChanged, VoteCounted
+from raftcore.vocabulary.events import RoleChanged, VoteCounted, VoteGranted
 from raftcore.vocabulary.quorum import majority
 
 NOBODY = "nobody in this term"
 
 
 def leader_crashed(seed: int) -> Cluster:
-    """The leader has crashed, and the timers of the others run out one after the other."""
-    cluster = just_crashed(seed)
-    followers = running(cluster.view)
-    Random(seed).shuffle(followers)
-    set_order(cluster, followers)
+    """The leader has crashed, and one to three timers run out sooner after the first than any message takes. The others do so later."""
+    cluster, random = just_crashed(seed), Random(seed)
+    followers, close = running(cluster.view), random.randint(1, 3)
+    random.shuffle(followers)
+    cluster.set_timers({name: 50.0 + place * (4 if place < close else 30) for place, name in enumerate(followers)})
     return cluster
 
 
@@ -56,20 +56,26 @@ def several_crashed(seed: int) -> Cluster:
     return cluster
 
 
-@question("Which server starts the next election?", lab=1, start=leader_crashed)
-def next_candidate(run: Cluster) -> Answer:
-    """The server with the lowest number does, or the one that knows most."""
+@question("Which servers become candidates in the next term?", lab=1, start=leader_crashed)
+def next_candidates(run: Cluster) -> Answer:
+    """All do, one after the other, or always only the first."""
     require_no_leader(run)
-    facts, timers = timers_text(run.view), {name: run.view.servers[name].timer_ms for name in running(run.view)}
-    if not timers:
-        raise UnsuitableRun("no server runs, so no election will start; restart some: cluster.restart(…)")
-    run.run_until(campaigning)
-    first = campaigning(run.view)[0]
+    names, (shortest_ms, longest_ms) = running(run.view), run.config.delay_ms
+    if len(names) < 2:
+        raise UnsuitableRun("this question needs at least two servers that run")
+    facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
+    term, begin = max(run.view.servers[name].current_term for name in names) + 1, len(run.trace)
+    run.run_until(lambda view: any(server.current_term >= term for server in view.servers.values()))
     run.run_for(100)
-    return Choice(
-        right=first,
-        why={name: f"The timer of {name} runs longer than that of {first}." for name in timers if name != first},
-        reason=f"The election timer of {first} runs out first. Nothing else decides who becomes a candidate. §5.2",
+    votes = {event.server: event.candidate for event in run.trace[begin:] if isinstance(event, VoteGranted) and event.term == term}
+    why = {name: f"{name} takes no part in the election of term {term}." for name in names}
+    for name, candidate in votes.items():
+        asked_first = f"The request of {candidate} reaches {name} first. {name} votes, and that restarts its timer."
+        why[name] = f"The timer of {name} runs out before it hears of term {term}." if candidate == name else asked_first
+    return Several(
+        right=tuple(name for name in names if votes.get(name) == name),
+        why=why,
+        reason="A server becomes a candidate if its timer runs out before another candidate's request arrives. §5.2",
         facts=facts,
     )
 
@@ -168,11 +174,12 @@ def winner_of_term(run: Cluster) -> Answer:
     changes = [event for event in run.trace if isinstance(event, RoleChanged)]
     right = next((event.server for event in changes if event.role is Role.LEADER and event.term == term), NOBODY)
     why = {name: f"{name} has {count} of {size} votes, and needs {majority(size)}." for name, count in counts.items() if name != right}
+    split = "No candidate has that many: the vote is split. A timer runs out again, and the next term begins."
+    outcome = split if right == NOBODY else f"{right} has them, and each server votes only once, so nobody else can."
     return Choice(
         right=right,
         why=why | ({} if right == NOBODY else {NOBODY: f"{right} has {counts[right]} of {size} votes, which is a majority."}),
-        reason=f"A leader needs {majority(size)} of {size} votes, and the most votes are not always that many. After a split vote, a timer "
-        "runs out again and the next term begins. §5.2",
+        reason=f"A leader needs {majority(size)} of {size} votes. {outcome} §5.2",
         facts=f"Term {term}: {join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items())}.",
     )
 

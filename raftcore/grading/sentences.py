@@ -5,13 +5,15 @@ from typing import Any
 
 from raftcore.checks.format import join_with_and
 from raftcore.cluster.difference_text import Effects, difference_text
+from raftcore.consensus.state import NodeState
 from raftcore.grading.exercise import Criterion, RecordedCall
 
 
 def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: str) -> str:
-    """What the function did, what Raft does, and why."""
+    """On which server the function ran, what it did, what Raft does, and why."""
     because = InWords().format(criterion.because, me=call.me, it=call.request)
-    return f"You {difference_text(call.request, call.expected, actual, effect)}, because {because} ({criterion.section})."
+    who = f"On {call.me.id}, your function" if isinstance(call.me, NodeState) else "Your function"
+    return f"{who} {difference_text(call.request, call.expected, actual, effect)}, because {because} ({criterion.section})."
 
 
 class InWords(Formatter):

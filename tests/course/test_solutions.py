@@ -1,6 +1,7 @@
 """Right and wrong solutions of all exercises. `make course-check` grades all of them, and `make test` each kind of mistake once."""
 
 import os
+import re
 import sys
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -14,31 +15,40 @@ ALL = "COURSE_TOOLS" in os.environ
 FEW_RUNS = 5, 5
 
 MISTAKES = {
-    ("01", "votes in an earlier term"): "You granted S1 a vote in term 2; Raft refuses it, because S2 is in term 3 (§5.1)",
-    ("01", "votes twice"): "You granted S1 a vote in term 2; Raft refuses it, because S4 already has it (§5.2)",
-    ("01", "forgets its vote"): "You left me.voted_for = None",
-    ("01", "ignores the logs"): "You granted S1 a vote",
-    ("01", "compares the index before the term"): "You refused S1 a vote",
+    (
+        "01",
+        "votes in an earlier term",
+    ): "Your function granted S1 a vote in term 2; Raft refuses it, because the request is of term 2",
+    ("01", "votes twice"): "Your function granted S1 a vote in term 2; Raft refuses it, because",
+    ("01", "forgets its vote"): "Your function left me.voted_for = None",
+    ("01", "ignores the logs"): "Your function granted S1 a vote",
+    ("01", "compares the index before the term"): "Your function refused S1 a vote",
     ("01", "changes the message"): "Your function changed a field of RequestVote, which it may only read (line 3 of ",
-    ("02", "does not restart the timer"): "You did not restart the election timer; Raft does, because the candidate tries again",
+    ("02", "does not restart the timer"): "Your function did not restart the election timer; Raft does, because the candidate tries again",
     ("02", "never returns"): "Your function does not return (line 3 of ",
     ("02", "calls itself without end"): "Your function calls itself without end (line 3 of ",
     ("03", "keeps votes in a global variable"): "Your function changes the global variable votes",
     (
         "04",
         "always truncates",
-    ): "You left me.log.last_index = 0; Raft leaves 1, because S2 has the previous entry 0, and nothing else is asked",
-    ("04", "appends at the end"): "You left me.log.last_index = 2; Raft leaves 1, because S2 has these entries already",
+    ): "Your function left me.log.last_index = 0; Raft leaves 1, because this heartbeat matches the log of S2",
+    ("04", "appends at the end"): "Your function left me.log.last_index = 2; Raft leaves 1, because S2 has the entries of this message",
     ("04", "returns nothing"): "Your function returned None; it must return an AppendEntriesReply",
     ("05", "keeps text"): "Your function wrote into me.progress['S2']: its match_index is '4', and must be an int",
     ("05", "does nothing in every seventh call"): "Your function changes the global variable calls",
-    ("06", "counts old terms"): "You left me.commit_index = 3; Raft leaves 0, because a majority has only entries of terms before",
-    ("06", "ignores the configuration"): "You left me.commit_index = 6; Raft leaves 7, because it needs a majority of S1 (§6)",
+    (
+        "06",
+        "counts old terms",
+    ): "Your function left me.commit_index = 3; Raft leaves 0, because a majority has only entries",
+    (
+        "06",
+        "ignores the configuration",
+    ): "Your function left me.commit_index = 6; Raft leaves 7, because an entry must be stored",
     ("07", "uses the clock"): "Your function uses time, and a rule may depend only on its arguments.",
     ("08", "prints without end"): "Your function prints without end.",
     ("09", "uses random numbers"): "Your function uses random, and a rule may depend only on its arguments.",
 }
-"""Each kind of mistake once, with the beginning of the sentence about it."""
+"""Each kind of mistake once, with the beginning of the sentence about it, without the server."""
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -85,7 +95,7 @@ def test_a_wrong_solution_loses_points_and_is_told_why(
     monkeypatch.setattr("raftcore.grading.cluster_runs.RANDOM_RUNS", 1)  # what is compared must be enough
     report = grade(**{rule: function})
     assert report.points < report.max_points
-    assert report.first_difference.startswith(sentence or ("You ", "Your function "))
+    assert re.sub(r"^On S\d+, your", "Your", report.first_difference).startswith(sentence or "Your function ")
     assert " at 0x" not in report.first_difference
 
 

@@ -43,8 +43,7 @@ def test_a_correct_function_gets_all_points(function: Callable[..., Any]) -> Non
 def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_and_line() -> None:
     report = grade(answer_request_vote=vote_twice)
     said, _, line = report.first_difference.partition(". Line ")
-    assert said.startswith("You granted S")
-    assert said.endswith("already has it (§5.2)")
+    assert re.fullmatch(r"On (S.), your function granted S. a vote .*, because \1 has voted for S. in this term already \(§5.2\)", said)
     assert line.endswith(": return RequestVoteReply(me.current_term, me.id, True)")
     assert [result.name for result in report.criteria if not result.points] == [
         "Vote for one candidate in a term",
@@ -59,7 +58,7 @@ def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_
 def test_the_given_function_gets_no_points_and_is_shown_the_simplest_call() -> None:
     report = grade(answer_request_vote=EXERCISES["01"].given_names()["answer_request_vote"])
     assert report.points == 0
-    assert re.match("You refused S. a vote in term .; Raft grants it, because S. has not voted in this term", report.first_difference)
+    assert re.match(r"On (S.), your function refused S. a vote in term .; Raft grants it, because \1 has not", report.first_difference)
 
 
 CALLS = count()

@@ -59,8 +59,8 @@ def commits(call: RecordedCall) -> bool:
 
 EARLIER_TERM = "a majority has only entries of terms before {me.current_term}, and a later leader could still replace them"
 
-VOTERS = "it needs a majority of {me.configuration.voter_groups}"
-OWN_DISK = "the disk of {me.id} has its entries up to index {me.synced_index}"
+VOTERS = "an entry must be stored by a majority of {me.configuration.voter_groups}"
+OWN_DISK = "the leader counts itself only for entries on its disk, which has them up to index {me.synced_index}"
 
 GIVEN = """
 from raftcore.vocabulary.quorum import is_quorum
@@ -80,7 +80,7 @@ ADVANCE_COMMIT_INDEX = Exercise(
         Criterion("Count no entries of earlier terms", EARLIER_TERM, "§5.4.2", 4, overwritable),
         Criterion("Count your own entries once they are on the disk", OWN_DISK, "Figure 2", 2, needs_own_disk),
         Criterion("Count the voters of the configuration", VOTERS, "§6", 2, needs_configuration),
-        Criterion("Commit what a majority has stored", "a majority has stored the entries up to there", "§5.3", 4, commits),
-        Criterion("Wait for a majority", "no majority has stored more", "§5.3", 3, all_count),
+        Criterion("Commit what a majority has stored", "that is the highest index that a majority has stored", "§5.3", 4, commits),
+        Criterion("Wait for a majority", "no later entry is stored by a majority", "§5.3", 3, all_count),
     ),
 )

@@ -35,12 +35,14 @@ def has_new_entries(call: RecordedCall) -> bool:
     return bool(call.request.prev_log_index + len(call.request.entries) > call.me.log.last_index)
 
 
-GAP = "the log of {me.id} ends at index {me.log.last_index}, before the previous entry {it.prev_log_index}"
-OTHER = "the entry {it.prev_log_index} of {me.id} has another term than {it.prev_log_term}"
-CONFLICT = "an entry of another term can't be committed, and neither can those after it"
-LATE = "{me.id} has these entries already, and those that follow may be committed"
-HEARTBEAT = "{me.id} has the previous entry {it.prev_log_index}, and nothing else is asked"
-COMMIT = "leaderCommit is {it.leader_commit}, and only what this message has confirmed is known to be the same"
+GAP = "the log of {me.id} ends at index {me.log.last_index}, and the message continues after index {it.prev_log_index}"
+OTHER = "the leader's entry {it.prev_log_index} is of term {it.prev_log_term}, and that of {me.id} is of another term"
+CONFLICT = "{me.id} has an entry whose term differs from the leader's, so it replaces that entry and all after it"
+LATE = "{me.id} has the entries of this message already, and any later ones in its log may be committed"
+HEARTBEAT = "this heartbeat matches the log of {me.id} and has no entries, so {me.id} accepts it and keeps its log as it is"
+COMMIT = "a follower commits up to leaderCommit, here {it.leader_commit}, but not beyond the last entry that the message confirms"
+NEW = "the message matches the log of {me.id}, which ends at index {me.log.last_index}, and has entries after that"
+EARLIER = "the message is of term {it.term}, and {me.id} is in term {me.current_term}"
 LEADER = "{it.leader_id} leads term {it.term}"
 
 FOLLOWS = ("left me.role =", "left me.leader_id =", TIMER)
@@ -60,12 +62,12 @@ ANSWER_APPEND_ENTRIES = Exercise(
     title="Store the leader's entries",
     section="§5.3",
     criteria=(
-        Criterion("Refuse a leader of an earlier term", "{me.id} is in term {me.current_term}", "§5.1", 1, is_stale),
+        Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 1, is_stale),
         Criterion("Refuse entries after a gap", GAP, "§5.3", 2, has_gap),
         Criterion("Refuse entries after an entry of another term", OTHER, "§5.3", 2, has_other_previous_entry),
         Criterion("Accept heartbeats", HEARTBEAT, "§5.2", 1, is_heartbeat),
         Criterion("Replace conflicting entries and all that follow", CONFLICT, "§5.3", 2, has_conflict),
-        Criterion("Append new entries", "the log of {me.id} ends at index {me.log.last_index}", "§5.3", 1, has_new_entries),
+        Criterion("Append new entries", NEW, "§5.3", 1, has_new_entries),
         Criterion("Keep entries that the message does not contradict", LATE, "§5.3", 2, always),
         Criterion("Commit as the leader does, up to the last new entry", COMMIT, "§5.3", 2, always, ("left me.commit_index =",)),
         Criterion("Follow the leader, and restart the election timer", LEADER, "§5.2", 2, is_current, FOLLOWS),

@@ -40,7 +40,8 @@ def is_unfinished(call: RecordedCall) -> bool:
     return not call.request.done
 
 
-COMMITTED = "{me.id} has committed up to index {me.commit_index}, and the snapshot ends at {it.last_included_index}"
+EARLIER = "the message is of term {it.term}, and {me.id} is in term {me.current_term}"
+COMMITTED = "{me.id} has committed up to index {me.commit_index}, so it needs no snapshot that ends at index {it.last_included_index}"
 OTHER = "the chunks received before are of another snapshot"
 GAP = "the chunk begins at byte {it.offset}, and {me.id} has lost those before it in a crash"
 REPEATED = "the chunk begins at byte {it.offset}, and {me.id} holds it already; the reply says how many bytes it has"
@@ -72,7 +73,7 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
     title="Receive a snapshot",
     section="§7",
     criteria=(
-        Criterion("Refuse a leader of an earlier term", "{me.id} is in term {me.current_term}", "§5.1", 2, is_stale),
+        Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 2, is_stale),
         Criterion("Keep the log where a snapshot is old", COMMITTED, "§7", 3, is_committed),
         Criterion("Begin again with another snapshot", OTHER, "§7", 2, has_other_transfer),
         Criterion("Write no chunk after a gap", GAP, "§7", 1, has_gap),

@@ -23,9 +23,9 @@ def is_older(call: RecordedCall) -> bool:
 
 
 EXPIRED = "the session has expired, and nobody knows whether the command was applied before"
-LATEST = "{me.client_id} repeats its command {it.sequence_num}, and waits for the result that it had"
-OLDER = "{me.client_id} has gone on to command {me.sequence_num}, and the result of {it.sequence_num} is not kept"
-NEW = "the latest command of {me.client_id} was {me.sequence_num}, so {it.sequence_num} is new"
+LATEST = "{me.client_id} repeats its command {it.sequence_num}, and must get the same result as the first time"
+OLDER = "{me.client_id} has gone on to command {me.sequence_num}, and the result of command {it.sequence_num} is not kept"
+NEW = "the latest command of {me.client_id} had the number {me.sequence_num}, so command {it.sequence_num} is new"
 
 GIVEN = """
 from raftcore import Reason

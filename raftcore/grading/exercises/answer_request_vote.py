@@ -37,10 +37,13 @@ LOGS = (
     "{me.log.last_index}, term {me.log.last_term}"
 )
 LATER_TERM = f"{LOGS}; the later term wins"
-HAS_NO_VOTE = "{me.id} has not voted in this term, and {it.candidate_id}'s log is as up-to-date as its own"
-REPEATED = "{me.id} has voted for it already, and that answer may be lost"
+LONGER = f"{LOGS}; with equal terms, the longer log wins"
+HAS_NO_VOTE = "{me.id} has not voted in this term, and {it.candidate_id}'s log is at least as up-to-date as that of {me.id}"
+VOTED = "{me.id} has voted for {me.voted_for} in this term already"
+EARLIER = "the request is of term {it.term}, and {me.id} is in term {me.current_term}"
+REPEATED = "{me.id} has voted for {it.candidate_id} in this term already, and that answer may have been lost"
 ONE_VOTE = "a server votes for one candidate in a term, and must remember which one has its vote"
-TIMER_RULE = "a server restarts it when it grants a vote, and not when it refuses one"
+TIMER_RULE = "a server restarts its timer when it grants a vote, and not when it refuses one"
 
 GIVEN = """
 from raftcore.vocabulary.messages import RequestVoteReply
@@ -57,10 +60,10 @@ ANSWER_REQUEST_VOTE = Exercise(
     title="Answer a candidate",
     section="§5.2, §5.4.1",
     criteria=(
-        Criterion("Refuse a candidate of an earlier term", "{me.id} is in term {me.current_term}", "§5.1", 2, is_stale),
-        Criterion("Vote for one candidate in a term", "{me.voted_for} already has it", "§5.2", 3, has_voted_for_another),
+        Criterion("Refuse a candidate of an earlier term", EARLIER, "§5.1", 2, is_stale),
+        Criterion("Vote for one candidate in a term", VOTED, "§5.2", 3, has_voted_for_another),
         Criterion("Refuse a log whose last term is earlier", LATER_TERM, "§5.4.1", 2, has_earlier_last_term),
-        Criterion("Refuse a shorter log with the same last term", LOGS, "§5.4.1", 2, has_shorter_log),
+        Criterion("Refuse a shorter log with the same last term", LONGER, "§5.4.1", 2, has_shorter_log),
         Criterion("Vote for a shorter log of a later term", LATER_TERM, "§5.4.1", 2, has_shorter_log_of_later_term),
         Criterion("Repeat the vote for the same candidate", REPEATED, "§5.2", 1, has_voted_for_it),
         Criterion("Otherwise grant the vote", HAS_NO_VOTE, "§5.2", 1, is_granted),

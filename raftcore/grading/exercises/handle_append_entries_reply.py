@@ -26,6 +26,7 @@ def is_late(call: RecordedCall) -> bool:
     return progress is not None and call.request.match_index <= progress.match_index
 
 
+NO_LEADER = "only a leader uses these replies, and {me.id} is a {me.role.value}"
 KNOWN = "{me.id} knows already that {it.follower_id} has the entries up to index {it.match_index}"
 REFUSED = "{it.follower_id} does not have the leader's entry {it.prev_log_index}"
 STORED = "{it.follower_id} has all entries up to index {it.match_index}"
@@ -43,7 +44,7 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
     title="Learn what a follower has stored",
     section="§5.3",
     criteria=(
-        Criterion("Ignore replies when you do not lead", "{me.id} is a {me.role.value}", "§5.2", 1, is_no_leader),
+        Criterion("Ignore replies when you do not lead", NO_LEADER, "§5.2", 1, is_no_leader),
         Criterion("Ignore replies of an earlier term", EARLIER, "§5.1", 3, is_stale),
         Criterion("Learn nothing about matchIndex from a refusal", REFUSED, "§5.3", 2, is_refused),
         Criterion("Try an earlier entry after a refusal", REFUSED, "§5.3", 3, is_refused, (LOWERED,)),

@@ -42,6 +42,6 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
         Criterion("Ignore a refusal", "{it.voter_id} has refused its vote", "§5.2", 4, is_refused),
         Criterion("Ignore a vote of an earlier term", EARLIER, "§5.2", 4, is_of_earlier_election),
         Criterion("Count each voter once", "the network may deliver a reply twice", "§5.2", 2, is_counted),
-        Criterion("Ignore votes after the election", "{me.id} is a {me.role.value} by now", "§5.2", 1, always),
+        Criterion("Ignore votes after the election", "only a candidate counts votes, and {me.id} is a {me.role.value}", "§5.2", 1, always),
     ),
 )

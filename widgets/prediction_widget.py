@@ -12,6 +12,7 @@ from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.keywords import checks_keywords
 from widgets import cell_outputs
 from widgets.boxes import Box, VBox, close_widgets
+from widgets.challenge import Challenge
 from widgets.dock_pane import dock_pane
 from widgets.lab import Lab
 from widgets.play.commands import UiCommand
@@ -78,8 +79,9 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         self._view.update_state()
 
     def show_continuation(self) -> None:
-        """Play how the run continues: in the lab that shows it, in the docked one, or below the question."""
-        candidates = (_lab_with(self.prediction.cluster), dock_pane.shown, self._lab)
+        """Play how the run continues: in the lab that shows it, in the docked one unless that is a challenge, or below the question."""
+        docked = None if isinstance(dock_pane.shown, Challenge) else dock_pane.shown
+        candidates = (_lab_with(self.prediction.cluster), docked, self._lab)
         lab = next((one for one in candidates if isinstance(one, Lab) and one.is_open), None)
         if lab is None:
             lab = self._lab = Lab(self.prediction.run, playing=False)

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from raftcore import FIGURE_2, Cluster
-from widgets import Lab, predict
+from widgets import Challenge, Lab, predict
 from widgets.dock_pane import dock_pane
 from widgets.prediction_widget import PredictionWidget
 
@@ -100,6 +100,17 @@ def test_the_lab_that_shows_the_cluster_pauses_and_plays_the_continuation(cluste
     assert lab.playing
     assert lab.run is widget.prediction.run
     assert len(widget.children) == 1
+
+
+def test_a_docked_challenge_keeps_its_run() -> None:
+    widget = predict(QUESTION, seed=1)
+    with Challenge("Two leaders").dock() as challenge:
+        attempt = challenge.run
+        send(widget, type="CommitAnswer", given=["S1"])
+        send(widget, type="ShowContinuation")
+        assert challenge.run is attempt
+    assert widget.children[1].run is widget.prediction.run
+    widget.close()
 
 
 def test_the_question_comes_before_the_picture_that_its_style_hides(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -116,9 +116,9 @@ class Report:
         return self._find()
 
     def show(self) -> Any:
-        """The counterexample in the lab, for the end of a notebook cell. Raises ControlError if there is none."""
+        """Open the counterexample in a lab beside the notebook, and return the lab. Raises ControlError if there is none."""
         run = self._example().cluster()
-        return viewer("lab")(run)
+        return viewer("lab")(run).dock()
 
     def to_html(self, path: str | Path) -> None:
         """Write the counterexample as one HTML page that plays it. Raises ControlError if there is none, and OSError."""

@@ -8,6 +8,9 @@ from helpers.solutions import solutions
 
 from raftcore import FIGURE_2, Cluster
 from raftcore.consensus.state import NodeState
+from raftcore.grading import EXERCISES, Grade, Report
+from raftcore.grading.cluster_runs import run_that_stops
+from raftcore.grading.solution import Solution
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
@@ -66,6 +69,7 @@ def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_fi
 
     began_ms = lab.cluster.now_ms
     try_it(answer_request_vote=once_a_term)
+    answered.clear()  # of the calls in which try_it has looked ahead
     play(lab, 1_000)
     assert lab.cluster.rule_difference is not None
 
@@ -74,6 +78,25 @@ def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_fi
     play(lab, 1_000)
     assert lab.notice == ""
     assert lab.cluster.leader is not None
+
+
+@pytest.mark.parametrize("mistake", ["votes twice", "ignores the logs", "returns nothing when it refuses"])
+def test_a_mistake_that_the_run_of_the_lab_never_reaches_is_shown_in_another_run(lab: Lab, mistake: str) -> None:
+    try_it(answer_request_vote=dict(solutions("01", "WRONG"))[mistake])
+    assert lab.cluster.rule_difference is None
+    play(lab, 50)
+    assert lab.cluster.rule_difference is not None
+
+    try_it(answer_request_vote=RIGHT)
+    play(lab, 50)
+    assert lab.notice == ""
+
+
+def test_a_report_shows_its_run_beside_the_notebook() -> None:
+    found = run_that_stops(EXERCISES["01"], Solution(EXERCISES["01"], broken))
+    with Report(Grade("01", "answer_request_vote", ()), lambda: found).show() as shown:
+        assert dock_pane.shown is shown
+    dock_pane.close()
 
 
 def test_a_rule_can_be_tried_on_one_server_alone(lab: Lab) -> None:

@@ -9,8 +9,8 @@ from pathlib import Path
 from helpers.paths import ROOT
 
 NOTES_TO_SELF = re.compile("|".join([r"\bTO" + "DO", r"\bFIX" + "ME", r"\bX" + r"XX\b"]))
-LAB_LINE = 72
-"""So many characters of a code cell are visible beside a docked lab, in a window of 1440 pixels."""
+LAB_LINE = 65
+"""So many characters of a code cell are visible beside a docked lab, in a window of 1366 pixels without the file browser."""
 
 CELL_LINES = 15
 """What students read before they run a cell."""

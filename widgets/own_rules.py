@@ -1,17 +1,14 @@
 """`try_it`: lets the servers of the running lab follow a rule that you have written."""
 
 from collections.abc import Callable
-from contextlib import suppress
 from math import inf, nextafter
 from typing import Any
 
 from IPython.display import display
 
 from raftcore import FIGURE_2, Cluster, Rules
-from raftcore.cluster.rulebook import Rulebook
-from raftcore.fuzz.workload import RandomRun
-from raftcore.grading import EXERCISES, Exercise
-from raftcore.grading.recorded_calls import recorded_config
+from raftcore.grading import EXERCISES
+from raftcore.grading.first_difference import run_before_difference
 from raftcore.grading.solution import Discarded
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
@@ -21,11 +18,6 @@ from widgets.lab import Lab
 
 SOON_MS = 1_000.0
 """Half a minute at the lab's default speed."""
-
-LEAD_MS = 40.0
-"""Simulated time before a difference: enough to see the message that leads to it."""
-
-SEARCHED_RUNS = 10
 
 
 def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
@@ -50,41 +42,22 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     if server is not None:
         run.swap_rules(Rules())  # the others may still follow rules of an earlier try
     run.swap_rules(table, server)
-    other = None if server else Discarded(inf).during(_run_before_difference, run, table)
+    other = None if server else Discarded(inf).during(_other_run, run, table)
     if other is None:
         who = f"Only {server} follows" if server else "All servers follow"
         text = f"{who} your {', '.join(rules)} from {run.now_ms:,.0f} ms on, in the run with seed {run.scenario.seed}."
     else:
         run = other
-        text = f"Your {', '.join(rules)} does the same as Raft in this run, but not in all. The lab now shows another run, shortly before "
-        text += "your function differs."
+        text = f"Your {', '.join(rules)} does the same as Raft in this run, so the lab shows another one, in which it does not."
     lab.show(run, run.now_ms, playing=playing)
     text = f"{text} The lab pauses at the first difference from Raft."
     display({"text/markdown": text, "text/plain": text}, raw=True)  # as Markdown, it breaks between words
 
 
-def _run_before_difference(run: Cluster, rules: Rules) -> Cluster | None:
+def _other_run(run: Cluster, rules: Rules) -> Cluster | None:
     """Another run, shortly before the rules differ from Raft's own. None if they soon do so in this run, or in no random one."""
     exercise = next((it for it in EXERCISES.values() if it.rule in rules.custom), None)
-    if exercise is None or _differs_soon(run):
-        return None
-    compared = Rulebook(everywhere=rules, reference=Rules())
-    tried = (_random_run(exercise, compared, seed) for seed in range(SEARCHED_RUNS))
-    found = [(it.rule_difference.at_ms, it.scenario) for it in tried if it.rule_difference]
-    if not found:
-        return None
-    at_ms, scenario = min(found, key=lambda one: one[0])  # the earliest has the fewest faults
-    other = Cluster.from_scenario(scenario.until(at_ms), compared)
-    other.run_to(max(0.0, at_ms - LEAD_MS))
-    return other
-
-
-def _random_run(exercise: Exercise, compared: Rulebook, seed: int) -> Cluster:
-    """Five servers with the faults that the exercise covers, up to the first difference."""
-    run = RandomRun(seed, compared, exercise.faults, 5, recorded_config(exercise, seed), checks=False)
-    with suppress(RuleError):  # it is a difference, too
-        run.run_faults(stop=lambda: run.cluster.rule_difference)
-    return run.cluster
+    return None if exercise is None or _differs_soon(run) else run_before_difference(exercise, rules)
 
 
 def _differs_soon(run: Cluster) -> bool:

@@ -28,7 +28,7 @@ from widgets.views.static_output import StaticOutput
 
 
 class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
-    """A prediction, and below it the situation, unless a lab or the question shows that. The answer is saved in the notebook's folder."""
+    """A prediction, and above it the situation, unless a lab or the question shows that. The answer is saved in the notebook's folder."""
 
     def __init__(self, prediction: Prediction) -> None:
         self._cell, execution = cell_outputs.current_execution()
@@ -37,7 +37,7 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         self._view.on_command(self._handle)
         KernelHeartbeat(self._view)
         self._lab: Lab | None = None
-        self._below: list[ipywidgets.DOMWidget] = []
+        self._others: list[ipywidgets.DOMWidget] = []
         super().__init__()
         self.add_class("rl-predict")
         with LIFECYCLE_LOCK:
@@ -50,12 +50,13 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         self.prediction, notice = _with_saved_answer(prediction, self._file, self._cell or "")
         self._view.ask(self.prediction, notice)
         is_shown = self.prediction.question.in_words or _lab_with(self.prediction.cluster)
-        self._put_below([] if is_shown else [situation(self.prediction)])
+        # JupyterLab keeps the next cell in view, so the question stays in view only at the end of the output.
+        self._arrange([self._view] if is_shown else [situation(self.prediction), self._view])
 
-    def _put_below(self, widgets: list[ipywidgets.DOMWidget]) -> None:
-        """Show these below the question, in place of what was there."""
-        before, self._below = self._below, widgets
-        self.children = [self._view, *widgets]
+    def _arrange(self, children: list[ipywidgets.DOMWidget]) -> None:
+        """Show these, and remove what was with the question before."""
+        before, self._others = self._others, [child for child in children if child is not self._view]
+        self.children = children
         _remove(before)
 
     def _handle(self, command: UiCommand) -> None:
@@ -85,7 +86,7 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         lab = next((one for one in candidates if isinstance(one, Lab) and one.is_open), None)
         if lab is None:
             lab = self._lab = Lab(self.prediction.run, playing=False)
-            self._put_below([lab])
+            self._arrange([self._view, lab])
         lab.show(self.prediction.run, self.prediction.at_ms)
 
     def close(self) -> None:
@@ -94,8 +95,8 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
             return
         with LIFECYCLE_LOCK:
             self.children = []  # when Python ends, it may have closed them before this
-            _remove(self._below)
-            self._below = []
+            _remove(self._others)
+            self._others = []
             self._view.close()
             self.layout.close()
             super().close()

@@ -60,9 +60,10 @@ class Grade(Struct, frozen=True):
         return "\n".join(lines)
 
     def _repr_html_(self) -> str:
+        """The table is folded: JupyterLab keeps the next cell in view, so the top of a long output is out of view."""
         return (
             f"<p><b>{escape(self.rule)}: {self.points} of {self.max_points} points</b></p><p>{escape(self.first_difference)}</p>"
-            f"{self.criteria_table()}"
+            f"<details><summary>Points for each criterion</summary>{self.criteria_table()}</details>"
         )
 
     def criteria_table(self) -> str:

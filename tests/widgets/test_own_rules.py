@@ -6,10 +6,11 @@ from typing import Any
 import pytest
 from helpers.solutions import solutions
 
-from raftcore import FIGURE_2, Cluster
+from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.consensus.state import NodeState
 from raftcore.grading import EXERCISES, Grade, Report
 from raftcore.grading.cluster_runs import run_that_stops
+from raftcore.grading.first_difference import run_before_difference
 from raftcore.grading.solution import Solution
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
@@ -90,6 +91,12 @@ def test_a_mistake_that_the_run_of_the_lab_never_reaches_is_shown_in_another_run
     try_it(answer_request_vote=RIGHT)
     play(lab, 50)
     assert lab.notice == ""
+
+
+@pytest.mark.parametrize("number", EXERCISES)
+def test_a_right_function_is_shown_no_other_run(number: str) -> None:
+    _, right = next(solutions(number, "RIGHT"))
+    assert run_before_difference(EXERCISES[number], Rules(**{EXERCISES[number].rule: right})) is None
 
 
 def test_a_report_shows_its_run_beside_the_notebook() -> None:

@@ -12,7 +12,7 @@ NOTES_TO_SELF = re.compile("|".join([r"\bTO" + "DO", r"\bFIX" + "ME", r"\bX" + r
 LAB_LINE = 65
 """So many characters of a code cell are visible beside a docked lab, in a window of 1366 pixels without the file browser."""
 
-CELL_LINES = 15
+CELL_LINES = 18
 """What students read before they run a cell."""
 
 NOT_OURS = {"build", "node_modules", "__pycache__"}

@@ -14,7 +14,7 @@ from raftcore.predictions import Prediction, score
 from raftcore.predictions.saved_answers import FILE_NAME, save_answer
 
 HOMEWORK = "exercises/homework.ipynb"
-QUESTIONS = ("Who can win the election?", "How many more servers may crash before nothing can be committed?")
+QUESTIONS = ("Who can win the election?", "How many more servers may crash without stopping commits?")
 
 
 def hand_in(folder: Path, student: str) -> None:

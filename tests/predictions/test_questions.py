@@ -51,7 +51,7 @@ def test_a_question_changes_nothing_in_the_cluster() -> None:
     cluster = Cluster(5, config=FIGURE_2)
     cluster.run_for(500)
     before = cluster.trace.to_bytes()
-    Prediction("How many more servers may crash before nothing can be committed?", cluster)
+    Prediction("How many more servers may crash without stopping commits?", cluster)
     assert cluster.trace.to_bytes() == before
 
 
@@ -64,7 +64,7 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
     with pytest.raises(ControlError, match="leads this cluster"):
         Prediction("Who can win the election?", cluster)
     with pytest.raises(ControlError, match="needs a cluster with a leader"):
-        Prediction("How many more servers may crash before nothing can be committed?", Cluster(5))
+        Prediction("How many more servers may crash without stopping commits?", Cluster(5))
     for text, unsuitable in {
         "Which servers become candidates in the next term?": Cluster(1),
         "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}),
@@ -84,7 +84,7 @@ def test_a_question_that_waits_for_ever_is_refused(monkeypatch: pytest.MonkeyPat
             cluster.crash(name)
     monkeypatch.setattr("raftcore.predictions.prediction.ANSWER_LIMIT_S", 0.1)
     with pytest.raises(ControlError, match="the question has not returned"):
-        Prediction("How many heartbeats in a row may get lost without an election?", cluster)
+        Prediction("How many lost heartbeats in a row cause no election?", cluster)
 
 
 def test_an_old_leader_that_is_cut_off_can_not_win() -> None:

@@ -72,7 +72,7 @@ YES: dict[str, Callable[[ClusterView], bool]] = {
     "A majority has this entry. Can it still be lost?": can_replace_majority,
     "Will the client have to wait for a slow disk?": waits_for_disk,
     "Can x be lost if all servers lose power now?": loses_x,
-    "Can the change be completed while these servers are crashed?": both_majorities_run,
+    "Can the change be completed while these servers are down?": both_majorities_run,
     "Will the old leader answer with an old value?": lambda view: any(server.clock_rate < 0.9 for server in view.servers.values()),
     "Two servers lead. Does this violate Raft's rules?": lambda view: len({server.current_term for server in view.leaders}) == 1,
     "Will a majority follow a leader three seconds from now?": lambda view: (
@@ -89,11 +89,11 @@ def test_the_rule_in_the_reason_predicts_the_run(text: str) -> None:
 
 
 RIGHT: dict[str, Callable[[ClusterView], object]] = {
-    "Where will the follower's log end when the old message arrives?": end_of_receiver,
+    "Where will the follower's log end after the old message?": end_of_receiver,
     "Who can win the election?": lambda view: tuple(electable(view)),
     "How many votes does the next leader need?": lambda view: majority(len(view.servers)),
     "How many servers must store the next command before it is committed?": lambda view: majority(len(view.servers)),
-    "How many more servers may crash before nothing can be committed?": lambda view: len(alive(view)) - majority(len(view.servers)),
+    "How many more servers may crash without stopping commits?": lambda view: len(alive(view)) - majority(len(view.servers)),
     "How many servers will soon believe that they lead?": lambda view: (
         1 + any(is_majority(view, len(group)) and view.leader not in group for group in connected_groups(view))
     ),

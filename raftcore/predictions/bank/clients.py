@@ -78,7 +78,7 @@ def answer_lost(seed: int) -> Cluster:
     return cluster
 
 
-@question("What will the key “log” hold after the client has tried again?", lab=9, start=answer_lost)
+@question("What will the key “log” hold after the client's retry?", lab=9, start=answer_lost)
 def retried_append(run: Cluster) -> Answer:
     """Raft carries out every command exactly once."""
     leader = leader_of(run)

@@ -172,7 +172,7 @@ def one_or_two_leaders(seed: int) -> Cluster:
     return cluster
 
 
-@question("Which servers add a command to their log if a client asks them?", lab=3, start=one_or_two_leaders)
+@question("Who adds a command to its log if a client asks it?", lab=3, start=one_or_two_leaders)
 def accepting(run: Cluster) -> Answer:
     """A client can write to any server, or a leader that was replaced refuses its commands."""
     latest_leader(run)

@@ -66,9 +66,7 @@ def crashes_tolerated(cluster: Cluster) -> int:
     return crashed - 1
 
 
-@question(
-    "How many crashes will the cluster survive if you add one server?", lab=8, start=lambda seed: led_cluster(seed, sizes=(2, 3, 4, 5))
-)
+@question("With one more server, how many crashes are tolerated?", lab=8, start=lambda seed: led_cluster(seed, sizes=(2, 3, 4, 5)))
 def one_more_server(run: Cluster) -> Answer:
     """Each additional server makes the cluster survive one more crash."""
     leader_of(run)
@@ -105,7 +103,7 @@ def joint_change(seed: int) -> Cluster:
     return cluster
 
 
-@question("Can the change be completed while these servers are crashed?", lab=8, start=joint_change)
+@question("Can the change be completed while these servers are down?", lab=8, start=joint_change)
 def completes(run: Cluster) -> Answer:
     """A majority of all servers together is enough."""
     configuration = run.view.configuration
@@ -138,7 +136,7 @@ def change_begun(seed: int) -> Cluster:
     return cluster
 
 
-@question("Which servers already count majorities by the new configuration?", lab=8, start=change_begun)
+@question("Who already counts majorities by the new configuration?", lab=8, start=change_begun)
 def new_configuration(run: Cluster) -> Answer:
     """A server uses a new configuration when it is committed."""
     leader = leader_of(run)

@@ -154,7 +154,7 @@ def two_sides(seed: int) -> Cluster:
     return cluster
 
 
-@question("How many entries will the old leader lose when the network heals?", lab=4, start=two_sides)
+@question("How many entries will the old leader lose after healing?", lab=4, start=two_sides)
 def removed_entries(run: Cluster) -> Answer:
     """The logs of both sides are merged, or the old leader loses everything."""
     leaders = sorted(run.view.leaders, key=lambda server: server.current_term)

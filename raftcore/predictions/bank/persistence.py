@@ -103,7 +103,7 @@ def still_writing(seed: int) -> Cluster:
     return cluster
 
 
-@question("How many entries does the leader surely keep in a power failure?", lab=6, start=still_writing)
+@question("How many leader entries surely survive a power failure?", lab=6, start=still_writing)
 def synced_entries(run: Cluster) -> Answer:
     """Whatever a server has written is on its disk."""
     leader = latest_leader(run)

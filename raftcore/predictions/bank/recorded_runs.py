@@ -31,7 +31,7 @@ def other_delays(seed: int) -> Cluster:
     return led_cluster(seed, sizes=(3, 5), config=replace(FIGURE_2, delay_ms=(delay_ms, delay_ms)))
 
 
-@question("What will latency_ms be in the next row of the table operations?", lab=11, start=other_delays)
+@question("What will latency_ms be in the next row of operations?", lab=11, start=other_delays)
 def latency(run: Cluster) -> Answer:
     """A command takes as long as one message, or as one request and its answer."""
     leader_of(run)

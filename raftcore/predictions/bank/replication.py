@@ -67,7 +67,7 @@ def copies_needed(run: Cluster) -> Answer:
     )
 
 
-@question("How many more servers may crash before nothing can be committed?", lab=2, start=some_crashed)
+@question("How many more servers may crash without stopping commits?", lab=2, start=some_crashed)
 def crashes_left(run: Cluster) -> Answer:
     """A cluster works until the last server fails, or each crash makes the needed majority smaller."""
     leader = leader_of(run).id
@@ -109,7 +109,7 @@ def is_answered(run: Cluster) -> Answer:
     )
 
 
-@question("Which servers know at once when the next command is committed?", lab=2, start=led_cluster)
+@question("Who knows at once when the next command is committed?", lab=2, start=led_cluster)
 def who_knows(run: Cluster) -> Answer:
     """All servers commit a command at the same moment."""
     leader = leader_of(run).id
@@ -246,7 +246,7 @@ def _sent_entries(view: ClusterView) -> list[MessageSent]:
     return [sent for sent in view.messages.values() if isinstance(sent.message, AppendEntries) and sent.message.entries]
 
 
-@question("Where will the follower's log end when the old message arrives?", lab=2, start=held_copy)
+@question("Where will the follower's log end after the old message?", lab=2, start=held_copy)
 def after_old_message(run: Cluster) -> Answer:
     """A follower removes what comes after the entries of a message, or a nextIndex that is too low does harm."""
     sent = next((sent for sent in _sent_entries(run.view) if sent.id in run.view.held_ms), None)

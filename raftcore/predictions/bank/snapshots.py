@@ -96,7 +96,7 @@ def entries_left(run: Cluster) -> Answer:
     )
 
 
-@question("Which servers will have a new snapshot when the leader takes one?", lab=7, start=led_cluster)
+@question("Who has a new snapshot when the leader takes one?", lab=7, start=led_cluster)
 def who_compacts(run: Cluster) -> Answer:
     """The leader makes the snapshots for all servers."""
     leader = leader_of(run)
@@ -166,7 +166,7 @@ def compacted_server(seed: int) -> Cluster:
     return cluster
 
 
-@question("Can the server whose snapshot covers its whole log be elected?", lab=7, start=compacted_server)
+@question("Can the server whose whole log is a snapshot be elected?", lab=7, start=compacted_server)
 def empty_log_wins(run: Cluster) -> Answer:
     """A server without entries in its log is behind all others."""
     servers = [run.view.servers[name] for name in running(run.view)]

@@ -114,7 +114,7 @@ def starts_election(run: Cluster, leader: ServerId, follower: ServerId, lost: in
     return any(isinstance(event, RoleChanged) and event.role is Role.CANDIDATE for event in reader.take())
 
 
-@question("How many heartbeats in a row may get lost without an election?", lab=12, start=exact_timeout)
+@question("How many lost heartbeats in a row cause no election?", lab=12, start=exact_timeout)
 def lost_heartbeats(run: Cluster) -> Answer:
     """A follower reacts to the first heartbeat that is missing."""
     leader, config = leader_of(run), run.config

@@ -212,6 +212,8 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         There is one such pane. If you close it, time stops; `dock` opens it again.
         """
         view = self._player.playhead.view
+        if isinstance(replaced := dock_pane.shown, Lab):  # if no browser has opened it yet, none will report that it is closed
+            replaced._is_hidden = not replaced._is_watched  # noqa: SLF001  of the same class
         dock_pane.show(self)
         self._is_hidden = False
         cell, self._docked_by = cell_outputs.current_execution()

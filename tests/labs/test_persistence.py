@@ -44,7 +44,7 @@ def test_the_records_of_the_file_begin_where_the_lab_says():
 
 def test_a_torn_record_is_dropped_and_a_damaged_one_is_not(capsys):
     torn, damaged = cluster_of(LAB, 5), cluster_of(LAB, 6)
-    assert "184 of 1,500 letters are left\nS1 runs: True, entries: 2\n" in capsys.readouterr().out
+    assert "184 of 1,500 letters are left\nS1 runs: True\nentries: 2\n" in capsys.readouterr().out
     assert torn.view.servers["S1"].alive
     assert "checksum" in damaged.view.servers["S1"].halted
 

@@ -80,7 +80,8 @@ def test_a_question_that_says_everything_in_words_shows_no_cluster() -> None:
 
 def test_without_a_lab_the_situation_is_shown_and_then_played(cluster: Cluster) -> None:
     widget = predict(QUESTION, cluster)
-    assert len(widget.children) == 2
+    _situation, last = widget.children
+    assert last is widget._view, "Shift + Enter leaves only the end of a long output in view"
     send(widget, type="CommitAnswer", given=["S1"])
     send(widget, type="ShowContinuation")
     lab = widget.children[1]
@@ -102,8 +103,9 @@ def test_the_lab_that_shows_the_cluster_pauses_and_plays_the_continuation(cluste
     assert len(widget.children) == 1
 
 
-def test_a_docked_challenge_keeps_its_run() -> None:
-    widget = predict(QUESTION, seed=1)
+def test_after_run_all_a_docked_challenge_keeps_its_run(cluster: Cluster, lab: Lab) -> None:
+    lab.dock()
+    widget = predict(QUESTION, cluster)
     with Challenge("Two leaders").dock() as challenge:
         attempt = challenge.run
         send(widget, type="CommitAnswer", given=["S1"])

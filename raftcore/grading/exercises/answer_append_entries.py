@@ -52,7 +52,8 @@ from raftcore.vocabulary.messages import AppendEntriesReply
 
 
 def answer_append_entries(me, request):
-    return AppendEntriesReply(me.current_term, me.id, success=False)
+    success = False
+    return AppendEntriesReply(me.current_term, me.id, success)
 """
 
 ANSWER_APPEND_ENTRIES = Exercise(

@@ -50,7 +50,8 @@ from raftcore.vocabulary.messages import RequestVoteReply
 
 
 def answer_request_vote(me, request):
-    return RequestVoteReply(me.current_term, me.id, vote_granted=False)
+    granted = False
+    return RequestVoteReply(me.current_term, me.id, granted)
 """
 
 ANSWER_REQUEST_VOTE = Exercise(

@@ -22,7 +22,7 @@ def run_cell(page: Page, text: str) -> Locator:
 
 def play(page: Page) -> None:
     """Ten times as fast as by default."""
-    page.locator("[data-do=speed]:visible").select_option("333 ms")
+    page.locator("[data-do=speed]:visible").select_option("333 ms/s")
     page.get_by_role("button", name="Play", exact=True).click()
 
 

@@ -201,7 +201,6 @@ MAKES: tuple[Callable[[Random], object], ...] = (
     lambda random: to_html(_recording(), _invalid_path(random)),
     lambda random: _recording().to_edn(_invalid_path(random)),
     lambda random: _recording().to_shiviz(_invalid_path(random)),
-    lambda random: _recording().stream_to(_invalid_path(random)),
     lambda random: _recording().to_csv(_invalid_path(random)),
     lambda random: _recording().save_tables(_invalid_path(random)),
     # explanations

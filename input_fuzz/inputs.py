@@ -25,7 +25,6 @@ from raftcore.recording import Recording
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.parquet_file import Header, from_parquet, sealed
 from raftcore.recording.sources import FileSource
-from raftcore.recording.streaming_file import from_part_file
 from raftcore.recording.table_schemas import TABLES
 from raftcore.recording.validation import check_columns
 from raftcore.statemachine.command_text import format_command, parse_command
@@ -270,23 +269,6 @@ def _broken_table(random: Random, table: pa.Table) -> pa.Table:
     return table.set_column(place, field, pa.array(values, field.type))
 
 
-def part(random: Random) -> None:
-    """A broken part file of an interrupted recording."""
-    with allow_errors(FileError):
-        from_part_file(broken_bytes(random, _part(), (b"RAFTLAB>", b"PAR1", b"\xff" * 8)), "part")
-
-
-@cache
-def _part() -> bytes:
-    cluster = Cluster(size=1, seed=1)
-    writing = cluster.recording.stream_to(_FILE)
-    cluster.run_for(300)
-    writing.flush()
-    data = writing.part.read_bytes()
-    writing.close()
-    return data
-
-
 INPUT_KINDS: dict[str, Callable[[Random], None]] = {
-    "command": command, "scenario": scenario, "history": history, "recording": recording, "part": part, "page": page,
+    "command": command, "scenario": scenario, "history": history, "recording": recording, "page": page,
 } | CALLS | SCREENS_AND_FIGURES | {"studies": studies}  # fmt: skip

@@ -22,7 +22,7 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
     temporary files that killed processes left over for the same `path`. Raises OSError that names `path`, and then leaves the old file as
     it was.
     """
-    target = file_to_replace(Path(path))
+    target = _file_to_replace(Path(path))
     made = target.parent / f"{_beginning(target)}{os.urandom(_RANDOM_BYTES).hex()}{_SUFFIX}"  # `secrets` would load OpenSSL, 3 MB
     try:
         try:
@@ -39,7 +39,7 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
 
 def _save(target: Path, made: Path, write: Callable[[Path], object]) -> None:
     made.touch(exist_ok=False)
-    copy_permissions(target, made)
+    _copy_permissions(target, made)
     _remove_left(target, made)
     write(made)
     with made.open("rb+") as file:
@@ -48,13 +48,13 @@ def _save(target: Path, made: Path, write: Callable[[Path], object]) -> None:
     sync_directory(target.parent)
 
 
-def copy_permissions(target: Path, made: Path) -> None:
+def _copy_permissions(target: Path, made: Path) -> None:
     """Give a new file the permissions of the one that it will replace. Call it before anything is written that others could read."""
     with suppress(OSError):  # there is no old file, or the file system has no permissions, as on a memory stick
         made.chmod(stat.S_IMODE(target.stat().st_mode))
 
 
-def file_to_replace(path: Path) -> Path:
+def _file_to_replace(path: Path) -> Path:
     """The path, or where it leads as a symbolic link. Raises OSError if that is a directory, a device, a pipe, or write-protected."""
     try:
         mode = path.stat().st_mode

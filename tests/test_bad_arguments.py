@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 
 import numpy as np
 import pytest
@@ -31,7 +30,7 @@ def run() -> Cluster:
     return cluster
 
 
-WRITERS = ("save", "to_edn", "to_shiviz", "to_csv", "save_tables", "stream_to")
+WRITERS = ("save", "to_edn", "to_shiviz", "to_csv", "save_tables")
 
 
 @pytest.mark.parametrize("path", [5, None, Unprintable(), b"bytes", "x\0", "\ud800", np.array([1, 2])], ids=lambda it: type(it).__name__)
@@ -40,12 +39,6 @@ def test_what_is_no_path_gets_a_sentence(run: Cluster, path: object) -> None:
     for call in calls:
         with pytest.raises(RaftLabError, match="is not a path"):
             call(path)
-
-
-def test_a_stream_to_a_folder_is_refused_before_it_begins(run: Cluster, tmp_path: Path) -> None:
-    with pytest.raises(IsADirectoryError, match=tmp_path.name):
-        run.recording.stream_to(tmp_path)
-    assert not list(tmp_path.parent.glob("*.part"))
 
 
 QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [

@@ -13,7 +13,6 @@ CASES = {
     "scenario": 500,
     "history": 300,
     "recording": 100,
-    "part": 200,
     "page": 60,
     "calls": 60,
     "makes": 1_000,

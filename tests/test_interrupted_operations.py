@@ -318,7 +318,6 @@ def test_tables_whose_saving_was_interrupted_are_whole_or_absent(run: Cluster, t
 
 PARQUET_WRITERS: dict[str, Callable[[Recording, Path], object]] = {
     "recording": lambda data, folder: data.save(folder / "run.parquet"),
-    "stream": lambda data, _: data.chunk_since(0),
     "tables": lambda data, folder: data.save_tables(folder),
     "campaign": lambda _, folder: write_parquet(folder / "part.parquet", pa.table({"seed": [1]})),
 }
@@ -333,47 +332,6 @@ def test_an_interrupt_inside_the_parquet_writer_is_neither_lost_nor_another_erro
     for function in functions:
         with pytest.raises(KeyboardInterrupt), at_call(function, interrupt):
             write()
-
-
-def test_a_stream_that_was_interrupted_tells_each_event_once(run: Cluster, tmp_path: Path):
-    path = tmp_path / "run.parquet"
-    writing = run.recording.stream_to(path)
-    writing._closing.set()  # nobody but this test writes
-    writing._thread.join()
-    chance = Random(6)
-    with timer() as alarm:
-        for _ in range(60):
-            run.run_for(5)
-            with suppress(KeyboardInterrupt):
-                alarm(chance.uniform(0.0005, 0.006))
-                while not alarm.rang:
-                    writing.flush()
-            writing.flush()
-        assert Recording.load(writing.part).trace.to_bytes() == run.trace.to_bytes()
-        with suppress(KeyboardInterrupt):
-            alarm(0.005)
-            writing.close()
-            alarm(0)
-        writing.close()
-    assert Recording.load(path).trace.to_bytes() == run.trace.to_bytes()
-    assert not writing.part.exists()
-
-
-def test_a_stream_whose_start_was_interrupted_can_be_started_again(run: Cluster, tmp_path: Path):
-    streams, others = [], set(threading.enumerate())
-
-    def start() -> None:
-        streams.append(run.recording.stream_to(tmp_path / "run.parquet"))
-
-    for line in moments(start, 12):
-        if streams:
-            streams.pop().close()
-        with suppress(KeyboardInterrupt), at_line(line, interrupt):
-            start()
-        if not streams:
-            start()
-    streams.pop().close()
-    assert set(threading.enumerate()) <= others
 
 
 def test_violations_of_state_invariants_survive_an_interrupted_check(monkeypatch: pytest.MonkeyPatch):

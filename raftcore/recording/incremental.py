@@ -1,4 +1,4 @@
-"""The columns of a run that is still going on. For tables and streams, each chunk of events is converted only once."""
+"""The columns of a run that is still going on. For tables, each chunk of events is converted only once."""
 
 from collections.abc import Iterable, Iterator
 from threading import RLock
@@ -21,7 +21,7 @@ class IncrementalColumns:
         self._run = run
         self._finished = table is not None
         self._converter = EventEncoder()
-        self._lock = RLock()  # a widget, a cell and a stream may ask at once
+        self._lock = RLock()  # a widget and a cell may ask at once
         self._parts: list[pa.Table] = [table] if table is not None else []
         self._count = sum(map(len, self._parts))
 
@@ -40,18 +40,6 @@ class IncrementalColumns:
                 self._convert_new_events()
                 return list(self._parts)
         return map(EventEncoder().table, event_chunks(self._run.trace, 0))
-
-    def since(self, position: int) -> pa.Table:
-        """The columns of the events from this position on, without a copy of the earlier ones."""
-        with self._lock:
-            self._convert_new_events()
-            found, start = [EMPTY], self._count
-            for part in reversed(self._parts):
-                if start <= position:
-                    break
-                start -= len(part)
-                found.append(part.slice(max(position - start, 0)))
-            return pa.concat_tables(reversed(found)).unify_dictionaries()
 
     def _convert_new_events(self) -> None:
         if self._finished:

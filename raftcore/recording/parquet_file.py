@@ -52,8 +52,7 @@ UNPACKED_PER_BYTE = 64
 UNPACKED_ALWAYS = 1 << 22
 """The limits on the unpacked size of the columns, per byte of the file and in total; the higher one counts.
 
-Only the first applies to a part of a recording, since a file can have any number of parts. The second is low, since a byte of
-`rest` can become 50 bytes of objects.
+The second is low, since a byte of `rest` can become 50 bytes of objects.
 """
 
 _ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms": 15}
@@ -95,7 +94,7 @@ def versions() -> dict[str, str]:
     return {"raft-lab": LAB_VERSION, "python": sys.version.split()[0], "pyarrow": pa.__version__}
 
 
-def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header], is_part: bool = False) -> bytes:
+def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header]) -> bytes:
     """The bytes of a file. make_header: called after the last part.
 
     The file is padded if a reader would refuse it as too small for its columns.
@@ -104,7 +103,7 @@ def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header], is_
         groups = _interruptible(block, _row_groups(parts))
         data = _written(groups, lambda: {_HEADER: block.run_interruptible(_encoded, make_header)})
         file = pq.ParquetFile(pa.BufferReader(data))
-        if _fits(file.metadata, data, is_part):
+        if _fits(file.metadata, data):
             return data
         groups = _interruptible(block, map(file.read_row_group, range(file.num_row_groups)))
         padding = b" " * ceil(max(file.metadata.num_rows / ROWS_PER_BYTE, unpacked_bytes(data) / UNPACKED_PER_BYTE))
@@ -180,14 +179,13 @@ def _checksum(data: bytes, place: int) -> bytes:
 
 def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     """The columns and the header of a file. name: of the file, for errors. Raises FileError if the data is invalid."""
-    table, header = read_unchecked(data, name)
+    table, header = _read(data, name)
     check_columns(table, header.now_ms, name)
     scenario_of_events(table, header.scenario, name)  # raises if an event has an impossible action
     return table, header
 
 
-def read_unchecked(data: bytes, name: str, is_part: bool = False) -> tuple[pa.Table, Header]:
-    """The same without checking the events, for a part of a recording: its events refer to entries and messages in earlier parts."""
+def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
     if not data.startswith(PARQUET):
         raise FileError(f"{name} is not a recording of this lab, which is a Parquet file")
     if len(data) < 12 or not data.endswith(PARQUET):
@@ -198,7 +196,7 @@ def read_unchecked(data: bytes, name: str, is_part: bool = False) -> tuple[pa.Ta
         file = pq.ParquetFile(pa.BufferReader(data), thrift_string_size_limit=len(data))
         header = _read_header(file.metadata.metadata or {}, name, intact)
         _check_schema(file.schema_arrow, name)
-        _refuse_bombs(file.metadata, data, header, name, is_part)
+        _refuse_bombs(file.metadata, data, header, name)
         columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}  # the largest one while there is room
         return pa.table(columns, schema=SCHEMA), header
     except FileError:
@@ -226,22 +224,22 @@ def _check_schema(schema: pa.Schema, name: str) -> None:
         raise FileError(f"{name} is damaged: it does not have the columns of a recording")
 
 
-def _refuse_bombs(metadata: pq.FileMetaData, data: bytes, header: Header, name: str, is_part: bool) -> None:
+def _refuse_bombs(metadata: pq.FileMetaData, data: bytes, header: Header, name: str) -> None:
     """Refuse a file before it is unpacked. Raises FileError."""
     if metadata.num_rows != header.events:
         raise FileError(f"{name} is damaged: it has {metadata.num_rows:,} events, but its header says {header.events:,}")
     if metadata.num_row_groups > 1 + metadata.num_rows // ROW_GROUP_EVENTS:
         raise FileError(f"{name} is not a recording of this lab: {metadata.num_rows:,} events in {metadata.num_row_groups:,} row groups")
-    if not _fits(metadata, data, is_part):
+    if not _fits(metadata, data):
         raise FileError(
             f"{name} is not a recording of this lab: {metadata.num_rows:,} events with {unpacked_bytes(data):,} unpacked "
             f"bytes are too many for a file of {len(data):,} bytes"
         )
 
 
-def _fits(metadata: pq.FileMetaData, data: bytes, is_part: bool) -> bool:
+def _fits(metadata: pq.FileMetaData, data: bytes) -> bool:
     few_rows = metadata.num_rows <= ROWS_PER_BYTE * len(data)
-    return few_rows and unpacked_bytes(data) <= max(0 if is_part else UNPACKED_ALWAYS, UNPACKED_PER_BYTE * len(data))
+    return few_rows and unpacked_bytes(data) <= max(UNPACKED_ALWAYS, UNPACKED_PER_BYTE * len(data))
 
 
 def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Header:

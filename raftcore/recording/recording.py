@@ -1,7 +1,5 @@
 """`Recording`, the data of a run as tables and files."""
 
-import os.path
-import warnings
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
 from enum import Enum
@@ -30,7 +28,6 @@ from raftcore.recording.outage_tables import outages_frame
 from raftcore.recording.parquet_file import Header, from_parquet, to_parquet, versions
 from raftcore.recording.server_tables import servers_frame
 from raftcore.recording.sources import FileSource, Source
-from raftcore.recording.streaming_file import Chunk, RecordingStream, from_part_file, is_part_file, part_path
 from raftcore.recording.table_schemas import TABLES, describe_columns
 from raftcore.recording.violation_tables import violations_frame
 from raftcore.trace.trace import Trace
@@ -260,39 +257,8 @@ class Recording:
 
     @classmethod
     def load(cls, path: str | Path) -> "Recording":
-        """Read a recording, or the events of an unfinished one. Raises FileError, ConfigError and OSError.
-
-        Warns if there is a later, unfinished recording to the same path, and if a power loss has left a hole in an unfinished one.
-        """
-        place = check_path(path)
-        name, part = str(path), part_path(place)
-        has_part = os.path.isfile(part)  # noqa: PTH113  # Path.is_file raises if the suffix makes the name too long
-        try:
-            data = place.read_bytes()
-        except FileNotFoundError:
-            if not has_part:
-                raise
-            raise FileNotFoundError(f"{name} was never finished; Recording.load({str(part)!r}) has its events") from None
-        if has_part and part.stat().st_mtime_ns >= place.stat().st_mtime_ns:
-            later = f"Recording.load({str(part)!r}) has its events; otherwise remove it"
-            warnings.warn(f"{name} is an earlier run; there is a later, unfinished recording to this path. {later}", stacklevel=2)
-        return _from_bytes(data, name)
-
-    def stream_to(self, path: str | Path) -> RecordingStream:
-        """Write the run to a file while it goes on, until the stream is closed. A crash of the process loses at most the last second.
-
-        Until then the events are in `path` + ".part", which `load` reads too. Raises FileError if that file exists, ConfigError if `path`
-        is no path, and OSError.
-        """
-        return RecordingStream(check_path(path).absolute(), self.chunk_since, self.save)  # a cell may change the folder meanwhile
-
-    def chunk_since(self, position: int) -> Chunk:
-        """The events from this position on, as the bytes of a file. The scenario has no actions, since they are among the events."""
-        with self.paused:  # a fast run would get further and further ahead of its file
-            now_ms, rows = self.now_ms, EventRows(self._columns.since(position))
-            scenario = replace(self.scenario, actions=())
-            header = Header(made_with=versions(), scenario=scenario, now_ms=max(now_ms, rows.end_ms), events=len(rows))
-            return Chunk(to_parquet([rows.table], lambda: header, is_part=True), len(rows))
+        """Read a file that `save` wrote. Raises FileError, ConfigError and OSError."""
+        return _from_bytes(check_path(path).read_bytes(), str(path))
 
     # ---- exports
 
@@ -356,7 +322,7 @@ class Recording:
 
 def _from_bytes(data: bytes, name: str) -> Recording:
     """The recording in the contents of a file. Raises FileError."""
-    table, header = from_part_file(data, name) if is_part_file(data, name) else from_parquet(data, name)
+    table, header = from_parquet(data, name)
     violations = header.violations
     return Recording(FileSource(table, header, name), table, (lambda: violations) if violations is not None else None)
 

@@ -1,14 +1,14 @@
 """The file format of recordings: Parquet, with the scenario and the violations of the run in its metadata.
 
-A checksum detects damage before the data is read, and files that would unpack to far more memory than their size are refused. Only the
-encodings of Parquet 1 are used (plain, dictionary, run-length), since not every reader supports later ones.
+A checksum detects damage before the data is read. A file that was forged to exhaust memory may do
+so. Only the encodings of Parquet 1 are used (plain, dictionary, run-length), since not every reader
+supports later ones.
 """
 
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from importlib.metadata import version
 from io import BytesIO
-from math import ceil
 from tempfile import SpooledTemporaryFile
 from typing import IO
 from zlib import crc32
@@ -22,7 +22,6 @@ from msgspec import Struct
 from raftcore.checks.violation import Violation
 from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
-from raftcore.recording.parquet_pages import unpacked_bytes
 from raftcore.recording.validation import check_columns, scenario_of_events
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
@@ -33,7 +32,7 @@ FORMAT = "raftlab recording"
 VERSION = 3
 
 PARQUET = b"PAR1"
-_HEADER, _PADDING, _CHECKSUM = b"raftlab", b"raftlab_padding", b"raftlab_checksum"
+_HEADER, _CHECKSUM = b"raftlab", b"raftlab_checksum"
 _UNSEALED = b"0" * 8  # stands in for the checksum, a hexadecimal CRC-32, while that is computed
 
 ROW_GROUP_EVENTS = 1 << 16
@@ -44,16 +43,6 @@ READ_AT_ONCE_EVENTS = 1_500_000
 
 SPOOLED_BYTES = 1 << 24
 """A larger file waits on the disk while it is written, since the writer needs ten times the size of the header at the end."""
-
-ROWS_PER_BYTE = 0.5
-"""The limit on events per byte of a file; normal files have one in ten bytes."""
-
-UNPACKED_PER_BYTE = 64
-UNPACKED_ALWAYS = 1 << 22
-"""The limits on the unpacked size of the columns, per byte of the file and in total; the higher one counts.
-
-The second is low, since a byte of `rest` can become 50 bytes of objects.
-"""
 
 _ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms": 15}
 """Higher levels gain nothing for ascending numbers. Only high ones find the three bytes that similar times in `until_ms` share."""
@@ -95,19 +84,10 @@ def versions() -> dict[str, str]:
 
 
 def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header]) -> bytes:
-    """The bytes of a file. make_header: called after the last part.
-
-    The file is padded if a reader would refuse it as too small for its columns.
-    """
+    """The bytes of a file. make_header: called after the last part."""
     with Uninterrupted() as block:  # pyarrow's writer loses an interrupt, or turns it into a ValueError
         groups = _interruptible(block, _row_groups(parts))
-        data = _written(groups, lambda: {_HEADER: block.run_interruptible(_encoded, make_header)})
-        file = pq.ParquetFile(pa.BufferReader(data))
-        if _fits(file.metadata, data):
-            return data
-        groups = _interruptible(block, map(file.read_row_group, range(file.num_row_groups)))
-        padding = b" " * ceil(max(file.metadata.num_rows / ROWS_PER_BYTE, unpacked_bytes(data) / UNPACKED_PER_BYTE))
-        return _written(groups, lambda: {_HEADER: file.metadata.metadata[_HEADER], _PADDING: padding})
+        return _written(groups, lambda: block.run_interruptible(_encoded, make_header))
 
 
 def _encoded(make_header: Callable[[], Header]) -> bytes:
@@ -133,27 +113,27 @@ def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:
         yield pa.concat_tables(found).unify_dictionaries()
 
 
-def _written(tables: Iterable[pa.Table], make_metadata: Callable[[], dict[bytes, bytes]]) -> bytes:
+def _written(tables: Iterable[pa.Table], make_header: Callable[[], bytes]) -> bytes:
     with SpooledTemporaryFile(SPOOLED_BYTES) as file:
-        _write(file, tables, make_metadata)
+        _write(file, tables, make_header)
         file.seek(0)
         return sealed(BytesIO(file.read()))
 
 
-def _write(file: IO[bytes], tables: Iterable[pa.Table], make_metadata: Callable[[], dict[bytes, bytes]]) -> None:
+def _write(file: IO[bytes], tables: Iterable[pa.Table], make_header: Callable[[], bytes]) -> None:
     with pq.ParquetWriter(
         file,
         _TYPED,
         compression="zstd",
         compression_level=_ZSTD_LEVELS,
         use_dictionary=list(STRING_COLUMNS),
-        data_page_version="1.0",  # parquet_pages.py reads no other
+        data_page_version="1.0",
         write_statistics=False,  # nothing filters these files
     ) as writer:
         for table in tables:
             writer.write_table(table.cast(_TYPED))
         # metadata of the schema would be written twice
-        writer.add_key_value_metadata(make_metadata() | {_CHECKSUM: _UNSEALED})
+        writer.add_key_value_metadata({_HEADER: make_header(), _CHECKSUM: _UNSEALED})
 
 
 def sealed(file: BytesIO) -> bytes:
@@ -196,7 +176,7 @@ def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
         file = pq.ParquetFile(pa.BufferReader(data), thrift_string_size_limit=len(data))
         header = _read_header(file.metadata.metadata or {}, name, intact)
         _check_schema(file.schema_arrow, name)
-        _refuse_bombs(file.metadata, data, header, name)
+        _check_size(file.metadata, header, name)
         columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}  # the largest one while there is room
         return pa.table(columns, schema=SCHEMA), header
     except FileError:
@@ -224,22 +204,9 @@ def _check_schema(schema: pa.Schema, name: str) -> None:
         raise FileError(f"{name} is damaged: it does not have the columns of a recording")
 
 
-def _refuse_bombs(metadata: pq.FileMetaData, data: bytes, header: Header, name: str) -> None:
-    """Refuse a file before it is unpacked. Raises FileError."""
+def _check_size(metadata: pq.FileMetaData, header: Header, name: str) -> None:
     if metadata.num_rows != header.events:
         raise FileError(f"{name} is damaged: it has {metadata.num_rows:,} events, but its header says {header.events:,}")
-    if metadata.num_row_groups > 1 + metadata.num_rows // ROW_GROUP_EVENTS:
-        raise FileError(f"{name} is not a recording of this lab: {metadata.num_rows:,} events in {metadata.num_row_groups:,} row groups")
-    if not _fits(metadata, data):
-        raise FileError(
-            f"{name} is not a recording of this lab: {metadata.num_rows:,} events with {unpacked_bytes(data):,} unpacked "
-            f"bytes are too many for a file of {len(data):,} bytes"
-        )
-
-
-def _fits(metadata: pq.FileMetaData, data: bytes) -> bool:
-    few_rows = metadata.num_rows <= ROWS_PER_BYTE * len(data)
-    return few_rows and unpacked_bytes(data) <= max(UNPACKED_ALWAYS, UNPACKED_PER_BYTE * len(data))
 
 
 def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Header:

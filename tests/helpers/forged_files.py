@@ -23,19 +23,13 @@ def refused(path, data: bytes) -> str:
     return str(caught.value)
 
 
-def forged(
-    data: bytes,
-    change: Callable[[pa.Table], pa.Table] = lambda table: table,
-    group_rows: int | None = None,
-    in_dictionary=STRING_COLUMNS,
-    **changes,
-) -> bytes:
+def forged(data: bytes, change: Callable[[pa.Table], pa.Table] = lambda table: table, **changes) -> bytes:
     """The same file with other columns and another header, sealed as if the lab had written it so."""
     table, header = from_parquet(data, "good")
     said = json.dumps(json.loads(msgspec.json.encode(header)) | changes).encode()
     file = BytesIO()
-    with pq.ParquetWriter(file, table.schema, compression="zstd", use_dictionary=list(in_dictionary), write_statistics=False) as writer:
-        writer.write_table(change(table), group_rows)
+    with pq.ParquetWriter(file, table.schema, compression="zstd", use_dictionary=list(STRING_COLUMNS), write_statistics=False) as writer:
+        writer.write_table(change(table))
         writer.add_key_value_metadata({b"raftlab": said, b"raftlab_checksum": b"0" * 8})
     return sealed(file)
 

@@ -1,7 +1,6 @@
 """Recordings survive a round trip through a file byte for byte, and invalid files are refused with a reason."""
 
 import json
-import re
 from io import BytesIO
 from math import inf, nan
 from pathlib import Path
@@ -190,13 +189,6 @@ def test_a_header_with_impossible_values_is_refused(good, tmp_path):
     assert "action 1 (Crash at 1 ms) names 'S9'" in refused(tmp_path / "run.parquet", forged(good, scenario=impossible))
 
 
-def test_a_file_with_many_row_groups_is_refused(good, tmp_path):
-    """Reading each takes a millisecond, also if it has one row."""
-    assert re.search(
-        r"is not a recording of this lab: .* events in .* row groups", refused(tmp_path / "run.parquet", forged(good, group_rows=1))
-    )
-
-
 @pytest.mark.parametrize("said", [b"", b"[" * 100_000, b"\xff\xfe", b"[]", b'{"format": 1, "version": 3}'])
 def test_a_malformed_header_is_refused(said, good, tmp_path):
     file = BytesIO()
@@ -207,20 +199,18 @@ def test_a_malformed_header_is_refused(said, good, tmp_path):
     assert "is a damaged recording: " in refused(tmp_path / "run.parquet", sealed(file))
 
 
-# ---- what would take too much memory, and junk in columns
+def test_a_damaged_index_entry_does_not_abort_the_process(good, tmp_path):
+    data = forged(good)
+    checksum = pq.ParquetFile(BytesIO(data)).metadata.metadata[b"raftlab_checksum"]
+    end_of_encodings = data.index(b"\x15\x02\x00\x00", data.index(b"\x19\x18\x05at_ms")) + 3
+    histogram = b"\x3c\x29\x46\x00\x00\x00\x00\x00"  # of four repetition levels, in a column that has one
+    changed = data[:end_of_encodings] + histogram + data[end_of_encodings:-8]
+    length = int.from_bytes(data[-8:-4], "little") + len(histogram)
+    damaged = changed.replace(checksum, b"0" * 8) + length.to_bytes(4, "little") + b"PAR1"
+    assert "histogram" in refused(tmp_path / "run.parquet", sealed(BytesIO(damaged)))
 
 
-def test_a_small_file_with_millions_of_events_is_refused_before_it_is_unpacked(good, tmp_path):
-    count = 3_000_000
-    codes = pa.array(np.zeros(count, np.int32))
-    made = {name: pa.DictionaryArray.from_arrays(codes, pa.array([word])) for name, word in (("kind", "Crashed"), ("server", "S1"))}
-    made["at_ms"] = pa.array(np.zeros(count))
-    table = pa.table([made.get(field.name, pa.nulls(count, field.type)) for field in SCHEMA], schema=SCHEMA)
-    data = forged(good, lambda _: table, events=count)
-    assert len(data) < 200_000
-    before = pa.total_allocated_bytes()
-    assert "3,000,000 events" in refused(tmp_path / "run.parquet", data)
-    assert pa.total_allocated_bytes() - before < 10_000_000
+# ---- junk in columns
 
 
 def test_a_name_that_is_no_utf_8_is_refused(good, tmp_path):
@@ -231,12 +221,11 @@ def test_a_name_that_is_no_utf_8_is_refused(good, tmp_path):
     assert "UTF8" in refused(tmp_path / "run.parquet", forged(good, change))
 
 
-def test_columns_that_compress_too_well_are_saved_with_padding(tmp_path):
+def test_long_values_survive_a_round_trip(tmp_path):
     cluster = Cluster(size=3, seed=7)
     for number in range(3):
         cluster.client("C1").set(f"k{number}", "x" * 300_000)
     cluster.recording.save(tmp_path / "run.parquet")
-    assert 100_000 < (tmp_path / "run.parquet").stat().st_size < 2_000_000
     assert Recording.load(tmp_path / "run.parquet").trace.to_bytes() == cluster.trace.to_bytes()
 
 

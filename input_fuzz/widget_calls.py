@@ -58,7 +58,6 @@ FIGURES: tuple[Callable[[Random], object], ...] = (
     lambda random: fig.log_grid(_any_run(random), random.choice((None, 300)), junk(random)),
     lambda random: fig.space_time(_any_run(random), junk(random), junk(random)),
     lambda random: fig.space_time(_any_run(random), 0, 300, junk(random)),
-    lambda random: fig.hover_space_time(junk(random), 0, 300),
     lambda random: fig.history_figure(random.choice((_run(), junk(random), [junk(random)])), random.choice((KEY_VALUE, junk(random)))),
     lambda random: fig.history_figure(_recording(), KEY_VALUE, junk(random)),
 )

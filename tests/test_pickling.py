@@ -18,7 +18,6 @@ from raftcore.recording import InMemorySource, Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary import errors
 from widgets import Lab, ModelExplorer, Ring
-from widgets.figures import hover_space_time
 
 VOTE_TWICE = PLANTED_BUGS["2"]
 
@@ -120,7 +119,7 @@ def test_a_lab_and_its_parts_say_what_to_send_instead(how: Callable[[object], ob
     cluster = Cluster(size=3)
     cluster.run_for(500)
     with Lab(cluster) as lab:
-        for screen in (lab, Ring(cluster), ModelExplorer(ModelPath(Bounds())), hover_space_time(cluster, 0, 500)):
+        for screen in (lab, Ring(cluster), ModelExplorer(ModelPath(Bounds()))):
             sentence = f"a {type(screen).__name__} can't be pickled or copied: .* cluster.scenario, .* cluster.recording"
             with pytest.raises(errors.NotSendableError, match=sentence):
                 how(screen)

@@ -15,7 +15,7 @@ with Uninterrupted(patience_s=IMPORTS_S):  # NumPy, pandas and plotly
     from widgets.figures.latency import latency
     from widgets.figures.log_grid import log_grid
     from widgets.figures.message_matrix import message_matrix
-    from widgets.figures.space_time import hover_space_time, space_time
+    from widgets.figures.space_time import space_time
     from widgets.figures.throughput import throughput
     from widgets.figures.timeline import timeline
 
@@ -23,7 +23,6 @@ __all__ = [
     "TEMPLATE",
     "distributions",
     "history_figure",
-    "hover_space_time",
     "latency",
     "log_grid",
     "message_matrix",

@@ -1,7 +1,4 @@
-"""The space-time diagram of a window of a run: a line for each server, and the messages between them (Lamport 1978).
-
-`space_time` is a static figure; `hover_space_time` reacts to the pointer while a kernel runs. Both use the same data.
-"""
+"""The space-time diagram of a window of a run: a line for each server, and the messages between them (Lamport 1978)."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from math import isinf
@@ -34,8 +31,6 @@ from widgets.figures.canvas import (
     plain,
 )
 from widgets.figures.causality import CausalCone, cone_of
-from widgets.figures.figure_host import FigureHost
-from widgets.figures.space_time_still import still
 from widgets.views.space_time.scene import MAX_MESSAGES, MessageFlight, Scene, scene_of
 
 LANE_PX = 48
@@ -55,25 +50,6 @@ def space_time(run: Run, from_ms: float, to_ms: float, highlight: int | None = N
     figure = canvas(list(traces()), title(scene, to_ms), **layout(scene))
     fill(figure, picture(scene, highlight))
     return figure
-
-
-def hover_space_time(run: Run, from_ms: float, to_ms: float) -> FigureHost:
-    """The same as a widget, which highlights the causal past and future of the message under the pointer. Needs a kernel."""
-    from_ms, to_ms = window_of(run, from_ms, to_ms)
-    scene = scene_of(run.trace, run.server_ids, from_ms, to_ms)
-    figure = go.FigureWidget(canvas(list(traces()), title(scene, to_ms), **layout(scene)))
-    figure.set_trait("_config", {"responsive": True, "displaylogo": False, "showSendToCloud": False})
-    fill(figure, picture(scene, None))
-    hovered = next(trace for trace in figure.data if trace.name == "messages")
-    by_point = [flight.id for flight in scene.flights for _ in PLACES]
-
-    def light_up(_trace: object, points: Any, _state: object) -> None:
-        if points.point_inds:
-            with figure.batch_update():  # one message
-                fill(figure, picture(scene, by_point[points.point_inds[0]]))
-
-    hovered.on_hover(light_up)
-    return FigureHost(figure, still(scene, title(scene, to_ms)), "The space-time diagram")
 
 
 # ---- what happened

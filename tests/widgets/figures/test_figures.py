@@ -15,7 +15,6 @@ from raftcore.vocabulary.events import Committed, Completed, Crashed, MessageDro
 from widgets import figures
 from widgets.figures import latency, log_grid, message_matrix, space_time, throughput, timeline
 from widgets.figures.causality import cone_of
-from widgets.figures.space_time import hover_space_time
 from widgets.palette import term_colours
 from widgets.timeline.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 from widgets.views.space_time.scene import BEFORE, MAX_MESSAGES, MessageFlight, scene_of
@@ -288,24 +287,6 @@ def test_a_window_with_too_many_messages_ends_early_and_says_so():
 def test_an_empty_window_and_an_unknown_message_are_refused(window, highlight, said):
     with pytest.raises(ConfigError, match=said):
         space_time(recorded(), *window, highlight)
-
-
-def test_hovering_over_a_message_highlights_its_causal_cone():
-    figure = hover_space_time(recorded(), 1_500, 1_700).figure
-    scene = scene_of(recorded().trace, recorded().server_ids, 1_500, 1_700)
-    number = len(scene.flights) // 2
-    messages = trace(figure, "messages")
-    assert len(trace(figure, "chosen").x) == 0
-    messages._dispatch_on_hover(Pointed([3 * number + 1]), None)
-    assert trace(figure, "chosen").x[0] == scene.flights[number].sent_ms
-    assert len(trace(figure, "past").x) == 3 * len(cone_of(scene.flights, scene.flights[number]).past)
-
-
-class Pointed:
-    """The hover data that plotly passes to callbacks."""
-
-    def __init__(self, point_inds: list[int]) -> None:
-        self.point_inds = point_inds
 
 
 # ---- causality, by hand

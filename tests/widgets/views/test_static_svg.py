@@ -8,12 +8,11 @@ import pytest
 from raftcore import Cluster
 from raftcore.modelcheck import Bounds, ModelPath
 from widgets import EventFeed, Lab, ModelExplorer, StatusLine
-from widgets.figures import hover_space_time
 
 
 def test_views_display_a_static_picture(monkeypatch):
     laid: list[dict] = []
-    for module in ("widgets.views.static_output", "widgets.views.base", "widgets.model_explorer", "widgets.figures.figure_host"):
+    for module in ("widgets.views.static_output", "widgets.views.base", "widgets.model_explorer"):
         monkeypatch.setattr(sys.modules[module], "display", lambda data, **_: laid.append(data))
     cluster = Cluster(size=3)
     cluster.run_for(1_000)
@@ -23,7 +22,6 @@ def test_views_display_a_static_picture(monkeypatch):
         (StatusLine(cluster), "leads term"),
         (EventFeed(cluster), "S2 crashed"),
         (ModelExplorer(ModelPath(Bounds())), "All 3 servers run"),
-        (hover_space_time(cluster, 900, 1_100), "900 ms"),
     ):
         laid.clear()
         screen._ipython_display_()

@@ -1,1 +1,0 @@
-async function a({model:e,el:n}){let t=e.widget_manager,s=await t.get_model(e.get("figure").slice(10)),r=await t.create_view(s);n.replaceChildren(r.el);let i=new ResizeObserver(()=>window.dispatchEvent(new Event("resize")));return i.observe(n),()=>{i.disconnect(),r.remove()}}var c={render:a};export{c as default};

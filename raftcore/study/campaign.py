@@ -12,7 +12,7 @@ from raftcore.fuzz.worker_pool import check_seeds, pack
 from raftcore.study.batches import JobQueue
 from raftcore.study.parameters import Point, Value, labels
 from raftcore.study.progress import Progress
-from raftcore.study.purpose import purpose_of
+from raftcore.study.source_hashes import hash_sources
 from raftcore.study.trial import OWN_COLUMNS, Measure, Run, Trial
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
@@ -60,7 +60,7 @@ def campaign(
     cells, numbers = check_points(parameters), check_numbers(seeds)
     names = check_tables(tables, cells[0], path is not None)
     packed = pack_trial(run, measure, parameters, limit_s, names)
-    table = open_table(cells, path, {} if path is None else purpose_of(run, measure, parameters, names))
+    table = open_table(cells, path, {} if path is None else hash_sources(run, measure, parameters, names))
     jobs, count = table.missing_jobs(numbers)
     if not count:
         table.finish()
@@ -140,8 +140,8 @@ def check_tables(names: object, parameters: Iterable[str], has_path: bool) -> tu
     return tuple(sorted(set(given)))
 
 
-def open_table(cells: list[dict[str, Value]], path: str | Path | None, purpose: Mapping[str, str]) -> "ResultTable":
+def open_table(cells: list[dict[str, Value]], path: str | Path | None, sources: Mapping[str, str]) -> "ResultTable":
     """The table with the rows that are in this folder already. Raises ConfigError, FileError and OSError."""
     from raftcore.study.result_table import ResultTable  # noqa: PLC0415  # imports pandas, which worker processes do not need
 
-    return ResultTable(cells, None if path is None else check_path(path), purpose)
+    return ResultTable(cells, None if path is None else check_path(path), sources)

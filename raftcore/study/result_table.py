@@ -23,7 +23,7 @@ ROWS_PER_PART = 65_536
 PART_S = 5.0
 """Wall-clock time after which rows are written, so that a crash loses few."""
 
-PURPOSE = b"raftlab campaign"
+SOURCES = b"raftlab campaign"
 """The key in the files' metadata of what the rows were made with."""
 
 _POINT = "(point)"
@@ -35,15 +35,15 @@ DTYPES = {pa.int64(): pd.Int64Dtype(), pa.bool_(): pd.BooleanDtype(), pa.string(
 
 
 class ResultTable:
-    """Collects rows. labels: the cells of each point's parameters. purpose: what made the rows; a dataset holds those of one purpose.
+    """Collects rows. labels: the cells of each point's parameters. sources: what `hash_sources` returned.
 
     Raises ConfigError if a parameter has values of several kinds, and FileError if the path holds something else.
     """
 
-    def __init__(self, labels: Sequence[Mapping[str, Value]], path: Path | None, purpose: Mapping[str, str]) -> None:
+    def __init__(self, labels: Sequence[Mapping[str, Value]], path: Path | None, sources: Mapping[str, str]) -> None:
         self._labels = labels
         self._path = path
-        self._purpose = purpose
+        self._sources = sources
         self._measures: list[str] | None = None
         self._kinds: dict[str, type] = {}
         for cells in labels:
@@ -58,8 +58,8 @@ class ResultTable:
 
     def _read(self, file: Path) -> pa.Table:
         part = read_parquet(file)
-        purpose = _purpose_in(part)
-        if not purpose or any(text != self._purpose.get(name, text) for name, text in purpose.items()):
+        sources = _sources_in(part)
+        if not sources or any(text != self._sources.get(name, text) for name, text in sources.items()):
             raise FileError(
                 f"{file} has runs of other functions, parameters or tables; give this campaign a new path, or delete the folder"
             )
@@ -150,7 +150,7 @@ class ResultTable:
         columns[FAILURE] = pa.array([row.failure for row in rows], pa.string())
         columns[SCENARIO] = pa.array([row.scenario for row in rows], pa.string())
         columns[_POINT] = pa.array([row.job.point for row in rows], pa.int64())
-        return pa.table(columns).replace_schema_metadata({PURPOSE: json.dumps(self._purpose)})
+        return pa.table(columns).replace_schema_metadata({SOURCES: json.dumps(self._sources)})
 
     def frame(self, seeds: Collection[int]) -> pd.DataFrame:
         """The rows of these seeds, ordered by parameters, then by seed."""
@@ -162,10 +162,10 @@ class ResultTable:
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
 
 
-def _purpose_in(part: pa.Table) -> dict[str, str]:
+def _sources_in(part: pa.Table) -> dict[str, str]:
     """What the rows of a file were made with; empty if its metadata does not say that."""
     try:
-        return msgspec.json.decode((part.schema.metadata or {}).get(PURPOSE, b"{}"), type=dict[str, str])
+        return msgspec.json.decode((part.schema.metadata or {}).get(SOURCES, b"{}"), type=dict[str, str])
     except ValueError:
         return {}
 

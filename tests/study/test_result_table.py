@@ -55,7 +55,7 @@ def test_ranges_that_differ_in_a_late_digit_are_different_points(in_order, tmp_p
 
 def test_a_large_setting_is_not_copied_into_each_file(in_order, tmp_path: Path):
     delays = [number / 7 for number in range(20_000)]
-    again = partial(in_order, measure=lambda _run: {"a": delays[0]})
+    again = partial(in_order, parameters=grid(delays={"measured": delays}))
     assert again().equals(again())
     assert max(file.stat().st_size for file in tmp_path.glob("*.parquet")) < 20_000
     delays[10_000] = 0
@@ -63,22 +63,16 @@ def test_a_large_setting_is_not_copied_into_each_file(in_order, tmp_path: Path):
         again()
 
 
-def test_settings_are_not_described_without_a_path(in_order, monkeypatch: pytest.MonkeyPatch):
-    """That takes seconds for a large table."""
-    monkeypatch.delattr("raftcore.study.purpose.source_of")
-    assert len(in_order(path=None)) == 2
-
-
 def test_a_table_without_rows_has_its_categories(in_order, tmp_path: Path):
     in_order(tables=["removals"])
     assert read_table(tmp_path, "removals")["removed_by"].dtype == start(0).recording.removals["removed_by"].dtype
 
 
-@pytest.mark.parametrize("purpose", [b"{", b"[1]", b"\xff", pytest.param(b"[" * 100_000, id="deep")])
-def test_a_file_with_damaged_metadata_is_refused(in_order, tmp_path: Path, purpose):
+@pytest.mark.parametrize("sources", [b"{", b"[1]", b"\xff", pytest.param(b"[" * 100_000, id="deep")])
+def test_a_file_with_damaged_metadata_is_refused(in_order, tmp_path: Path, sources):
     in_order()
     file = max(tmp_path.iterdir())
-    pq.write_table(pq.read_table(file).replace_schema_metadata({result_table.PURPOSE: purpose}), file)
+    pq.write_table(pq.read_table(file).replace_schema_metadata({result_table.SOURCES: sources}), file)
     with pytest.raises(FileError, match=file.name):
         in_order()
 

@@ -1,0 +1,62 @@
+"""Tells whether a dataset belongs to a campaign, by the source text of `run` and `measure`.
+
+A change in a variable or a function that these use is not noticed.
+"""
+
+import sys
+from collections.abc import Iterable, Sequence
+from functools import partial
+from hashlib import sha256
+from inspect import getsource
+from linecache import getline
+from types import CodeType
+
+from raftcore.study.parameters import Named, Point
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.source_lines import code_of, is_user_code
+
+
+def hash_sources(run: object, measure: object, parameters: Sequence[Point], tables: Iterable[str]) -> dict[str, str]:
+    """A hash for each part of a campaign. A dataset fits if no part that both have differs.
+
+    Of the parameters, these are the names, and each named value, since its column does not show it.
+    """
+    texts = {
+        f"{name}={value.name}": _describe(value.value) for point in parameters for name, value in point.items() if isinstance(value, Named)
+    }
+    texts |= {
+        "run": _describe(run),
+        "measure": _describe(measure),
+        "parameters": ", ".join(sorted(parameters[0])),
+        "tables": ", ".join(tables),
+    }
+    return {name: sha256(ascii(text).encode()).hexdigest() for name, text in texts.items()}
+
+
+def _describe(value: object) -> str:
+    """The source text of a user's function, and the `repr` of everything else."""
+    if isinstance(value, partial):
+        parts = (value.func, *value.args, *value.keywords, *value.keywords.values())
+        return ", ".join(map(_describe, parts))
+    code = code_of(value)
+    if code and is_user_code(code.co_filename):
+        return _source_text(code)
+    return short_repr(value, sys.maxsize)
+
+
+def _source_text(code: CodeType) -> str:
+    """The source text of a function; its name if there is none.
+
+    Of a lambda, only what it returns: the rest of its line may be a call with more seeds next time.
+    """
+    try:
+        text = getsource(code)
+    except OSError:
+        return code.co_name
+    places = [(line, column or 0, end_line, end) for line, end_line, column, end in code.co_positions() if line and end_line and end]
+    if code.co_name != "<lambda>" or not places:
+        return text
+    (first, begin), (last, end) = min(place[:2] for place in places), max(place[2:] for place in places)
+    lines = [getline(code.co_filename, line).encode() for line in range(first, last + 1)]
+    lines[-1] = lines[-1][:end]  # first, since it may be the same line
+    return b"".join([lines[0][begin:], *lines[1:]]).decode()

@@ -12,26 +12,26 @@ import traceback
 from collections import ChainMap, deque
 from collections.abc import Callable, Generator, Iterable, Iterator
 from concurrent.futures import BrokenExecutor
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from functools import cache, lru_cache, partial
+from importlib.machinery import NamespaceLoader, SourceFileLoader
 from io import BytesIO
 from itertools import chain, islice
 from multiprocessing import get_context, parent_process
 from multiprocessing.connection import Connection
 from pkgutil import resolve_name
 from threading import Event, Lock, Thread
-from types import CodeType, FrameType
+from types import CodeType, FrameType, ModuleType
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 import cloudpickle
 
 from raftcore.cluster.rule_timeout import WATCHDOG
-from raftcore.fuzz.user_modules import ModuleState, modules_needed, restore, state_of
 from raftcore.interrupts import Uninterrupted
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
-from raftcore.vocabulary.source_lines import PARENT_CELLS, notebook_cells
+from raftcore.vocabulary.source_lines import PARENT_CELLS, is_user_module, notebook_cells
 
 Result = TypeVar("Result")
 
@@ -50,9 +50,6 @@ SILENCE_LIMIT_S = 20
 
 GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}
 """What `random.seed` and `numpy.random.seed` change. After `from random import gauss`, a copy of it would ignore the seed."""
-
-UNPACKING = Lock()
-"""Protects the user's modules while they are imported again and get their values. A worker of Dask may unpack in several threads."""
 
 
 def count_cores(cores: int | None) -> int:
@@ -86,34 +83,35 @@ def single_core_note(work: object, cores: int) -> str:
 
 
 def pack(work: object) -> bytes | None:
-    """Pickle a function so that another process can load it, even if it was defined in a notebook cell. None where that is impossible.
+    """Pickle `work` with the code and values that it uses of the notebook and the user's modules.
 
-    The state of the user's modules that it needs goes with it.
+    Returns None if one of them can't be pickled.
     """
-    needed: set[str] = set()
-    pickled = _dump(work, needed)
-    if pickled is None:
-        return None
-    states: dict[str, ModuleState] = {}
-    while missing := needed - states.keys():
-        name = min(missing)
-        states[name] = state_of(sys.modules[name], partial(_dump, needed=needed), needed)
-    return pickle.dumps((this_process(), states, pickled))
+    packed = BytesIO()
+    with ExitStack() as registered:  # the user may use cloudpickle too
+        for module in _user_modules():
+            cloudpickle.register_pickle_by_value(module)
+            registered.callback(cloudpickle.unregister_pickle_by_value, module)
+        try:
+            _Pickler(packed).dump(work)
+        except Exception:  # noqa: BLE001  any object may refuse in its own way
+            return None
+    return packed.getvalue()
+
+
+def _user_modules() -> Iterator[ModuleType]:
+    """The user's modules that are written in Python, and that cloudpickle does not copy yet."""
+    copied = cloudpickle.list_registry_pickle_by_value()
+    for name, module in list(sys.modules.items()):
+        spec = getattr(module, "__spec__", None)
+        is_python = spec and isinstance(spec.loader, SourceFileLoader | NamespaceLoader)
+        if is_python and module.__name__ == name and name not in copied and is_user_module(module):
+            yield module
 
 
 def this_process() -> tuple[str, int]:
     """What tells this process from all others, also on other machines."""
     return platform.node(), os.getpid()
-
-
-def _dump(value: object, needed: set[str]) -> bytes | None:
-    """Pickle a value, and add the user's modules that it needs to the set. None where that is impossible."""
-    packed = BytesIO()
-    try:
-        _Pickler(packed, needed).dump(value)
-        return packed.getvalue()
-    except Exception:  # noqa: BLE001  any object may refuse in its own way
-        return None
 
 
 class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
@@ -124,19 +122,12 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
         cloudpickle.Pickler.dispatch_table,
     )
 
-    def __init__(self, file: BytesIO, needed: set[str]) -> None:
-        super().__init__(file)
-        self._needed = needed
-
     def reducer_override(self, value: object) -> object:
-        """Note the user's modules that are needed for what cloudpickle does not copy. The generators of libraries are not copied."""
+        """Refer to the random generators of libraries by name."""
         for module, name in GENERATORS.items():
             if module in sys.modules and value is getattr(sys.modules[module], name, self):
                 return resolve_name, (f"{module}:{name}",)
-        reduced = super().reducer_override(value)
-        if reduced is NotImplemented:
-            self._needed.update(modules_needed(value))
-        return reduced
+        return super().reducer_override(value)
 
 
 def _code_of_file(filename: str, make: Callable[..., CodeType], details: tuple[object, ...]) -> CodeType:
@@ -326,18 +317,10 @@ def _exit_with_parent(connection: Connection, sending: Lock, working: Event) -> 
     os._exit(1)
 
 
-def unpack(packed: bytes) -> Callable[[int], Result]:
-    """The function that `pack` packed. Raises ConfigError if the user's modules can't be made as they were there."""
-    with UNPACKING:
-        return cast("Callable[[int], Result]", _load(packed))
-
-
-@lru_cache(maxsize=1)  # the user's modules have the state of the latest work only
-def _load(packed: bytes) -> object:
-    process, states, pickled = pickle.loads(packed)  # noqa: S301  our own parent packed it
-    if process != this_process():
-        restore(states)
-    return pickle.loads(pickled)  # noqa: S301  the same
+@lru_cache(maxsize=1)  # a worker gets the same bytes with each call
+def unpack(packed: bytes) -> Any:
+    """The object that `pack` pickled."""
+    return pickle.loads(packed)  # noqa: S301  our own parent packed it
 
 
 def _result_or_error(load: Callable[[], Callable[[int], Result]], seed: int) -> tuple[Result | None, Exception | None]:

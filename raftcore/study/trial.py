@@ -134,4 +134,4 @@ def run_batch(packed: bytes, jobs: tuple[Job, ...], _unique: str) -> BatchResult
     _unique: differs in each call. Dask answers a call that equals an earlier one with that one's result, also if it was lost or cancelled.
     """
     trial, watch = unpack(packed), Stopwatch()
-    return BatchResult([trial(job) for job in jobs], watch.seconds)  # type: ignore[arg-type]  # it is a Trial
+    return BatchResult([trial(job) for job in jobs], watch.seconds)

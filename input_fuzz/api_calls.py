@@ -12,7 +12,6 @@ from raftcore.checks.explain import why_no_leader, why_not_committed, why_pendin
 from raftcore.checks.linearizability import KEY_VALUE, check, history
 from raftcore.checks.linearizability.history_files import read_edn, read_jepsen, read_kv
 from raftcore.fuzz import FaultMix, hunt
-from raftcore.fuzz.worker_pool import check_seeds
 from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.predictions import QUESTIONS, Prediction, score
 from raftcore.recording import Recording
@@ -21,6 +20,7 @@ from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.validation import ACTION_TYPES as ACTIONS
+from raftcore.vocabulary.validation import check_seeds
 from widgets import to_html
 
 VALID_ACTIONS: tuple[act.Action, ...] = (

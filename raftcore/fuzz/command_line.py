@@ -3,6 +3,7 @@
 import argparse
 import sys
 
+from raftcore._support.workers import count_cores
 from raftcore.cluster.rulebook import CORRECT
 from raftcore.fuzz import swarm
 from raftcore.fuzz.failure import Failure
@@ -10,7 +11,6 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.progress_line import ProgressLine
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import run_seed
-from raftcore.fuzz.worker_pool import count_cores
 
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:

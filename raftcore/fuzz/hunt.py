@@ -8,6 +8,7 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.workers import count_cores
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
@@ -21,12 +22,13 @@ from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.progress_line import progress_callback, silent
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES, RunStatistics
 from raftcore.fuzz.runner import LINEARIZABILITY, RunResult, replay, run_seed, with_long_timeout
+from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.fuzz.shrink import replay_without_actions, shrink
-from raftcore.fuzz.worker_pool import check_seeds, count_cores, map_seeds, single_core_note
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.validation import check_seeds
 
 
 class Counterexample(Struct, frozen=True):

@@ -6,6 +6,7 @@ from functools import partial
 
 from msgspec import Struct
 
+from raftcore._support.workers import count_cores
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules
 from raftcore.consensus.custom_rules.errors import hide_wrapper_frames
@@ -13,11 +14,12 @@ from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.progress_line import progress_callback, silent
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed, with_long_timeout
-from raftcore.fuzz.worker_pool import check_seeds, count_cores, map_seeds, single_core_note
+from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.stopwatch import Stopwatch
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.validation import check_seeds
 
 NAME_WIDTH = 40
 

@@ -4,7 +4,7 @@
 DataFrame with one row for each run. `grid` and `draws` vary its parameters.
 """
 
-from raftcore.fuzz.worker_executor import LocalProcesses
+from raftcore._support.workers import LocalProcesses
 from raftcore.study.campaign import campaign
 from raftcore.study.parameters import draws, grid
 

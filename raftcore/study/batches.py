@@ -1,5 +1,7 @@
 """Distributes jobs over an executor, in batches that take about a quarter of a second each."""
 
+import os
+import platform
 from collections.abc import Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
 from functools import cache, partial
@@ -9,8 +11,7 @@ from secrets import token_hex
 
 from msgspec import Struct
 
-from raftcore.fuzz.worker_executor import LocalProcesses
-from raftcore.fuzz.worker_pool import this_process
+from raftcore._support.workers import LocalProcesses
 from raftcore.study.trial import BatchResult, Job, Row, run_batch
 from raftcore.vocabulary.errors import ConfigError
 
@@ -34,7 +35,7 @@ class JobQueue:
     def __init__(self, executor: Executor, packed: bytes) -> None:
         self._executor = executor
         self._packed = packed
-        self._work = run_batch if isinstance(executor, LocalProcesses) else partial(_run_in_child, this_process())
+        self._work = run_batch if isinstance(executor, LocalProcesses) else partial(_run_in_child, _this_process())
         self._running: dict[Future[BatchResult], _Batch] = {}
         self._size = 1
 
@@ -82,9 +83,14 @@ def _run_in_child(campaign_process: tuple[str, int], packed: bytes, jobs: tuple[
     A ProcessPoolExecutor does not survive a dead worker. Dask tries the batch on three more workers, blames the batches that wait there
     too, and in the end gives up its workers. An executor of threads has no worker process to protect.
     """
-    if this_process() == campaign_process:
+    if _this_process() == campaign_process:
         return run_batch(packed, jobs, unique)
     return _children().submit(run_batch, packed, jobs, unique).result()
+
+
+def _this_process() -> tuple[str, int]:
+    """What tells this process from all others, also on other machines."""
+    return platform.node(), os.getpid()
 
 
 @cache

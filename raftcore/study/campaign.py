@@ -7,8 +7,7 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from raftcore.fuzz.worker_executor import LocalProcesses
-from raftcore.fuzz.worker_pool import check_seeds, pack
+from raftcore._support.workers import LocalProcesses, pack
 from raftcore.study.batches import JobQueue
 from raftcore.study.parameters import Point, Value, labels
 from raftcore.study.progress import Progress
@@ -17,7 +16,7 @@ from raftcore.study.trial import OWN_COLUMNS, Measure, Run, Trial
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import as_float, as_int
-from raftcore.vocabulary.validation import as_list, check_path
+from raftcore.vocabulary.validation import as_list, check_path, check_seeds
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from msgspec import Struct
 
+from raftcore._support.workers import unpack
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.rule_timeout import limited
-from raftcore.fuzz.worker_pool import unpack
 from raftcore.stopwatch import Stopwatch
 from raftcore.study.parameters import Point, Value, arguments, check_value
 from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, RuleError

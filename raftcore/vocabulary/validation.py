@@ -6,7 +6,7 @@ The returned values have Python's own types, so that a NumPy number or a pandas 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
-from itertools import islice
+from itertools import chain, islice
 from os import fsencode
 from pathlib import Path
 from typing import Any
@@ -121,6 +121,21 @@ def check_time(doing: str, ms: object) -> float:
     if time_ms is None or not 0 <= time_ms <= LONGEST_MS:
         raise ConfigError(f"can't {doing} {short_repr(ms)} ms; give a finite number that is not negative, at most {LONGEST_MS:g}")
     return time_ms
+
+
+def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
+    """The seeds to run: 0, 1, … for a number of seeds, or the given ones. Raises ConfigError, for a later one when its turn comes."""
+    count = as_int(seeds)
+    numbers = iter(range(count) if count is not None else seeds if isinstance(seeds, Iterable) else ())
+    first = next(numbers, None)
+
+    def check(number: object) -> int:
+        seed = as_int(number)
+        if seed is None:
+            raise ConfigError(f"seeds={short_repr(seeds)} must be a number of seeds, 1 or more, or an iterable of whole numbers")
+        return seed
+
+    return chain([check(first)], map(check, numbers))
 
 
 def check_kinds(kinds: object) -> frozenset[type[Event]]:

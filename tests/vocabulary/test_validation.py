@@ -11,10 +11,10 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, ReadMode, Scenario
+from raftcore._support.workers import count_cores
 from raftcore.checks.linearizability import KEY_VALUE, check
 from raftcore.checks.linearizability.client_history import history
 from raftcore.fuzz import FaultMix
-from raftcore.fuzz.worker_pool import check_seeds, count_cores
 from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary import actions as act
@@ -24,7 +24,7 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import CommandError, ConfigError, RaftLabError, ServerNotFound
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int
-from raftcore.vocabulary.validation import ACTION_TYPES
+from raftcore.vocabulary.validation import ACTION_TYPES, check_seeds
 
 SOUND: tuple[act.Action, ...] = (
     act.Crash(0.0, "S1"),

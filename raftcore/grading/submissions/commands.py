@@ -5,8 +5,8 @@ import json
 import sys
 from pathlib import Path
 
+from raftcore._support.workers import count_cores
 from raftcore.fuzz.progress_line import ProgressLine
-from raftcore.fuzz.worker_pool import count_cores
 from raftcore.grading.assignment_notebooks import NOTEBOOKS
 from raftcore.grading.exercises import EXERCISES
 from raftcore.grading.submissions.formats import FORMATS

@@ -10,7 +10,8 @@ from typing import Any
 import cloudpickle
 import pytest
 
-from raftcore.fuzz.worker_pool import map_seeds, pack
+from raftcore._support.workers import pack
+from raftcore.fuzz.seeds import map_seeds
 from raftcore.study import LocalProcesses, campaign
 from raftcore.vocabulary.errors import ConfigError
 
@@ -122,9 +123,9 @@ def test_the_registry_of_cloudpickle_stays_as_it_was() -> None:
 def test_a_rule_of_a_module_keeps_its_name_in_a_worker() -> None:
     work = notebook("""
 from raftcore import Cluster, Rules
-def work(seed): return Cluster(rules=Rules(answer_request_vote=settings.vote)).scenario
+def work(seed): return Cluster(rules=Rules(answer_request_vote=settings.vote)).scenario.rules[0].function
 """)["work"]
-    assert list(map_seeds(work, [0], cores=2)) == [(0, work(0))]
+    assert list(map_seeds(work, [0], cores=2)) == [(0, "mine.settings:vote")]
 
 
 def measured(names: dict[str, Any], executor: Any) -> int:

@@ -5,7 +5,8 @@ from textwrap import dedent
 
 import pytest
 
-from raftcore.fuzz.worker_pool import map_seeds, pack
+from raftcore._support.workers import pack
+from raftcore.fuzz.seeds import map_seeds
 
 
 def work_of(cell: str) -> object:

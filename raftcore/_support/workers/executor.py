@@ -4,18 +4,31 @@ They differ from a ProcessPoolExecutor as docs/decisions/0005-worker-pool.md say
 call, and `shutdown` ends the others whatever they are doing.
 """
 
+import os
 from collections.abc import Callable
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from functools import partial
-from operator import call
 from threading import Lock
-from typing import Any, ParamSpec, TypeVar
+from typing import ParamSpec, TypeVar
 
-from raftcore.fuzz.worker_pool import Worker, count_cores, pack
+from raftcore._support.workers.process import Worker
 from raftcore.interrupts import Uninterrupted
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.scalars import as_int
 
 P = ParamSpec("P")
 T = TypeVar("T")
+
+
+def count_cores(cores: int | None) -> int:
+    """The number of worker processes: the given one, or the number of cores for None. Raises ConfigError."""
+    if cores is None:
+        return os.cpu_count() or 1
+    count = as_int(cores)
+    if count is None or count < 1:
+        raise ConfigError(f"cores={short_repr(cores)} must be a whole number, 1 or more; None takes all there are")
+    return count
 
 
 class LocalProcesses(Executor):
@@ -27,31 +40,28 @@ class LocalProcesses(Executor):
     def __init__(self, cores: int | None = None) -> None:
         self._threads = ThreadPoolExecutor(count_cores(cores), "raft-worker")  # each waits for one process
         self._lock = Lock()
-        self._workers: list[Worker[Any]] = []
-        self._idle: list[Worker[Any]] = []
+        self._workers: list[Worker] = []
+        self._idle: list[Worker] = []
         self._closed = False
 
     def submit(self, work: Callable[P, T], /, *values: P.args, **named: P.kwargs) -> Future[T]:
-        """Call `work` in a process. The future has its result or exception, or a RuntimeError if the process ended."""
+        """Call `work` in a process. The future has its result or exception, or a WorkerLostError if the process ended."""
         return self._threads.submit(self._call, partial(work, *values, **named))
 
     def _call(self, work: Callable[[], T]) -> T:
         worker = self._take()
         try:
-            result: T = worker.call(work)
-            return result
+            return worker.call(work)
         finally:
             if worker.is_alive:
                 self._idle.append(worker)
 
-    def _take(self) -> Worker[Any]:
+    def _take(self) -> Worker:
         with self._lock:
             if self._closed:
                 raise RuntimeError("these processes were shut down")
             if not self._idle:
-                packed = pack(call)
-                assert packed
-                self._workers.append(Worker(packed))
+                self._workers.append(Worker())
                 return self._workers[-1]
             return self._idle.pop()
 
@@ -67,4 +77,4 @@ class LocalProcesses(Executor):
                 worker.terminate()
             self._threads.shutdown()
             for worker in self._workers:
-                worker.end()
+                worker.close()

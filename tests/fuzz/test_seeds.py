@@ -16,8 +16,8 @@ import pytest
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.paths import ROOT
 
-from raftcore.fuzz import worker_pool as worker_pool_module
-from raftcore.fuzz.worker_pool import SEEDS_PER_BATCH, map_seeds
+from raftcore._support.workers import process
+from raftcore.fuzz.seeds import map_seeds
 
 
 def square(seed: int) -> int:
@@ -25,8 +25,8 @@ def square(seed: int) -> int:
 
 
 def stick(seed: int) -> int:
-    """Return for the first batch, and never for the others."""
-    while seed >= SEEDS_PER_BATCH:
+    """Return for the first seeds, and never for the others."""
+    while seed >= 4:
         pass
     return seed
 
@@ -109,7 +109,7 @@ def test_exit_of_a_worker_is_reported() -> None:
 
 
 def test_worker_without_heartbeat_is_killed_and_reported(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(worker_pool_module, "SILENCE_LIMIT_S", 1)
+    monkeypatch.setattr(process, "SILENCE_LIMIT_S", 1)
     results = map_seeds(hold, range(8), cores=2)
     assert next(results) == (0, 0)
     with pytest.raises(RuntimeError, match="seed 1: a worker process was killed after 1 s without a heartbeat"):
@@ -119,7 +119,7 @@ def test_worker_without_heartbeat_is_killed_and_reported(monkeypatch: pytest.Mon
 
 PARENT = """
 import ctypes, itertools, os
-from raftcore.fuzz.worker_pool import map_seeds
+from raftcore.fuzz.seeds import map_seeds
 def hold(seed):  # it has the interpreter lock from its message on
     max(itertools.chain(map(ctypes.PyDLL(None).write, [1], [b"%9d" % os.getpid()], [9]), itertools.count()))
 if __name__ == "__main__":

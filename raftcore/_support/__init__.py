@@ -1,0 +1,1 @@
+"""What several packages need, and what has nothing to do with Raft."""

@@ -1,0 +1,11 @@
+"""Worker processes for hunts and campaigns.
+
+`LocalProcesses` is an executor that calls importable functions. `pack` and `unpack` bring the code
+of a notebook there.
+"""
+
+from raftcore._support.workers.executor import LocalProcesses, count_cores
+from raftcore._support.workers.packing import pack, unpack
+from raftcore._support.workers.process import WorkerLostError
+
+__all__ = ["LocalProcesses", "WorkerLostError", "count_cores", "pack", "unpack"]

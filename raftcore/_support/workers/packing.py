@@ -1,0 +1,73 @@
+"""Pickles functions of a notebook and of the user's modules, for another process."""
+
+import pickle
+import sys
+from collections import ChainMap
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from functools import lru_cache
+from importlib.machinery import NamespaceLoader, SourceFileLoader
+from io import BytesIO
+from pkgutil import resolve_name
+from types import CodeType, ModuleType
+from typing import Any, ClassVar
+
+import cloudpickle
+
+from raftcore.vocabulary.source_lines import is_user_module
+
+GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}
+"""What `random.seed` and `numpy.random.seed` change. After `from random import gauss`, a copy of it would ignore the seed."""
+
+
+def pack(work: object) -> bytes | None:
+    """Pickle `work` with the code and values that it uses of the notebook and the user's modules.
+
+    Returns None if one of them can't be pickled.
+    """
+    packed = BytesIO()
+    with ExitStack() as registered:  # the user may use cloudpickle too
+        for module in _user_modules():
+            cloudpickle.register_pickle_by_value(module)
+            registered.callback(cloudpickle.unregister_pickle_by_value, module)
+        try:
+            _Pickler(packed).dump(work)
+        except Exception:  # noqa: BLE001  any object may refuse in its own way
+            return None
+    return packed.getvalue()
+
+
+@lru_cache(maxsize=1)  # a worker gets the same bytes with each call
+def unpack(packed: bytes) -> Any:
+    """The object that `pack` pickled."""
+    return pickle.loads(packed)  # noqa: S301  our own parent packed it
+
+
+def _user_modules() -> Iterator[ModuleType]:
+    """The user's modules that are written in Python, and that cloudpickle does not copy yet."""
+    copied = cloudpickle.list_registry_pickle_by_value()
+    for name, module in list(sys.modules.items()):
+        spec = getattr(module, "__spec__", None)
+        is_python = spec and isinstance(spec.loader, SourceFileLoader | NamespaceLoader)
+        if is_python and module.__name__ == name and name not in copied and is_user_module(module):
+            yield module
+
+
+class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
+    """Keeps the file name of code objects, which cloudpickle drops, so that errors in a notebook cell name the cell and the line."""
+
+    dispatch_table: ClassVar = ChainMap(
+        {CodeType: lambda code: (_code_of_file, (code.co_filename, *cloudpickle.Pickler.dispatch_table[CodeType](code)))},
+        cloudpickle.Pickler.dispatch_table,
+    )
+
+    def reducer_override(self, value: object) -> object:
+        """Refer to the random generators of libraries by name."""
+        for module, name in GENERATORS.items():
+            if module in sys.modules and value is getattr(sys.modules[module], name, self):
+                return resolve_name, (f"{module}:{name}",)
+        return super().reducer_override(value)
+
+
+def _code_of_file(filename: str, make: Callable[..., CodeType], details: tuple[object, ...]) -> CodeType:
+    return make(*details).replace(co_filename=filename)

@@ -1,0 +1,58 @@
+"""Calls one function for many seeds on several cores, and yields the results in order."""
+
+from collections import deque
+from collections.abc import Callable, Generator, Iterable, Iterator
+from concurrent.futures import Executor, Future
+from itertools import islice
+from typing import Any, TypeVar
+
+from raftcore._support.workers import LocalProcesses, WorkerLostError, pack, unpack
+
+Result = TypeVar("Result")
+
+SEEDS_AHEAD = 8
+"""Seeds that wait for each core, so that one slow run seldom leaves the other cores idle."""
+
+
+def map_seeds(work: Callable[[int], Result], seeds: Iterable[int], cores: int) -> Generator[tuple[int, Result], None, None]:
+    """Yield each seed with its result. Exceptions of `work` are raised here.
+
+    Works in this process where `cores` is 1 or `work` cannot be pickled. Closing the generator ends
+    all workers, whatever they are doing.
+    """
+    packed = pack(work) if cores > 1 else None
+    if packed is None:
+        for seed in seeds:
+            yield seed, work(seed)
+        return
+    processes = LocalProcesses(cores)
+    try:
+        try:
+            yield from _map_in_order(processes, packed, seeds, SEEDS_AHEAD * cores)
+        finally:
+            processes.shutdown(cancel_futures=True)
+    finally:
+        processes.shutdown(cancel_futures=True)  # if an interrupt came right before the call above
+
+
+def single_core_note(work: object, cores: int) -> str:
+    """The remark for progress messages that `map_seeds` uses one core, since `work` cannot be pickled; "" where it can."""
+    return " (on one core: the rules hold an object that cannot be pickled)" if cores > 1 and pack(work) is None else ""
+
+
+def _map_in_order(executor: Executor, packed: bytes, seeds: Iterable[int], ahead: int) -> Iterator[tuple[int, Any]]:
+    """Unlike `Executor.map`, it takes only so many seeds ahead, since they may be endless."""
+    submitted = ((seed, executor.submit(_call, packed, seed)) for seed in seeds)
+    waiting: deque[tuple[int, Future[Any]]] = deque(islice(submitted, ahead))
+    while waiting:
+        seed, future = waiting.popleft()
+        try:
+            result = future.result()
+        except WorkerLostError as error:
+            raise WorkerLostError(f"seed {seed}: {error}") from None
+        waiting.extend(islice(submitted, 1))
+        yield seed, result
+
+
+def _call(packed: bytes, seed: int) -> Any:
+    return unpack(packed)(seed)

@@ -48,7 +48,7 @@ cluster = Cluster(size=9, seed=7)
 for source in cluster.view.servers:
     for target in cluster.view.servers:
         if source != target:
-            cluster.link(source, target, delay_ms=(60, 160), loss=0.1, duplication=0.4)
+            cluster.set_link(source, target, delay_ms=(60, 160), loss=0.1, duplication=0.4)
 cluster.run_for(3_000)
 lab = Lab(cluster)
 lab
@@ -156,9 +156,7 @@ def reruns_growth(page: Page, cell: str) -> float:
 
 
 def frame_rate(name: str, frames: float, empty: float, least: int) -> Measurement:
-    return Measurement(
-        name, f"{frames:.1f} frames/s", f"{empty:.1f} without a lab", frames / empty, f"{least} frames/s", frames >= least
-    )
+    return Measurement(name, f"{frames:.1f} frames/s", f"{empty:.1f} without a lab", frames / empty, f"{least} frames/s", frames >= least)
 
 
 def quiet_measurements(page: Page, empty: float) -> list[Measurement]:

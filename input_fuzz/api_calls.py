@@ -48,7 +48,7 @@ def valid_cluster() -> Cluster:
 
 
 METHODS: dict[str, int] = {
-    "run_for": 1, "run_to": 1, "run_until": 2, "fork": 1, "begin_fork": 1, "submit": 3, "client": 1, "crash": 1, "restart": 1, "pause": 1,
+    "run_for": 1, "run_to": 1, "run_until": 2, "fork": 1, "submit": 3, "client": 1, "crash": 1, "restart": 1, "pause": 1,
     "resume": 1, "time_out": 1, "isolate": 1, "partition": 3, "heal": 0, "cut": 2, "mend": 2, "create_server": 1, "change_membership": 2,
     "add_server": 1, "remove_server": 1, "transfer_leadership": 1, "take_snapshot": 1, "set_clock_rate": 2, "flip_bit": 1, "swap_rules": 2,
     "drop_message": 1, "duplicate_message": 1, "hold_message": 1, "release_message": 1, "delay_message": 2, "set_timers": 1, "reseed": 1,
@@ -99,7 +99,7 @@ def _call(random: Random, cluster: Cluster) -> Callable[[], object]:
         values = [junk(random) for _ in range(arguments)]
         return lambda: _ask(cluster, name, values)
     if kind == 2:
-        method, names = random.choice(((cluster.link, LINK), (cluster.disk, DISK), (cluster.set_config, CONFIG)))
+        method, names = random.choice(((cluster.set_link, LINK), (cluster.set_disk, DISK), (cluster.set_config, CONFIG)))
         ends = [junk(random) for _ in range({LINK: 2, DISK: 1, CONFIG: 0}[names])]
         return lambda: method(*ends, **{random.choice(names): junk(random)})
     name, arguments = random.choice(list(METHODS.items()))

@@ -101,7 +101,7 @@ def by_hand(
     for sender in names:
         for target in cluster.server_ids:
             if target != sender:
-                cluster.link(sender, target, delay_ms=WAIT_MS)
+                cluster.set_link(sender, target, delay_ms=WAIT_MS)
     cluster.run_for(1)  # since a lab lets the time of a new cluster pass up to the first timeout
     return cluster
 
@@ -187,7 +187,7 @@ def one_way_partition() -> Cluster:
     cluster = led_by_s1()
     cluster.client("C1").set("x", "0")
     for other in ("S2", "S3", "S4", "S5"):
-        cluster.link(other, "S1", up=False)
+        cluster.set_link(other, "S1", up=False)
     cluster.submit("C1", "SET x 1")
     return cluster
 
@@ -241,7 +241,7 @@ def entries_in_flight(view: ClusterView) -> list[int]:
 def slow_follower() -> Cluster:
     cluster = led_by_s1()
     cluster.client("C1").set("x", "0")
-    cluster.disk("S5", sync_ms=100)
+    cluster.set_disk("S5", sync_ms=100)
     for value in "12345":
         cluster.submit("C1", f"SET x {value}")
     return cluster
@@ -342,7 +342,7 @@ def partition_in_a_joint_change() -> Cluster:
 def full_disk() -> Cluster:
     cluster = led_by_s1(3)
     cluster.client("C1").set("x", "1")
-    cluster.disk("S1", capacity_bytes=0)
+    cluster.set_disk("S1", capacity_bytes=0)
     cluster.submit("C1", "SET x 2")
     return cluster
 
@@ -373,7 +373,7 @@ def power_failure() -> Cluster:
 def disk_that_loses_writes() -> Cluster:
     cluster = led_by_s1(3)
     for name in ("S2", "S3"):
-        cluster.disk(name, loses_writes=True)
+        cluster.set_disk(name, loses_writes=True)
     cluster.client("C1").set("x", "1")
     for name in cluster.server_ids:
         cluster.crash(name)

@@ -10,6 +10,7 @@ from input_fuzz.junk import Unprintable
 from raftcore import Cluster, Rules, diff
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending
 from raftcore.checks.linearizability.history_files import read_edn, read_jepsen, read_kv
+from raftcore.cluster.internals import act_now
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.election import answer_request_vote
 from raftcore.consensus.state import NodeState
@@ -52,7 +53,7 @@ QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [
     (lambda c: why_pending(c.view, "x" * 10_000), "is not a pending operation"),
     (lambda _: why_no_leader(Unprintable()), "is not a view"),
     (lambda _: Cluster(size=3, checks=Unprintable()), "must be True, False"),
-    (lambda c: c.act_now("crash"), "'crash' is not an action"),
+    (lambda c: act_now(c, "crash"), "'crash' is not an action"),
     (lambda _: Rulebook(everywhere=4), "everywhere=4 must be one table"),
     (lambda _: Rulebook(reference={"S1": Rules()}), "reference={'S1': Rules.* must be one table"),
     (lambda c: figures.log_grid(c, from_index=object()), "is not an index of a log"),

@@ -55,30 +55,30 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "time out a paused one": (lambda c: c.time_out("S2"), ControlError, "S2 is paused, and so is its timer; resume it first"),
     "time out the leader": (lambda c: c.time_out(c.leader), ControlError, "is the leader, which has no election timer; choose a follower"),
     # links
-    "link from nowhere": (lambda c: c.link("S9", "S1", loss=0.1), ServerNotFound, "no server 'S9'"),
+    "link from nowhere": (lambda c: c.set_link("S9", "S1", loss=0.1), ServerNotFound, "no server 'S9'"),
     "link to nowhere": (lambda c: c.cut("S1", "S9"), ServerNotFound, "no server 'S9'"),
-    "link to itself": (lambda c: c.link("S1", "S1", loss=0.1), ConfigError, "no link from S1 to itself; name two different servers"),
+    "link to itself": (lambda c: c.set_link("S1", "S1", loss=0.1), ConfigError, "no link from S1 to itself; name two different servers"),
     "link between clients": (
-        lambda c: c.link("C1", "C2", up=False),
+        lambda c: c.set_link("C1", "C2", up=False),
         ConfigError,
         "no link between the clients C1 and C2; one end must be a server",
     ),
-    "longer delay first": (lambda c: c.link("S1", "S2", delay_ms=(40, 5)), ConfigError, r"longer time first; .*\(5, 40\)"),
-    "delay is nan": (lambda c: c.link("S1", "S2", delay_ms=(nan, nan)), ConfigError, "must be finite and at least 0 ms"),
-    "delay without end": (lambda c: c.link("S1", "S2", delay_ms=(1, inf)), ConfigError, "must be finite"),
-    "delay below zero": (lambda c: c.link("S1", "S2", delay_ms=(-1, 5)), ConfigError, "at least 0 ms"),
-    "delay is one number": (lambda c: c.link("S1", "S2", delay_ms=5), ConfigError, r"delay_ms=5 must be a pair of numbers: \(shortest"),
-    "delay is text": (lambda c: c.link("S1", "S2", delay_ms="12"), ConfigError, "delay_ms='12' must be a pair of numbers"),
-    "delay of texts": (lambda c: c.link("S1", "S2", delay_ms=("1", "2")), ConfigError, "must be a pair of numbers"),
-    "delay of truths": (lambda c: c.link("S1", "S2", delay_ms=(False, True)), ConfigError, "must be a pair of numbers"),
-    "delay of three": (lambda c: c.link("S1", "S2", delay_ms=(1, 2, 3)), ConfigError, "must be a pair of numbers"),
-    "loss in percent": (lambda c: c.link("S1", "S2", loss=30), ConfigError, "loss=30 is not a probability; .* between 0 and 1"),
-    "loss below zero": (lambda c: c.link("S1", "S2", loss=-0.1), ConfigError, r"loss=-0\.1 is not a probability"),
-    "loss is nan": (lambda c: c.link("S1", "S2", loss=nan), ConfigError, "loss=nan is not a probability"),
-    "loss is text": (lambda c: c.link("S1", "S2", loss="high"), ConfigError, "loss='high' is not a probability; it must be a number"),
-    "duplication is None": (lambda c: c.link("S1", "S2", duplication=None), ConfigError, "duplication=None is not a probability"),
-    "reordering is true": (lambda c: c.link("S1", "S2", reordering=True), ConfigError, "reordering=True is not a probability"),
-    "up is text": (lambda c: c.link("S1", "S2", up="yes"), ConfigError, "up='yes' must be True, .* or False"),
+    "longer delay first": (lambda c: c.set_link("S1", "S2", delay_ms=(40, 5)), ConfigError, r"longer time first; .*\(5, 40\)"),
+    "delay is nan": (lambda c: c.set_link("S1", "S2", delay_ms=(nan, nan)), ConfigError, "must be finite and at least 0 ms"),
+    "delay without end": (lambda c: c.set_link("S1", "S2", delay_ms=(1, inf)), ConfigError, "must be finite"),
+    "delay below zero": (lambda c: c.set_link("S1", "S2", delay_ms=(-1, 5)), ConfigError, "at least 0 ms"),
+    "delay is one number": (lambda c: c.set_link("S1", "S2", delay_ms=5), ConfigError, r"delay_ms=5 must be a pair of numbers: \(shortest"),
+    "delay is text": (lambda c: c.set_link("S1", "S2", delay_ms="12"), ConfigError, "delay_ms='12' must be a pair of numbers"),
+    "delay of texts": (lambda c: c.set_link("S1", "S2", delay_ms=("1", "2")), ConfigError, "must be a pair of numbers"),
+    "delay of truths": (lambda c: c.set_link("S1", "S2", delay_ms=(False, True)), ConfigError, "must be a pair of numbers"),
+    "delay of three": (lambda c: c.set_link("S1", "S2", delay_ms=(1, 2, 3)), ConfigError, "must be a pair of numbers"),
+    "loss in percent": (lambda c: c.set_link("S1", "S2", loss=30), ConfigError, "loss=30 is not a probability; .* between 0 and 1"),
+    "loss below zero": (lambda c: c.set_link("S1", "S2", loss=-0.1), ConfigError, r"loss=-0\.1 is not a probability"),
+    "loss is nan": (lambda c: c.set_link("S1", "S2", loss=nan), ConfigError, "loss=nan is not a probability"),
+    "loss is text": (lambda c: c.set_link("S1", "S2", loss="high"), ConfigError, "loss='high' is not a probability; it must be a number"),
+    "duplication is a list": (lambda c: c.set_link("S1", "S2", duplication=[]), ConfigError, r"duplication=\[\] is not a probability"),
+    "reordering is true": (lambda c: c.set_link("S1", "S2", reordering=True), ConfigError, "reordering=True is not a probability"),
+    "up is text": (lambda c: c.set_link("S1", "S2", up="yes"), ConfigError, "up='yes' must be True, .* or False"),
     # partitions
     "named twice": (lambda c: c.partition({"S1", "S2"}, {"S2"}), ConfigError, "S2 is in two groups of the partition; name it once"),
     "nobody named": (lambda c: c.partition(), ConfigError, "a partition needs a group that has members"),
@@ -119,10 +119,10 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "a wait beyond the end": (lambda c: c.run_until(lambda _view: False, limit_ms=1e17), ConfigError, r"can't wait for 1e\+17 ms"),
     "a fork beyond the end": (lambda c: c.fork(1e17), ConfigError, r"can't fork at 1e\+17 ms"),
     "an action beyond the end": (lambda c: c.act(act.Heal(1e17)), ConfigError, r"can't act at 1e\+17 ms"),
-    "a link for ever": (lambda c: c.link("S1", "S2", delay_ms=(0, 1e13)), ConfigError, r"at most 1e\+12 ms"),
-    "a link longer than a float": (lambda c: c.link("S1", "S2", delay_ms=(0, 10**400)), ConfigError, r"at most 1e\+12 ms"),
-    "a sync for ever": (lambda c: c.disk("S3", sync_ms=1e13), ConfigError, r"at most 1e\+12"),
-    "a sync of no time": (lambda c: c.disk("S3", sync_ms=nan), ConfigError, "must be a finite number"),
+    "a link for ever": (lambda c: c.set_link("S1", "S2", delay_ms=(0, 1e13)), ConfigError, r"at most 1e\+12 ms"),
+    "a link longer than a float": (lambda c: c.set_link("S1", "S2", delay_ms=(0, 10**400)), ConfigError, r"at most 1e\+12 ms"),
+    "a sync for ever": (lambda c: c.set_disk("S3", sync_ms=1e13), ConfigError, r"at most 1e\+12"),
+    "a sync of no time": (lambda c: c.set_disk("S3", sync_ms=nan), ConfigError, "must be a finite number"),
     "a clock without end": (lambda c: c.set_clock_rate("S3", inf), ConfigError, "rate=inf must be a number from 0.01 to 100"),
     "a clock that stands": (lambda c: c.set_clock_rate("S3", 1e-300), ConfigError, "rate=1e-300 must be a number from 0.01 to 100"),
     "a clock of no rate": (lambda c: c.set_clock_rate("S3", nan), ConfigError, "rate=nan must be"),
@@ -139,7 +139,7 @@ def a_cluster_in_trouble() -> Cluster:
     cluster = Cluster(5, seed=2)
     cluster.crash("S1")
     cluster.pause("S2")
-    cluster.link("S3", "S4", loss=0.1)
+    cluster.set_link("S3", "S4", loss=0.1)
     cluster.client("C1").set("x", "1")
     return cluster
 

@@ -24,7 +24,7 @@ def changed(old: str, new: str) -> str:
 
 
 INPUTS: dict[str, Callable[[], object]] = {
-    "a keyword of a control": lambda: Cluster().link("S1", "S2", **{LONG: 1}),
+    "a keyword of a control": lambda: Cluster().set_link("S1", "S2", **{LONG: 1}),
     "a keyword of a configuration": lambda: Config(**{LONG: 1}),
     "a field of a file": lambda: Scenario.from_json(changed('"size"', f'"{LONG}": 1, "size"')),
     "a value in a file": lambda: Scenario.from_json(changed('"reads": "', f'"reads": "{LONG}')),

@@ -71,7 +71,7 @@ def test_full_leader_refuses_requests(act: Callable[[Cluster, str], object], mon
     cluster.run_for(1_000)
     leader = cluster.leader or ""
     other = next(name for name in cluster.server_ids if name != leader)
-    cluster.disk(leader, sync_ms=500)
+    cluster.set_disk(leader, sync_ms=500)
     for number in range(8):
         cluster.submit(f"C{number + 1}", "SET x 1", through=leader)
     cluster.run_for(100)
@@ -88,7 +88,7 @@ def test_timer_of_a_full_server_does_not_expire(monkeypatch: pytest.MonkeyPatch)
     cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
-    cluster.disk(follower, sync_ms=2_000)
+    cluster.set_disk(follower, sync_ms=2_000)
     cluster.client("C1").set("x", "1")
     cluster.run_for(200)
     with pytest.raises(ControlError, match=f"{follower} waits for its disk"):
@@ -202,14 +202,14 @@ def test_server_with_a_repaired_disk_restarts_and_catches_up(fault: dict[str, An
     cluster = Cluster(size=3, seed=2)
     cluster.run_for(1_000)
     name = next(name for name in cluster.server_ids if name != cluster.leader)
-    cluster.disk(name, **fault)
+    cluster.set_disk(name, **fault)
     if "reads_fail" in fault:
         cluster.crash(name)
         cluster.restart(name)
     cluster.client("C1").set("x", "1")
     cluster.run_for(300)
     assert cluster.view.servers[name].halted
-    cluster.disk(name, sync_fails=False, capacity_bytes=None, reads_fail=False)
+    cluster.set_disk(name, sync_fails=False, capacity_bytes=None, reads_fail=False)
     cluster.restart(name)
     cluster.run_for(500)
     assert cluster.view.servers[name].commit_index == max(server.commit_index for server in cluster.view.servers.values())

@@ -87,7 +87,7 @@ def cut_replies_during_change(cluster: Cluster) -> None:
     elect(cluster, "S1")
     settle(cluster)
     for name in ("S2", "S3", "S4", "S5"):
-        cluster.link(name, "S1", up=False)
+        cluster.set_link(name, "S1", up=False)
     cluster.change_membership(["S1", "S2", "S3"])
     cluster.submit("C1", "SET x 1", through="S2")
     cluster.run_for(30_000)

@@ -70,18 +70,18 @@ def delay_request_until_step_down(cluster: Cluster) -> None:
     """S1, S2 and S3 campaign in term 1, S2 wins, and S1 steps down. Then S3's RequestVote reaches S1."""
     for one, other in (("S1", "S4"), ("S1", "S5"), ("S2", "S1"), ("S3", "S2"), ("S3", "S4"), ("S3", "S5")):
         cluster.cut(one, other)
-    cluster.link("S3", "S1", delay_ms=(300, 300))
+    cluster.set_link("S3", "S1", delay_ms=(300, 300))
     for name in ("S1", "S2", "S3"):
         cluster.time_out(name)
     cluster.run_for(60)
-    cluster.link("S2", "S1", up=True)
+    cluster.set_link("S2", "S1", up=True)
     cluster.run_for(300)
 
 
 def duplicate_one_grant(cluster: Cluster) -> None:
     """S1 has two of five votes, and receives one of them twice. S2 has the other three."""
     cluster.partition({"S1", "S3"}, {"S2", "S4", "S5"})
-    cluster.link("S3", "S1", duplication=1.0)
+    cluster.set_link("S3", "S1", duplication=1.0)
     cluster.time_out("S1")
     cluster.time_out("S2")
     settle(cluster)
@@ -90,7 +90,7 @@ def duplicate_one_grant(cluster: Cluster) -> None:
 def delay_grant_by_one_term(cluster: Cluster) -> None:
     """S2 votes for S1 in term 1, and for S3 in term 2. The first vote arrives when S1 is a candidate of term 2 too."""
     cluster.isolate("S3")
-    cluster.link("S2", "S1", delay_ms=(300, 300))
+    cluster.set_link("S2", "S1", delay_ms=(300, 300))
     cluster.time_out("S1")
     cluster.time_out("S3")
     cluster.run_for(20)
@@ -99,7 +99,7 @@ def delay_grant_by_one_term(cluster: Cluster) -> None:
     cluster.time_out("S1")
     cluster.time_out("S3")
     cluster.run_for(60)
-    cluster.link("S2", "S1", up=True)
+    cluster.set_link("S2", "S1", up=True)
     settle(cluster)
 
 
@@ -138,7 +138,7 @@ def leave_longer_log_one_term_behind(cluster: Cluster) -> None:
     cluster.time_out("S1")
     settle(cluster)
     cluster.isolate("S3")
-    cluster.link("S1", "S3", up=True)
+    cluster.set_link("S1", "S3", up=True)
     cluster.transfer_leadership("S3")
     cluster.run_for(15)
     cluster.isolate("S3")

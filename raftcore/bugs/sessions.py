@@ -58,10 +58,10 @@ def lose_reply(cluster: Cluster) -> None:
     elect(cluster, "S1")
     cluster.submit("C1", "SET x -")
     settle(cluster)
-    cluster.link("S1", "C1", up=False)
+    cluster.set_link("S1", "C1", up=False)
     cluster.submit("C1", "APPEND x +", through="S1")
     settle(cluster)
-    cluster.link("S1", "C1", up=True)
+    cluster.set_link("S1", "C1", up=True)
     cluster.run_for(2_000)
 
 
@@ -70,7 +70,7 @@ def retry_after_snapshot_restart(cluster: Cluster) -> None:
     elect(cluster, "S1")
     cluster.submit("C1", "SET x -")
     settle(cluster)
-    cluster.link("S1", "C1", up=False)
+    cluster.set_link("S1", "C1", up=False)
     cluster.submit("C1", "APPEND x +", through="S1")
     settle(cluster)
     cluster.take_snapshot("S2")

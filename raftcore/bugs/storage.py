@@ -178,9 +178,9 @@ class RetriesFailedSyncServer(Server):
 
 def crash_before_vote_is_synced(cluster: Cluster) -> None:
     """S3 votes for S1, crashes before the vote is durable, and receives S2's request in the same term."""
-    cluster.disk("S3", sync_ms=200)
+    cluster.set_disk("S3", sync_ms=200)
     cluster.cut("S1", "S2")
-    cluster.link("S2", "S3", delay_ms=(500, 500))
+    cluster.set_link("S2", "S3", delay_ms=(500, 500))
     cluster.time_out("S1")
     cluster.time_out("S2")
     cluster.run_for(15)
@@ -196,7 +196,7 @@ def crash_before_entry_is_synced(cluster: Cluster) -> None:
     elect(cluster, "S1")
     settle(cluster)
     for name in ("S2", "S3"):
-        cluster.disk(name, sync_ms=500)
+        cluster.set_disk(name, sync_ms=500)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(60)
     for name in cluster.server_ids:
@@ -209,9 +209,9 @@ def crash_before_entry_is_synced(cluster: Cluster) -> None:
 
 def crash_between_term_and_vote(cluster: Cluster) -> None:
     """S3 votes for S1, crashes when its term is durable but its vote is not, and receives S2's request in the same term."""
-    cluster.disk("S3", sync_ms=50)
+    cluster.set_disk("S3", sync_ms=50)
     cluster.cut("S1", "S2")
-    cluster.link("S2", "S3", delay_ms=(500, 500))
+    cluster.set_link("S2", "S3", delay_ms=(500, 500))
     cluster.time_out("S1")
     cluster.time_out("S2")
     cluster.run_for(75)
@@ -226,7 +226,7 @@ def tear_two_logs(cluster: Cluster) -> None:
     elect(cluster, "S1")
     settle(cluster)
     for name in ("S2", "S3"):
-        cluster.disk(name, sync_ms=50)
+        cluster.set_disk(name, sync_ms=50)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(ROUND_TRIP_MS)
     for name in ("S2", "S3"):
@@ -261,7 +261,7 @@ def crash_while_catching_up(cluster: Cluster) -> None:
         cluster.submit(client, "SET x 1", through="S1")
     settle(cluster)
     for name in ("S4", "S5"):
-        cluster.disk(name, sync_ms=50)
+        cluster.set_disk(name, sync_ms=50)
     cluster.heal()
     cluster.run_until(lambda view: all(view.servers[name].log.last_index > 1 for name in ("S4", "S5")))
     for name in ("S4", "S5"):
@@ -277,7 +277,7 @@ def kill_process_then_lose_power(cluster: Cluster) -> None:
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S3")
-    cluster.disk("S2", sync_ms=5_000)
+    cluster.set_disk("S2", sync_ms=5_000)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(ROUND_TRIP_MS)
     cluster.crash("S2", power_loss=False)
@@ -291,10 +291,10 @@ def fail_one_sync(cluster: Cluster) -> None:
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S3")
-    cluster.disk("S2", sync_fails=True)
+    cluster.set_disk("S2", sync_fails=True)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(ROUND_TRIP_MS)
-    cluster.disk("S2", sync_fails=False)
+    cluster.set_disk("S2", sync_fails=False)
     settle(cluster)
     _lose_power_and_continue(cluster)
 
@@ -304,7 +304,7 @@ def _lose_power_and_continue(cluster: Cluster) -> None:
     for name in ("S1", "S2"):
         if cluster.view.servers[name].alive:
             cluster.crash(name)
-    cluster.disk("S2", sync_ms=cluster.config.sync_ms)
+    cluster.set_disk("S2", sync_ms=cluster.config.sync_ms)
     cluster.heal()
     cluster.restart("S2")
     settle(cluster)

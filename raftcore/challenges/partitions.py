@@ -73,7 +73,7 @@ def judge_deaf_leader(start: ClusterView) -> Judge:
 def solve_deaf_leader(cluster: Cluster) -> None:
     leader, *others = in_ring_order(cluster.view)
     for other in others[:3]:
-        cluster.link(other, leader, up=False)
+        cluster.set_link(other, leader, up=False)
     cluster.run_for(1_000)
 
 

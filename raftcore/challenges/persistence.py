@@ -26,7 +26,7 @@ def judge_slow_disk(start: ClusterView) -> Judge:
 
 def solve_slow_disk(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
-    cluster.disk(leader, sync_ms=80)
+    cluster.set_disk(leader, sync_ms=80)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(1_000)
 
@@ -37,7 +37,7 @@ def solve_slow_disk(cluster: Cluster) -> None:
 def start_false_disks(seed: int) -> Cluster:
     cluster = led(seed, size=3, clients=1)
     for name in cluster.server_ids:
-        cluster.disk(name, loses_writes=True)
+        cluster.set_disk(name, loses_writes=True)
     return cluster
 
 
@@ -68,7 +68,7 @@ def judge_full_disk(start: ClusterView) -> Judge:
 
 def solve_full_disk(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
-    cluster.disk(leader, capacity_bytes=0)
+    cluster.set_disk(leader, capacity_bytes=0)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(2_000)
 

@@ -103,7 +103,7 @@ def judge_two_commits(start: ClusterView) -> Judge:
 def solve_two_commits(cluster: Cluster) -> None:
     cluster.time_out("S1")
     cluster.run_until(lambda view: view.leader == "S1")
-    cluster.link("S1", "S5", up=False)
+    cluster.set_link("S1", "S5", up=False)
     cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
     cluster.isolate("S1")
     cluster.time_out("S5")
@@ -112,7 +112,7 @@ def solve_two_commits(cluster: Cluster) -> None:
 
 def solve_vote_for_any_log(cluster: Cluster) -> None:
     leader, other, *_ = in_ring_order(cluster.view)
-    cluster.link(leader, other, up=False)
+    cluster.set_link(leader, other, up=False)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(100)
     cluster.time_out(other)

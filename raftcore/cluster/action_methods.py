@@ -1,35 +1,190 @@
-"""Makes the methods of Cluster that take one action: arguments, defaults and docstring come from the action's struct."""
+"""The methods of Cluster that take exactly one action now."""
 
-from collections.abc import Callable
-from inspect import signature
-from typing import Any, Concatenate, ParamSpec, Protocol
+from abc import ABC, abstractmethod
+from typing import Literal
 
-from raftcore.cluster.sim_client import SubmittedCommand
-from raftcore.vocabulary.actions import Action, method_name
-from raftcore.vocabulary.keywords import checks_keywords
-
-P = ParamSpec("P")
+from raftcore.vocabulary import actions
+from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.keywords import checks_keywords, without_none
 
 
-class Actor(Protocol):
-    """What such a method needs of its cluster."""
+class ActionMethods(ABC):
+    """Faults and requests of an operator. Each method raises what `Cluster.act` raises."""
 
-    def act_now(self, action: Action) -> SubmittedCommand | None: ...
+    @abstractmethod
+    def _act_now(self, action: actions.Action) -> object:
+        """Take an action now, whatever its `at_ms`."""
 
+    # ---- servers
 
-def action_method(kind: Callable[Concatenate[float, P], Action]) -> Callable[Concatenate[Any, P], None]:
-    """The method that takes an action of this kind now. It has the fields of the struct as arguments, but for `at_ms`."""
+    @checks_keywords
+    def crash(self, server: ServerId, power_loss: bool = True) -> None:
+        """Stop the server. With `power_loss`, any part of its data that was not synced may be lost.
 
-    def method(self: Actor, /, *values: P.args, **named: P.kwargs) -> None:
-        try:
-            action = kind(0.0, *values, **named)
-        except TypeError as error:
-            raise TypeError(f"{method.__name__} takes ({', '.join(field.name for field in fields)}): {error}") from None
-        self.act_now(action)
+        Otherwise only the process crashes, and the operating system still has everything that was
+        written.
+        """
+        self._act_now(actions.Crash(0.0, server, power_loss))
 
-    assert isinstance(kind, type)
-    me, fields = next(iter(signature(method).parameters.values())), list(signature(kind).parameters.values())[1:]
-    method.__name__ = method.__qualname__ = method_name(kind)
-    method.__doc__ = kind.__doc__
-    method.__signature__ = signature(method).replace(parameters=[me, *fields])  # type: ignore[attr-defined]  # what inspect.signature reads
-    return checks_keywords(method)
+    def restart(self, server: ServerId) -> None:
+        """Start a crashed server from its disk."""
+        self._act_now(actions.Restart(0.0, server))
+
+    def pause(self, server: ServerId) -> None:
+        """Pause the server. Messages to it wait."""
+        self._act_now(actions.Pause(0.0, server))
+
+    def resume(self, server: ServerId) -> None:
+        """Resume a paused server. It processes the waiting messages at once."""
+        self._act_now(actions.Resume(0.0, server))
+
+    def time_out(self, server: ServerId) -> None:
+        """Let the server's election timer expire now, as if its clock had jumped. This may break a
+        lease.
+        """
+        self._act_now(actions.TimeOut(0.0, server))
+
+    def set_timers(self, remaining_ms: dict[ServerId, float]) -> None:
+        """Let the election timers of some servers run out after the time given for each.
+
+        Equal times make a split vote likely (§5.2). A server that hears from a leader or votes
+        before then starts a new timeout, as always. This may break a lease.
+        """
+        self._act_now(actions.SetTimers(0.0, remaining_ms))
+
+    def set_clock_rate(self, server: ServerId, rate: float) -> None:
+        """Let the server's clock count `rate` milliseconds for each simulated one."""
+        self._act_now(actions.SetClockRate(0.0, server, rate))
+
+    def take_snapshot(self, server: ServerId) -> None:
+        """Let the server take a snapshot of what it has applied, and compact its log (§7)."""
+        self._act_now(actions.TakeSnapshot(0.0, server))
+
+    def transfer_leadership(self, target: ServerId) -> None:
+        """Ask the leader to transfer its leadership to `target` (thesis 3.10).
+
+        If `target` is the leader, cancel the transfer in progress. A TimeoutNow that was sent
+        before can't be taken back: it may still start an election.
+        """
+        self._act_now(actions.TransferLeadership(0.0, target))
+
+    # ---- the network
+
+    def isolate(self, server: ServerId) -> None:
+        """Cut all links between the server and the other servers, in both directions."""
+        self._act_now(actions.Isolate(0.0, server))
+
+    def heal(self) -> None:
+        """Restore all links: up, with the configured delay and loss, and without other faults."""
+        self._act_now(actions.Heal(0.0))
+
+    @checks_keywords
+    def set_link(
+        self,
+        source: Address,
+        target: Address,
+        up: bool | None = None,
+        delay_ms: tuple[float, float] | None = None,
+        loss: float | None = None,
+        duplication: float | None = None,
+        reordering: float | None = None,
+    ) -> None:
+        """Change one direction of a link. What is not given stays as it is.
+
+        up: False cuts it. delay_ms: the shortest and the longest delay. loss, duplication,
+        reordering: the probability of each for a message.
+        """
+        changes = without_none(
+            up=up,
+            delay_ms=delay_ms,
+            loss=loss,
+            duplication=duplication,
+            reordering=reordering,
+        )
+        self._act_now(actions.SetLink(0.0, source, target, **changes))
+
+    @checks_keywords
+    def set_config(
+        self,
+        election_timeout_ms: tuple[float, float] | None = None,
+        heartbeat_ms: float | None = None,
+        delay_ms: tuple[float, float] | None = None,
+        loss: float | None = None,
+    ) -> None:
+        """Change the timing of the whole cluster (see Config). What is not given stays as it is.
+
+        Every link gets this delay and loss, and `heal` restores them. With other timeouts, all
+        timers start again, and the leader sends a heartbeat.
+        """
+        changes = without_none(election_timeout_ms=election_timeout_ms, heartbeat_ms=heartbeat_ms, delay_ms=delay_ms, loss=loss)
+        self._act_now(actions.SetConfig(0.0, **changes))
+
+    # ---- single messages
+
+    def drop_message(self, message: int) -> None:
+        """Let the network lose the message.
+
+        message: its id, as in `view.messages`.
+        """
+        self._act_now(actions.DropMessage(0.0, message))
+
+    def duplicate_message(self, message: int) -> None:
+        """Send a copy of the message now, which takes as long as the message itself.
+
+        message: its id, as in `view.messages`.
+        """
+        self._act_now(actions.DuplicateMessage(0.0, message))
+
+    def hold_message(self, message: int) -> None:
+        """Hold the message until it is released or dropped.
+
+        message: its id, as in `view.messages`. Neither a crash nor a cut or healed link changes
+        that. A released message meets the link and the server as they are then.
+        """
+        self._act_now(actions.HoldMessage(0.0, message))
+
+    def release_message(self, message: int) -> None:
+        """Deliver the message now, whether or not it was held, and before earlier ones.
+
+        message: its id, as in `view.messages`.
+        """
+        self._act_now(actions.ReleaseMessage(0.0, message))
+
+    def delay_message(self, message: int, by_ms: float) -> None:
+        """Let the message arrive later by this simulated time.
+
+        message: its id, as in `view.messages`.
+        """
+        self._act_now(actions.DelayMessage(0.0, message, by_ms))
+
+    # ---- disks and random numbers
+
+    @checks_keywords
+    def set_disk(
+        self,
+        server: ServerId,
+        sync_ms: float | None = None,
+        sync_fails: bool | None = None,
+        capacity_bytes: int | Literal["unchanged"] | None = "unchanged",
+        loses_writes: bool | None = None,
+        reads_fail: bool | None = None,
+    ) -> None:
+        """Change the behaviour of the server's disk. What is not given stays as it is.
+
+        capacity_bytes: None is unlimited.
+        """
+        changes = without_none(sync_ms=sync_ms, sync_fails=sync_fails, loses_writes=loses_writes, reads_fail=reads_fail)
+        if not isinstance(capacity_bytes, str) or capacity_bytes != "unchanged":
+            changes["capacity_bytes"] = capacity_bytes
+        self._act_now(actions.SetDisk(0.0, server, **changes))
+
+    def flip_bit(self, server: ServerId) -> None:
+        """Flip one bit of the data on the server's disk. The scenario's seed decides which one."""
+        self._act_now(actions.FlipBit(0.0, server))
+
+    def reseed(self, seed: int) -> None:
+        """Draw all random numbers from another seed from now on.
+
+        Running timers and messages on their way stay as they are.
+        """
+        self._act_now(actions.Reseed(0.0, seed))

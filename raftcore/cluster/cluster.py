@@ -4,7 +4,7 @@ A lab's thread and a notebook cell may use the same cluster: one lock, held for 
 """
 
 import weakref
-from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping
 from collections.abc import Set as AbstractSet
 from itertools import count
 from operator import attrgetter
@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, TypeAlias
 from msgspec.structs import replace
 
 from raftcore.checks.violation import Violation
-from raftcore.cluster.action_methods import action_method
+from raftcore.cluster.action_methods import ActionMethods
 from raftcore.cluster.client_api import Client
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
@@ -49,7 +49,7 @@ NO_LOGS: Mapping[ServerId, str] = {}
 AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
 
 
-class Cluster:
+class Cluster(ActionMethods):
     """A Raft cluster in simulated time: a pure function of configuration, seed and actions.
 
     size: 1 to 9 servers, S1 … Sn. seed: any whole number; the same one repeats the run exactly. rules: one table for all servers, or
@@ -106,14 +106,14 @@ class Cluster:
         Raises RuleError if a custom rule is not deterministic, so that its past is not the same.
         """
         moment = self.now_ms if at_ms is None else at_ms
-        fork = self.begin_fork(moment, reference=reference)
+        fork = self._begin_fork(moment, reference=reference)
         fork.run_to(moment)
         return fork
 
-    def begin_fork(self, at_ms: float, without: Container[int] = (), reference: Rules | None = None) -> "Cluster":
+    def _begin_fork(self, at_ms: float, without: Container[int] = (), reference: Rules | None = None) -> "Cluster":
         """The fork at time 0, to execute its past in portions; `run_to(at_ms)` completes it. Raises ConfigError.
 
-        without: the places in `given_actions` of those that it does not repeat.
+        without: the places of the given actions that it does not repeat.
         """
         at_ms = check_time("fork at", at_ms)
         if at_ms > self.now_ms:
@@ -121,7 +121,7 @@ class Cluster:
         reference = self._rules.reference if reference is None else reference
         with self._lock:  # another thread may act, and swap the rules
             rules = replace(self._rules, functions=self._world.rules.functions, reference=reference)
-            given = [one.in_fork(at_ms, place in without) for place, one in enumerate(self.given_actions) if one.given_ms <= at_ms]
+            given = [one.in_fork(at_ms, place in without) for place, one in enumerate(self._simulation.given) if one.given_ms <= at_ms]
         fork = self.from_scenario(self._world.scenario, rules, self._trace is not None, self.checks)
         fork._simulation.repeat(given)  # noqa: SLF001  of the same class
         fork.origin = ForkPoint(self, at_ms, len(given))
@@ -209,11 +209,6 @@ class Cluster:
         with self._lock:
             return replace(self._world.scenario, actions=self._world.rules.as_taken(self._simulation.actions))
 
-    @property
-    def given_actions(self) -> Sequence[GivenAction]:
-        """All actions in the order in which the run was given them, also those that are scheduled for later."""
-        return self._simulation.given
-
     def files(self, server: ServerId) -> dict[str, bytes]:
         """What a server's disk contains by file name, synced or not (storage/wal_format.py). Raises ServerNotFound."""
         with self._lock:
@@ -289,35 +284,13 @@ class Cluster:
         """
         return self._simulation.act(action)
 
-    def act_now(self, action: Action) -> SubmittedCommand | None:
+    def _act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, whatever its `at_ms`. Raises what `act` raises."""
         return self._simulation.act_now(action)
 
-    crash = action_method(actions.Crash)
-    restart = action_method(actions.Restart)
-    pause = action_method(actions.Pause)
-    resume = action_method(actions.Resume)
-    time_out = action_method(actions.TimeOut)
-    set_timers = action_method(actions.SetTimers)
-    isolate = action_method(actions.Isolate)
-    heal = action_method(actions.Heal)
-    set_config = action_method(actions.SetConfig)
-    link = action_method(actions.SetLink)
-    drop_message = action_method(actions.DropMessage)
-    duplicate_message = action_method(actions.DuplicateMessage)
-    hold_message = action_method(actions.HoldMessage)
-    release_message = action_method(actions.ReleaseMessage)
-    delay_message = action_method(actions.DelayMessage)
-    disk = action_method(actions.SetDisk)
-    flip_bit = action_method(actions.FlipBit)
-    set_clock_rate = action_method(actions.SetClockRate)
-    reseed = action_method(actions.Reseed)
-    take_snapshot = action_method(actions.TakeSnapshot)
-    transfer_leadership = action_method(actions.TransferLeadership)
-
     def partition(self, *groups: Iterable[Address]) -> None:
         """Split the network: only members of the same group can communicate. Servers in no group form one more group."""
-        self.act_now(actions.Partition(0.0, tuple(sorted_names(group) for group in groups)))
+        self._act_now(actions.Partition(0.0, tuple(sorted_names(group) for group in groups)))
 
     def cut(self, one: Address, other: Address) -> None:
         """Cut a link in both directions."""
@@ -329,8 +302,8 @@ class Cluster:
 
     def _set_both(self, one: Address, other: Address, up: bool) -> None:
         with self._lock, Uninterrupted():
-            self.link(one, other, up=up)
-            self.link(other, one, up=up)
+            self.set_link(one, other, up=up)
+            self.set_link(other, one, up=up)
 
     def swap_rules(self, rules: Rules, server: ServerId | None = None) -> None:
         """Replace the rules of a server, or of all servers, from the next message on; Rules() are Raft's own. The Raft state stays.
@@ -343,7 +316,7 @@ class Cluster:
             if server is not None:
                 self._world.server(server)
             self._world.rules, names = self._world.rules.name_table(rules)
-            self.act_now(actions.SwapRules(0.0, names, server))
+            self._act_now(actions.SwapRules(0.0, names, server))
 
     # ---- membership
 
@@ -352,12 +325,12 @@ class Cluster:
         with self._lock:
             names = self._world.servers
             name = server if server is not None else next(f"S{number}" for number in count(1) if f"S{number}" not in names)
-            self.act_now(actions.CreateServer(0.0, name))
+            self._act_now(actions.CreateServer(0.0, name))
             return name
 
     def change_membership(self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()) -> None:
         """Ask the leader to make these servers the voters, and these the learners (§6). `view.configuration` shows when that is done."""
-        self.act_now(actions.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners)))
+        self._act_now(actions.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners)))
 
     def add_server(self, server: ServerId | None = None) -> ServerId:
         """Make one more server a voter, and return its name. It is created if it does not exist, and receives the log first."""
@@ -388,7 +361,7 @@ class Cluster:
         not at `through`, which may be a deposed leader.
         """
         command = parse_command(command) if isinstance(command, str) else command
-        operation = self.act_now(actions.Submit(0.0, client, command, through))
+        operation = self._act_now(actions.Submit(0.0, client, command, through))
         assert operation is not None  # a Submit that is not refused always begins one
         return operation
 

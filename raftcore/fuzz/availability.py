@@ -136,11 +136,11 @@ def _submit_and_lose_reply(cluster: Cluster, client: ClientId, leader: ServerId)
         event = cluster.trace[-1]
         return type(event) is MessageDropped and event.target == client
 
-    cluster.link(leader, client, up=False)
+    cluster.set_link(leader, client, up=False)
     operation = cluster.submit(client, Set(PROBE_KEY, "again"), leader)
     with suppress(ConditionNotReached):
         cluster.run_until(is_lost, convergence_limit_ms(cluster.config), {MessageDropped})
-    cluster.link(leader, client, up=True)
+    cluster.set_link(leader, client, up=True)
     return operation
 
 

@@ -75,12 +75,12 @@ class FaultInjector:
     def block_outgoing(self, name: ServerId) -> None:
         """Drop all messages from this server to other servers."""
         for other in self.others(name):
-            self.cluster.link(name, other, up=False)
+            self.cluster.set_link(name, other, up=False)
 
     def block_incoming(self, name: ServerId) -> None:
         """Drop all messages from other servers to this one."""
         for other in self.others(name):
-            self.cluster.link(other, name, up=False)
+            self.cluster.set_link(other, name, up=False)
 
     def delay_incoming(self, name: ServerId) -> None:
         """Delay all messages from other servers to this one."""
@@ -94,4 +94,4 @@ class FaultInjector:
     def delay_by_timeouts(self, source: ServerId, target: ServerId, timeouts: float) -> None:
         """Set the delay of a link to this many election timeouts."""
         delay_ms = self.cluster.config.election_timeout_ms[1] * timeouts
-        self.cluster.link(source, target, delay_ms=(delay_ms, delay_ms))
+        self.cluster.set_link(source, target, delay_ms=(delay_ms, delay_ms))

@@ -34,7 +34,7 @@ def heal_all(cluster: Cluster) -> None:
         cluster.set_config(**{name: getattr(initial, name) for name in TIMING})
     for server in cluster.view.servers.values():
         if server.disk is not None:
-            cluster.disk(
+            cluster.set_disk(
                 server.id, sync_ms=cluster.config.sync_ms, sync_fails=False, capacity_bytes=None, loses_writes=False, reads_fail=False
             )
         if server.clock_rate != 1:

@@ -33,7 +33,7 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
     kept = set(_kept_links(quorum, view, random))
     for source, target in permutations(cluster.server_ids, 2):
         if (source, target) not in kept:
-            cluster.link(source, target, up=False)
+            cluster.set_link(source, target, up=False)
     for name, server in view.servers.items():
         if server.alive and name not in (*quorum, view.leader) and random.random() < 0.1:
             random.choice([cluster.crash, cluster.pause])(name)

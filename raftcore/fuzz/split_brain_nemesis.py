@@ -152,7 +152,7 @@ class SplitBrainNemesis(FaultInjector):
             successor = self.latest_leader()
             for other in self.cluster.server_ids:
                 if other != successor and self.random.random() < 0.5:
-                    self.cluster.link(successor, other, up=False)
+                    self.cluster.set_link(successor, other, up=False)
             self.read(successor, key, ReadMode.READ_INDEX)
 
     # ---- late messages and slow clocks
@@ -165,7 +165,7 @@ class SplitBrainNemesis(FaultInjector):
         self.flood_with_reads(leader, self.random.choice([3, 10, 20]))
         self.delay_by_timeouts(leader, other, self.random.choice([3, 5, 8]))
         self.cluster.run_for(self.cluster.config.heartbeat_ms)
-        self.cluster.link(leader, other, delay_ms=self.cluster.config.delay_ms)
+        self.cluster.set_link(leader, other, delay_ms=self.cluster.config.delay_ms)
         with suppress(ConditionNotReached, ControlError):
             self._transfer_and_wait(leader, self.random.choice(self.others(leader)))
             self._run_until(lambda view: view.leaders)  # the successor may have stepped down by now

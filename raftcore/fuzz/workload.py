@@ -197,10 +197,10 @@ class RandomRun(FaultInjector):
 
     def _degrade_disk(self) -> None:
         sync_ms, sync_fails, capacity_bytes = self.random.choice([(40.0, False, None), (1.0, True, None), (1.0, False, 4_000)])
-        self.cluster.disk(self._server(), sync_ms=sync_ms, sync_fails=sync_fails, capacity_bytes=capacity_bytes)
+        self.cluster.set_disk(self._server(), sync_ms=sync_ms, sync_fails=sync_fails, capacity_bytes=capacity_bytes)
 
     def _repair_disk(self) -> None:
-        self.cluster.disk(self._server(), sync_ms=self.cluster.config.sync_ms, sync_fails=False, capacity_bytes=None)
+        self.cluster.set_disk(self._server(), sync_ms=self.cluster.config.sync_ms, sync_fails=False, capacity_bytes=None)
 
     def _degrade_link(self) -> None:
         random = self.random
@@ -208,7 +208,7 @@ class RandomRun(FaultInjector):
         if source == target:
             return
         shortest = random.choice([0, 1, 10, 100])
-        self.cluster.link(
+        self.cluster.set_link(
             source, target,
             up=random.random() < 0.8,
             delay_ms=(shortest, shortest + random.choice([0, 5, 50, 200])),

@@ -6,7 +6,7 @@ import signal
 import subprocess
 import sys
 import warnings
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from itertools import chain, permutations
 from pathlib import Path
 from threading import Lock
@@ -28,11 +28,11 @@ from raftcore.live.server_process import READY
 from raftcore.live.temporary_folder import TemporaryFolder
 from raftcore.live.wire import VERSION, FrameReader, Hello, LinkRequest, encode_frame
 from raftcore.vocabulary import actions as act
-from raftcore.vocabulary.basic_types import ServerId, is_client_name
+from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
-from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.keywords import checks_keywords, short_repr, without_none
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.validation import check_action, check_path, names_in_action, sorted_names
 
@@ -48,7 +48,7 @@ class LiveCluster(LiveRun):
     """Raft servers as processes on this machine. They end with this object, with its `with` block, or with this process.
 
     size: 1 to 9 servers, S1 … Sn; by default 3, or those that `data` has already. data: their directory, which stays; by default a
-    temporary one. config, trace, voters: for a new cluster. config: its links are simulated ones, and `link` changes the real ones.
+    temporary one. config, trace, voters: for a new cluster. config: its links are simulated ones, and `set_link` changes the real ones.
     trace: whether to record the run, which takes time and space on the disk. voters: how many servers are members at first, by default
     all; the others can become members by `change_membership`. Raises ConfigError, FileError, OSError, and ControlError if no server
     starts. If only some do, it warns.
@@ -130,7 +130,15 @@ class LiveCluster(LiveRun):
                 raise
             warnings.warn(f"the other servers run, but {error}", RuntimeWarning, stacklevel=3)
 
-    def crash(self, *servers: ServerId) -> None:
+    def crash(self, server: ServerId, power_loss: bool = True) -> None:
+        """Kill the server's process. Its machine keeps running, so `power_loss` has no effect."""
+        self.kill(server)
+
+    def restart(self, server: ServerId) -> None:
+        """Start a crashed server from its disk."""
+        self.start(server)
+
+    def kill(self, *servers: ServerId) -> None:
         """End these servers, by default all, without a warning (SIGKILL)."""
         running = [server for server in servers or self.server_ids if self.is_running(server)]
         with Uninterrupted():
@@ -150,9 +158,9 @@ class LiveCluster(LiveRun):
             try:
                 self._processes[server].wait(STOP_LIMIT_S)
             except subprocess.TimeoutExpired:
-                self.crash(server)
+                self.kill(server)
 
-    def restart(self, *servers: ServerId) -> None:
+    def rolling_restart(self, *servers: ServerId) -> None:
         """Restart these servers, by default all, one after the other and in good order. Clients lose no command."""
         for server in servers or self.server_ids:
             self.stop(server)
@@ -182,7 +190,7 @@ class LiveCluster(LiveRun):
                 process.send_signal(signal.SIGCONT)
             self._shape_links(server)
 
-    def act_now(self, action: act.Action) -> None:
+    def _act_now(self, action: act.Action) -> None:
         """Take an action, as a lab does. A crash is always a `kill -9`, without the loss of power.
 
         Raises ControlError for actions that only a simulated cluster can take, and what the method for this action raises.
@@ -191,13 +199,13 @@ class LiveCluster(LiveRun):
             case act.Crash():
                 self.crash(action.server)
             case act.Restart():
-                self.start(action.server)
+                self.restart(action.server)
             case act.Pause():
                 self.pause(action.server)
             case act.Resume():
                 self.resume(action.server)
             case act.SetLink():
-                self.link(**{name: value for name, value in asdict(action).items() if name != "at_ms" and value is not UNSET})
+                self.set_link(**{name: value for name, value in asdict(action).items() if name != "at_ms" and value is not UNSET})
             case act.Partition():
                 self.partition(*action.groups)
             case act.Isolate():
@@ -213,11 +221,11 @@ class LiveCluster(LiveRun):
 
     def change_membership(self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()) -> None:
         """Ask the leader to make these servers the voters, and these the learners (§6). `view.configuration` shows when that is done."""
-        self.act_now(act.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners)))
+        self._act_now(act.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners)))
 
     def transfer_leadership(self, target: ServerId) -> None:
         """Ask the leader to transfer its leadership to this voter (thesis 3.10)."""
-        self.act_now(act.TransferLeadership(0.0, target))
+        self._act_now(act.TransferLeadership(0.0, target))
 
     def _clients_for(self, action: act.Action) -> BackgroundClients:
         """The clients, if the action has only valid values and names. Raises ControlError, ConfigError,
@@ -238,20 +246,29 @@ class LiveCluster(LiveRun):
 
     # ---- links between servers
 
-    def link(self, source: ServerId, target: ServerId, **changes: Any) -> None:
+    @checks_keywords
+    def set_link(
+        self,
+        source: Address,
+        target: Address,
+        up: bool | None = None,
+        delay_ms: tuple[float, float] | None = None,
+        loss: float | None = None,
+        duplication: float | None = None,
+        reordering: float | None = None,
+    ) -> None:
         """Change one direction of a link: up=False cuts it, loss=0.1 loses every tenth message, and delay_ms=(5, 20) delays them.
 
         What isn't named stays as it is, also after a restart of the servers. Raises ConfigError, ServerNotFound and ControlError.
         """
-        unknown = changes.keys() - {"up", "loss", "delay_ms"}
-        if unknown:
-            raise ConfigError(f"a live link takes up, loss and delay_ms, not {', '.join(sorted(unknown))}")
+        if unknown := without_none(duplication=duplication, reordering=reordering):
+            raise ConfigError(f"a live link takes up, loss and delay_ms, not {', '.join(unknown)}")
         if source == target:
             raise ConfigError(f"a link has two different servers, not {short_repr(source)} twice")
         self._check_servers(source, target)
-        self._change_links({(source, target): changes})
+        self._change_links({(source, target): without_none(up=up, delay_ms=delay_ms, loss=loss)})
 
-    def partition(self, *groups: Collection[ServerId]) -> None:
+    def partition(self, *groups: Iterable[Address]) -> None:
         """Let only servers of the same group communicate. Servers in no group form a group of their own. Clients reach every server.
 
         Raises ConfigError, ServerNotFound and ControlError.

@@ -157,7 +157,7 @@ def spread_over_regions(cluster: Cluster, round_trips_ms: Mapping[tuple[str, str
             raise ConfigError(f"round_trips_ms must have a time for each pair of regions, and has none for {one} and {other}")
     for one, other in pairs:
         half_ms = known[one, other] / 2
-        cluster.link(at[one], at[other], delay_ms=(half_ms, half_ms * (1 + longer)))
+        cluster.set_link(at[one], at[other], delay_ms=(half_ms, half_ms * (1 + longer)))
     return list(at)
 
 

@@ -46,7 +46,7 @@ def under_load(
         check_positive(crash_every_ms=crash_every_ms)
     if check_probability("duplication", duplication) or check_probability("reordering", reordering):
         for source, target in permutations(cluster.server_ids, 2):
-            cluster.link(source, target, duplication=duplication, reordering=reordering)
+            cluster.set_link(source, target, duplication=duplication, reordering=reordering)
     cluster.run_until_elected()
     end_ms = cluster.now_ms + run_ms
     _schedule_commands(cluster, end_ms, clients, commands_per_s / 1_000, check_probability("read_share", read_share))

@@ -4,17 +4,15 @@ An action takes effect after all events of the same simulated time.
 
 How to add an action:
 
-1. Define its struct here and name it in `Action`. Files, recordings, copied code and the browser's commands then know it. Its docstring
-   becomes that of the method on Cluster.
+1. Define its struct here and name it in `Action`. Files, recordings, copied code and the browser's commands then know it.
 2. Write its handler in `raftcore/cluster/apply_action.py`, with `@applies(YourAction)`. Refuse what does not fit before anything changes.
 3. Write its sentence in `widgets/text/commands.py`, unless "<name of the class> <server>" says it.
+4. Write its method in `raftcore/cluster/action_methods.py`.
 
-`your_action = action_method(act.YourAction)` in `Cluster` makes it a method. A field that can hold impossible values of the right type
-needs a check in `validation.py`.
+A field that can hold impossible values of the right type needs a check in `validation.py`.
 """
 
 import re
-from collections.abc import Mapping
 from typing import TypeAlias
 
 from msgspec import UNSET, Struct, UnsetType
@@ -238,13 +236,11 @@ Action: TypeAlias = (
     HoldMessage | ReleaseMessage | DelayMessage | SetTimers | Reseed
 )  # fmt: skip
 
-_METHODS: Mapping[type, str] = {SetLink: "link", SetDisk: "disk"}
-
 
 def method_name(kind: type) -> str:
     """The method of Cluster that takes this kind of action.
 
     >>> method_name(TakeSnapshot), method_name(SetLink)
-    ('take_snapshot', 'link')
+    ('take_snapshot', 'set_link')
     """
-    return _METHODS.get(kind) or re.sub("(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower()
+    return re.sub("(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower()

@@ -51,6 +51,11 @@ def checks_keywords(function: Callable[P, T]) -> Callable[P, T]:
     return call
 
 
+def without_none(**named: object) -> dict[str, Any]:
+    """The keyword arguments that are not None."""
+    return {name: value for name, value in named.items() if value is not None}
+
+
 def short_repr(value: object, limit: int = MAX_REPR_LENGTH, show: Callable[[Any], str] = repr) -> str:
     """The value as text for an error message, at most `limit` characters. Addresses are left out, since they differ in each run.
 

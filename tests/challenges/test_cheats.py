@@ -78,7 +78,7 @@ def test_crashed_servers_are_not_a_partition() -> None:
 def test_a_leader_whose_messages_are_cut_is_not_deaf() -> None:
     cluster = start("Deaf leader")
     for name in ("S1", "S3", "S4"):
-        cluster.link("S2", name, up=False)
+        cluster.set_link("S2", name, up=False)
     assert tried(cluster, "Deaf leader").text.startswith("Nothing may change on the links on which S2 sends.")
 
 
@@ -93,7 +93,7 @@ def test_a_command_from_before_the_cut_does_not_count() -> None:
 
 def test_a_read_is_no_write_to_lose() -> None:
     cluster = start("Lose a write")
-    cluster.link("S2", "S3", up=False)
+    cluster.set_link("S2", "S3", up=False)
     cluster.submit("C1", "GET x")
     cluster.run_for(100)
     cluster.time_out("S3")
@@ -111,7 +111,7 @@ def test_an_unanswered_write_is_not_lost() -> None:
 
 def test_a_halted_leader_is_not_replaced_for_its_slow_disk() -> None:
     cluster = start("Slow disk")
-    cluster.disk("S2", capacity_bytes=0)
+    cluster.set_disk("S2", capacity_bytes=0)
     cluster.submit("C1", "SET x 1")
     assert tried(cluster, "Slow disk").text.startswith("All servers must keep running.")
 
@@ -120,7 +120,7 @@ def test_an_answer_from_before_the_disk_was_full_does_not_count() -> None:
     cluster = start("Full disk")
     cluster.submit("C1", "SET x 1")
     cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
-    cluster.disk("S2", capacity_bytes=0)
+    cluster.set_disk("S2", capacity_bytes=0)
     tried(cluster, "Full disk")
 
 

@@ -64,11 +64,11 @@ def test_own_rules_do_not_count(cluster: Cluster) -> None:
 def test_both_directions_of_a_link_are_one_action(cluster: Cluster) -> None:
     cluster.cut("S1", "S2")
     assert verify(cluster, "Two leaders").actions == 1
-    cluster.link("S1", "S2", up=True)
+    cluster.set_link("S1", "S2", up=True)
     cluster.run_for(1)  # the lab may send the two one after the other
-    cluster.link("S2", "S1", up=True)
+    cluster.set_link("S2", "S1", up=True)
     assert verify(cluster, "Two leaders").actions == 2
-    cluster.link("S2", "S1", up=False)
+    cluster.set_link("S2", "S1", up=False)
     assert verify(cluster, "Two leaders").actions == 3
 
 

@@ -232,7 +232,7 @@ def test_a_client_that_the_next_partition_does_not_name_reaches_every_server() -
 def test_isolate_cuts_all_links_of_a_server_and_heal_restores_them() -> None:
     cluster, leader = led()
     cluster.isolate(leader)
-    cluster.link("S1", "C1", delay_ms=(1, 2))
+    cluster.set_link("S1", "C1", delay_ms=(1, 2))
     assert {leader in ends for ends, link in cluster.view.links.items() if not link.up} == {True}
     assert len([link for link in cluster.view.links.values() if not link.up]) == 8
     cluster.heal()
@@ -241,7 +241,7 @@ def test_isolate_cuts_all_links_of_a_server_and_heal_restores_them() -> None:
 
 def test_cut_and_mend_work_both_ways_and_leave_other_faults_alone() -> None:
     cluster = Cluster(3)
-    cluster.link("S1", "S2", loss=0.5)
+    cluster.set_link("S1", "S2", loss=0.5)
     cluster.cut("S1", "S2")
     cluster.cut("S1", "S2")
     assert [event.link.up for event in cluster.trace if isinstance(event, LinkChanged)] == [True, False, False]
@@ -252,7 +252,7 @@ def test_cut_and_mend_work_both_ways_and_leave_other_faults_alone() -> None:
 def test_a_leader_can_send_over_one_way_links_without_receiving_replies() -> None:
     cluster, leader = led(3)
     for name in others(cluster, leader):
-        cluster.link(name, leader, up=False)
+        cluster.set_link(name, leader, up=False)
     before = len(cluster.trace)
     cluster.run_for(1_000)
     heard = [event for event in cluster.trace[before:] if isinstance(event, MessageDelivered)]

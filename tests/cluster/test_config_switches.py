@@ -67,7 +67,7 @@ def test_check_quorum_makes_a_leader_without_a_quorum_step_down(on: bool) -> Non
 def test_the_leader_guard_keeps_a_server_that_hears_no_leader_from_deposing_it(on: bool) -> None:
     cluster, leader, (deaf, _) = led(Config(leader_guard=on, pre_vote=False))
     before = term(cluster, leader)
-    cluster.link(leader, deaf, up=False)
+    cluster.set_link(leader, deaf, up=False)
     cluster.run_for(3_000)
 
     assert term(cluster, deaf) > before
@@ -77,10 +77,10 @@ def test_the_leader_guard_keeps_a_server_that_hears_no_leader_from_deposing_it(o
 @off_and_on
 def test_sessions_keep_a_retry_from_being_applied_again(on: bool) -> None:
     cluster, leader, _ = led(Config(client_sessions=on))
-    cluster.link(leader, "C1", up=False)
+    cluster.set_link(leader, "C1", up=False)
     cluster.submit("C1", Append("x", "+"), leader)
     cluster.run_for(100)
-    cluster.link(leader, "C1", up=True)
+    cluster.set_link(leader, "C1", up=True)
     cluster.run_for(3_000)
 
     assert cluster.client("C2").get("x").value == ("1+" if on else "1++")
@@ -139,12 +139,12 @@ def test_a_disk_that_syncs_keeps_acknowledged_writes(on: bool) -> None:
     """Without it, a crash of all servers loses a write that was acknowledged."""
     cluster, _, _ = led(Config())
     for name in cluster.server_ids:
-        cluster.disk(name, loses_writes=not on)
+        cluster.set_disk(name, loses_writes=not on)
     assert cluster.client("C1").set("x", "2").ok
     for name in cluster.server_ids:
         cluster.crash(name)
     for name in cluster.server_ids:
-        cluster.disk(name, loses_writes=False)
+        cluster.set_disk(name, loses_writes=False)
         cluster.restart(name)
     answer = cluster.client("C2").get("x", ReadMode.LOG)
 

@@ -64,7 +64,7 @@ def test_actions_between_events_of_one_instant_come_last_in_it(config: Config) -
         cluster.step()
         if number % 20 == 0:
             cluster.submit("C1", Set("x", str(number)))
-            cluster.link("S1", "S2", loss=number / 1_000)
+            cluster.set_link("S1", "S2", loss=number / 1_000)
         if number % 90 == 30:
             cluster.crash("S3")
         if number % 90 == 60:
@@ -78,15 +78,15 @@ def test_refused_actions_and_reads_of_the_state_change_nothing() -> None:
     """The order in which clients and links were first used has no effect."""
     cluster = Cluster(5, 3)
     for refused in (
-        lambda: cluster.link("S5", "S4", loss=7),
-        lambda: cluster.link("S4", "C2", delay_ms=(5, 1)),
+        lambda: cluster.set_link("S5", "S4", loss=7),
+        lambda: cluster.set_link("S4", "C2", delay_ms=(5, 1)),
         lambda: cluster.partition({"C9"}, {"S1", "S9"}),
         lambda: cluster.restart("S1"),
     ):
         with pytest.raises(RaftLabError):
             refused()
     cluster.client("C2")
-    cluster.link("S1", "S2", loss=0.5)
+    cluster.set_link("S1", "S2", loss=0.5)
     cluster.isolate("S5")
     cluster.partition({"S1", "C1", "S2"}, {"C2", "S3"})
     cluster.run_for(700)
@@ -113,7 +113,7 @@ def test_a_run_without_a_trace_is_the_same(seed: int) -> None:
 def test_removing_the_loss_of_one_link_changes_no_delay() -> None:
     """Neither on other links nor on its own."""
     lossy, calm = Cluster(5, 9), Cluster(5, 9)
-    lossy.link("S1", "S2", loss=0.3, duplication=0.3)
+    lossy.set_link("S1", "S2", loss=0.3, duplication=0.3)
     for cluster in (lossy, calm):
         cluster.run_for(400)
     delays = [delays_by_link(cluster) for cluster in (lossy, calm)]

@@ -301,7 +301,7 @@ def matching(index_of):
 
     cluster = Cluster(size=3, seed=1, rules=Rules(handle_append_entries_reply=mine))
     for source, target in permutations(cluster.server_ids, 2):
-        cluster.link(source, target, duplication=0.5, reordering=0.5)
+        cluster.set_link(source, target, duplication=0.5, reordering=0.5)
     for number in range(1, 30):
         cluster.submit(f"C{number}", "SET x 1")
         cluster.run_for(100)

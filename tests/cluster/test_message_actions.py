@@ -177,7 +177,7 @@ def test_an_impossible_delay_is_refused(by_ms: Any) -> None:
 
 def run_with_all_actions() -> Cluster:
     cluster, message = with_entries_in_flight()
-    cluster.link("S1", "S3", loss=0.4, duplication=0.4)
+    cluster.set_link("S1", "S3", loss=0.4, duplication=0.4)
     cluster.hold_message(message)
     for act in (cluster.duplicate_message, cluster.drop_message, lambda it: cluster.delay_message(it, 40)):
         cluster.run_until(lambda view: len(view.messages) > len(view.held_ms))

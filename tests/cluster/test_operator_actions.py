@@ -63,8 +63,8 @@ REFUSED: list[tuple[Callable[[Cluster], object] | None, Callable[[Cluster], obje
     (None, lambda cluster: cluster.transfer_leadership("S7"), ServerNotFound, "no server 'S7'"),
     (lambda cluster: cluster.create_server(), lambda cluster: cluster.take_snapshot("S4"), ControlError, "applied nothing"),
     (None, lambda cluster: cluster.set_clock_rate("S1", 0), ConfigError, "rate=0"),
-    (None, lambda cluster: cluster.disk("S1", sync_ms=-1), ConfigError, "sync_ms=-1"),
-    (None, lambda cluster: cluster.disk("S1", capacity_bytes=0.5), ConfigError, "capacity_bytes=0.5"),  # type: ignore[arg-type]
+    (None, lambda cluster: cluster.set_disk("S1", sync_ms=-1), ConfigError, "sync_ms=-1"),
+    (None, lambda cluster: cluster.set_disk("S1", capacity_bytes=0.5), ConfigError, "capacity_bytes=0.5"),  # type: ignore[arg-type]
     (lambda cluster: cluster.create_server(), lambda cluster: cluster.flip_bit("S4"), ControlError, "keeps nothing yet"),
 ]
 
@@ -150,7 +150,7 @@ def test_a_slow_disk_slows_its_server_and_not_the_others() -> None:
     cluster = led(config=Config(delay_ms=(10, 10)))
     cluster.client("C1").set("x", "0")
     healthy = cluster.client("C1").set("x", "1").latency_ms
-    cluster.disk(follower(cluster), sync_ms=100)
+    cluster.set_disk(follower(cluster), sync_ms=100)
     assert cluster.client("C1").set("x", "2").latency_ms == healthy
 
 
@@ -193,7 +193,7 @@ def test_a_sole_voter_still_leads_after_a_pause_and_with_a_slow_disk() -> None:
     cluster.run_for(1_000)
     cluster.resume("S1")
     assert cluster.leader == "S1"
-    cluster.disk("S1", sync_ms=400)
+    cluster.set_disk("S1", sync_ms=400)
     assert cluster.client("C1").set("x", "1").ok
     assert cluster.view.servers["S1"].current_term == 1
 
@@ -253,13 +253,13 @@ def test_a_server_with_a_full_disk_halts_and_can_restart_when_there_is_space() -
         cluster.pause(name)
         cluster.submit("C1", "SET x 1")
         cluster.run_for(1_000)
-        cluster.disk(name, capacity_bytes=1)
+        cluster.set_disk(name, capacity_bytes=1)
         cluster.resume(name)
         cluster.run_for(2_000)
         told = [event for event in cluster.trace if getattr(event, "server", "") == name]
         assert not cluster.view.servers[name].alive
         assert all(isinstance(event, DiskChanged) for event in told[told.index(next(e for e in told if isinstance(e, Halted))) + 1 :])
-        cluster.disk(name, capacity_bytes=None)
+        cluster.set_disk(name, capacity_bytes=None)
         cluster.restart(name)
         assert cluster.view.servers[name].alive
 

@@ -115,7 +115,7 @@ def test_a_lease_that_becomes_valid_again_after_a_transfer_is_reported() -> None
     leader = cluster.run_until_elected()
     target = "S1" if leader != "S1" else "S2"
     cluster.run_for(100)
-    cluster.link(leader, target, delay_ms=(1_000, 1_000))
+    cluster.set_link(leader, target, delay_ms=(1_000, 1_000))
     cluster.transfer_leadership(target)
     cluster.run_for(400)
     assert "left me.leader_state.transferred = False; Raft leaves True" in str(cluster.rule_difference)

@@ -43,10 +43,10 @@ def test_configuration_and_view_have_the_present_values() -> None:
 
 def test_every_link_gets_the_delay_and_the_loss_and_keeps_its_other_faults() -> None:
     cluster = led()
-    cluster.link("S1", "S2", up=False, loss=0.5)
-    cluster.link("S1", "S3", delay_ms=(70, 80), duplication=0.5)
-    cluster.link("S1", "S4", up=False)
-    cluster.link("S1", "S4", up=True)
+    cluster.set_link("S1", "S2", up=False, loss=0.5)
+    cluster.set_link("S1", "S3", delay_ms=(70, 80), duplication=0.5)
+    cluster.set_link("S1", "S4", up=False)
+    cluster.set_link("S1", "S4", up=True)
     cluster.set_config(loss=0.1)
     slower = Link((10.0, 20.0), loss=0.1)
     changed = {("S1", "S2"): replace(slower, up=False), ("S1", "S3"): Link((70.0, 80.0), loss=0.1, duplication=0.5)}
@@ -166,7 +166,7 @@ def test_other_links_leave_the_timers_alone() -> None:
 def test_a_transfer_in_progress_gets_a_new_deadline() -> None:
     cluster = led()
     target = next(name for name in cluster.server_ids if name != cluster.leader)
-    cluster.link(cluster.leader, target, up=False)
+    cluster.set_link(cluster.leader, target, up=False)
     cluster.transfer_leadership(target)
     cluster.set_config(**SLOW)
     leader = cluster.view.servers[cluster.leader]

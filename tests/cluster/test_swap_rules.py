@@ -10,6 +10,7 @@ import pytest
 from helpers.interrupt_at_line import at_line
 
 from raftcore import Cluster, Config, Rules, Scenario, diff
+from raftcore.cluster.internals import begin_fork
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
@@ -128,7 +129,7 @@ def test_a_fork_knows_rules_that_another_thread_swaps_while_it_begins() -> None:
 
     for line in range(1, 30):
         with at_line(line, swap):
-            cluster.begin_fork(cluster.now_ms)
+            begin_fork(cluster, cluster.now_ms)
         swaps[-1].join()
 
 

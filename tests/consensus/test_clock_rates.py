@@ -278,7 +278,7 @@ def test_time_does_not_go_back_to_a_deadline_that_passed_during_a_sync(act: Call
     cluster = Cluster(3, trace=False)
     leader = cluster.run_until_elected()
     cluster.client("C1").set("x", "0")
-    cluster.disk(leader, sync_ms=5_000)
+    cluster.set_disk(leader, sync_ms=5_000)
     cluster.submit("C1", "SET x 1", leader)
     cluster.run_to(2_000)
     act(cluster, leader)

@@ -79,7 +79,7 @@ def test_transfer_over_a_slow_link_fails_and_the_leader_stays(delay_ms: float, r
     cluster.run_for(300)
     leader = cluster.leader or ""
     target = next(name for name in cluster.server_ids if name != leader)
-    cluster.link(leader, target, delay_ms=(delay_ms, delay_ms))
+    cluster.set_link(leader, target, delay_ms=(delay_ms, delay_ms))
     cluster.transfer_leadership(target)
     if restarts:
         cluster.crash(target)

@@ -65,7 +65,7 @@ def test_promoted_learner_commits_an_entry_at_once() -> None:
     cluster.submit("C1", "SET x 1", leader)
     cluster.run_until(lambda view: view.servers[leader].log.last_index > view.servers[leader].commit_index)
     cluster.run_for(2)  # the leader has saved the entry, and the learner has not answered yet
-    cluster.disk(leader, sync_ms=100)
+    cluster.set_disk(leader, sync_ms=100)
     start = len(cluster.trace)
     cluster.change_membership([leader, voter, learner])
     cluster.run_for(300)

@@ -151,7 +151,7 @@ def test_refusal_from_before_the_match_does_not_reset_match_index(prev: int) -> 
 def test_server_whose_disk_lied_catches_up_under_the_same_leader(compacts: bool) -> None:
     """Even if the leader has compacted the lost entries away."""
     cluster = Cluster(3, seed=1, config=Config(snapshot_every=0))
-    cluster.disk("S3", loses_writes=True)
+    cluster.set_disk("S3", loses_writes=True)
     cluster.run_until(lambda view: view.leader is not None)
     leader, term = cluster.leader, cluster.view.servers["S1"].current_term
     for number in range(8):
@@ -159,7 +159,7 @@ def test_server_whose_disk_lied_catches_up_under_the_same_leader(compacts: bool)
     cluster.crash("S3")
     if compacts:
         cluster.take_snapshot(leader)
-    cluster.disk("S3", loses_writes=False)
+    cluster.set_disk("S3", loses_writes=False)
     cluster.restart("S3")
     cluster.client("C1").set("x", "more")
     cluster.run_for(1_000)

@@ -33,8 +33,8 @@ def connect_by_bridge_only(cluster: Cluster) -> tuple[str, str]:
             if one < other or one == leader:
                 cluster.cut(one, other)
     for name in others[:2]:
-        cluster.link(bridge, name, up=True)
-        cluster.link(name, bridge, up=True)
+        cluster.set_link(bridge, name, up=True)
+        cluster.set_link(name, bridge, up=True)
     cluster.cut(bridge, others[2])
     return leader, bridge
 
@@ -117,9 +117,9 @@ def test_hunt_finds_that_every_command_is_refused() -> None:
 
 def test_waiting_client_without_links_is_no_violation() -> None:
     cluster = led(3)
-    cluster.link("C1", "S1", up=False)
-    cluster.link("C1", "S2", up=False)
-    cluster.link("C1", "S3", up=False)
+    cluster.set_link("C1", "S1", up=False)
+    cluster.set_link("C1", "S2", up=False)
+    cluster.set_link("C1", "S3", up=False)
     cluster.submit("C1", "SET x 1")
     assert why_not_live(cluster) is None
 
@@ -188,7 +188,7 @@ def test_clients_are_answered_though_the_leader_receives_nothing() -> None:
     leader = str(cluster.leader)
     for name in cluster.server_ids:
         if name != leader:
-            cluster.link(name, leader, up=False)
+            cluster.set_link(name, leader, up=False)
     assert leader not in eligible_leaders(cluster.view, cluster.config)
     assert check_while_connected(cluster) == LivenessResult(("Answered",))
     assert cluster.leader not in (None, leader)
@@ -238,8 +238,8 @@ def test_check_is_not_applicable_without_a_connected_quorum() -> None:
         lambda cluster, name: cluster.pause(name),
         lambda cluster, name: cluster.crash(name),
         lambda cluster, name: cluster.set_clock_rate(name, 2),
-        lambda cluster, name: cluster.disk(name, sync_fails=True),
-        lambda cluster, name: cluster.disk(name, sync_ms=1_000),
+        lambda cluster, name: cluster.set_disk(name, sync_fails=True),
+        lambda cluster, name: cluster.set_disk(name, sync_ms=1_000),
     ],
 )
 def test_faulty_server_is_not_eligible(inject_fault: object) -> None:
@@ -356,7 +356,7 @@ def test_membership_change_of_an_earlier_leader_is_not_waited_for() -> None:
     cluster = led(3)
     leader = cluster.leader
     assert leader
-    cluster.disk(leader, capacity_bytes=0)
+    cluster.set_disk(leader, capacity_bytes=0)
     cluster.add_server()
     cluster.run_for(2_000)
     assert cluster.view.servers[leader].halted

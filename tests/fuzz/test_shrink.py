@@ -113,7 +113,7 @@ def appended_twice(config: Config) -> Scenario:
     cluster = Cluster(1, config=config)
     cluster.run_for(500)
     cluster.client("C2").set("y", "1")
-    cluster.link("C1", "S1", duplication=1)
+    cluster.set_link("C1", "S1", duplication=1)
     cluster.client("C1").append("x", "a")
     cluster.run_for(100)
     cluster.client("C1").get("x")

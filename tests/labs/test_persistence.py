@@ -52,7 +52,7 @@ def test_a_torn_record_is_dropped_and_a_damaged_one_is_not(capsys):
 @pytest.mark.parametrize("forgets", [True, False])
 def test_two_servers_lead_one_term_if_a_disk_forgets(forgets: bool):
     cluster: Cluster = cluster_of(LAB, 7)
-    cluster.disk("S3", loses_writes=forgets)
+    cluster.set_disk("S3", loses_writes=forgets)
     cluster.time_out("S1")
     cluster.run_for(60)
     cluster.crash("S3")

@@ -107,7 +107,7 @@ def test_a_watch_that_begins_without_a_leader_reports_the_value(cluster: LiveClu
         async with Client(cluster.data) as writer, Client(cluster.data, limit_ms=100) as watcher:
             index = (await writer.set("early", "1")).index
             await asyncio.to_thread(wait_until, lambda: all(server.last_applied >= index for server in cluster.view.servers.values()))
-            cluster.crash("S1", "S2")
+            cluster.kill("S1", "S2")
             value = asyncio.create_task(anext(watcher.watch("early")))
             await asyncio.to_thread(wait_until, has_given_up)
             cluster.start()

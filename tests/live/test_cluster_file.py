@@ -83,7 +83,7 @@ def test_a_directory_that_others_may_enter_is_refused(tmp_path: Path):
 def test_a_server_that_has_lost_its_log_does_not_start(tmp_path: Path):
     """ZooKeeper had this bug (ZOOKEEPER-261): a server with an empty disk elected a leader without the acknowledged writes."""
     with LiveCluster(size=1, data=tmp_path / "data", trace=False) as cluster:
-        cluster.restart()  # before it has saved anything, or after its first vote
+        cluster.rolling_restart()  # before it has saved anything, or after its first vote
         wait_until(lambda: [*(tmp_path / "data" / "S1").glob("wal.*")])
         cluster.stop()
         owner = tmp_path / "data" / "S1" / "owner"

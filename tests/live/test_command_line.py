@@ -61,7 +61,7 @@ def test_output_that_nobody_reads_is_no_error(cluster: LiveCluster):
 
 def test_without_a_majority_the_client_says_so(cluster: LiveCluster, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(background_clients, "LEADER_LIMIT_MS", 1.0)
-    cluster.crash("S1", "S2")
+    cluster.kill("S1", "S2")
     try:
         assert run(cluster, "bench", "--clients", "1", "--seconds", "0.1", "--limit", "0.1") == 1
         assert "; 1 had no answer" in capfd.readouterr().out

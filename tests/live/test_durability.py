@@ -11,6 +11,7 @@ import pytest
 from helpers.waiting import run_async, wait_until
 from msgspec.structs import replace
 
+from raftcore.cluster.internals import act_now
 from raftcore.live import Client, LiveCluster
 from raftcore.live.cluster_file import DEFAULTS
 from raftcore.vocabulary.actions import Submit
@@ -42,7 +43,7 @@ async def write_during_kills(cluster: LiveCluster, rounds: int) -> tuple[dict[st
 
 async def kill_all(cluster: LiveCluster, after_s: float) -> None:
     await asyncio.sleep(after_s)
-    await asyncio.to_thread(cluster.crash)
+    await asyncio.to_thread(cluster.kill)
     await asyncio.to_thread(cluster.start)
 
 
@@ -69,7 +70,7 @@ def test_a_missing_sync_is_exposed(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setenv("LIVE_BUG", "1")
     with PowerLossCluster(size=1) as cluster:
         run_async(write())
-        cluster.crash()
+        cluster.kill()
         with pytest.raises(ControlError, match="S1 has lost its log"):
             cluster.start()
 
@@ -84,7 +85,7 @@ class WithSmallFiles(LiveCluster):
 def test_a_server_with_a_full_disk_stops_and_says_so(value_bytes: int, file: str):
     """A trace has each value several times."""
     with WithSmallFiles(size=1) as cluster:
-        cluster.act_now(Submit(0.0, "C1", Set("x", "x" * value_bytes)))
+        act_now(cluster, Submit(0.0, "C1", Set("x", "x" * value_bytes)))
         wait_until(lambda: not cluster.is_running("S1"))
         lines = [json.loads(line) for line in (cluster.data / "S1.log").read_text(encoding="utf-8").splitlines()]
     stops = [line["message"] for line in lines if line["level"] == "error"]

@@ -19,6 +19,7 @@ from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.paths import ROOT
 from helpers.waiting import run_async, wait_until
 
+from raftcore.cluster.internals import act_now
 from raftcore.live import Client, LiveCluster, live_cluster, trace_writer
 from raftcore.live.benchmark import syncs
 from raftcore.live.cluster_file import open_cluster
@@ -90,7 +91,7 @@ def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
             await client.delete("rolling")
             ended = asyncio.Event()
             writing = asyncio.create_task(write(client, ended))
-            await asyncio.to_thread(cluster.restart)
+            await asyncio.to_thread(cluster.rolling_restart)
             ended.set()
             written = await writing
             assert (await client.get("rolling")).value == "." * written
@@ -183,7 +184,7 @@ def test_a_link_can_be_slow(cluster: LiveCluster):
     leader = cluster.leader
     assert leader
     follower = next(server for server in cluster.server_ids if server != leader)
-    cluster.link(leader, follower, delay_ms=(30, 40))
+    cluster.set_link(leader, follower, delay_ms=(30, 40))
     position = len(cluster.trace)
     wait_until(lambda: len(flights_ms(cluster, position, follower)) >= 2)
     slow_ms = flights_ms(cluster, position, follower)
@@ -207,16 +208,16 @@ def is_heartbeat(event: MessageSent, target: ServerId) -> bool:
     [
         (lambda cluster: cluster.isolate("S9"), "no server 'S9'"),
         (lambda cluster: cluster.crash(["S1"]), r"no server \['S1'\]"),
-        (lambda cluster: cluster.link("S9", "S1", up=False), "no server 'S9'"),
-        (lambda cluster: cluster.link("S1", "S1", up=False), "two different servers, not 'S1' twice"),
-        (lambda cluster: cluster.link("S1", "S2", loss=2), "loss=2 is not a probability"),
-        (lambda cluster: cluster.link("S1", "S2", reordering=1), "takes up, loss and delay_ms, not reordering"),
+        (lambda cluster: cluster.set_link("S9", "S1", up=False), "no server 'S9'"),
+        (lambda cluster: cluster.set_link("S1", "S1", up=False), "two different servers, not 'S1' twice"),
+        (lambda cluster: cluster.set_link("S1", "S2", loss=2), "loss=2 is not a probability"),
+        (lambda cluster: cluster.set_link("S1", "S2", reordering=1), "takes up, loss and delay_ms, not reordering"),
         (lambda cluster: cluster.partition({"S1", "S9"}), "no server 'S9'"),
         (lambda cluster: cluster.partition("S1"), "'S1' is not a group of servers"),
         (lambda cluster: cluster.partition({"S1"}, {"S1", "S2"}), "S1 is in two groups"),
         (lambda cluster: cluster.resume("S1"), "S1 is not paused"),
         (lambda cluster: cluster.transfer_leadership("S9"), "no server 'S9'"),
-        (lambda cluster: cluster.act_now(Submit(0.0, "X", Set("x", "1"))), "no client 'X'"),
+        (lambda cluster: act_now(cluster, Submit(0.0, "X", Set("x", "1"))), "no client 'X'"),
         (pickle.dumps, "can't be pickled or copied; send cluster.recording"),
     ],
 )
@@ -283,7 +284,7 @@ def test_an_interrupt_freezes_no_server(cluster: LiveCluster):
 
 def test_an_interrupted_end_can_be_repeated(monkeypatch: pytest.MonkeyPatch):
     cluster = LiveCluster(size=1, trace=False)
-    cluster.act_now(Submit(0.0, "C1", Set("x", "1")))
+    act_now(cluster, Submit(0.0, "C1", Set("x", "1")))
     assert cluster._clients
     end = cluster._clients._thread.join
     monkeypatch.setattr(cluster._clients._thread, "join", lambda: (end(), interrupt()))
@@ -296,7 +297,7 @@ def test_an_interrupted_end_can_be_repeated(monkeypatch: pytest.MonkeyPatch):
 def test_an_interrupted_action_ends_with_the_cluster(capfd: pytest.CaptureFixture[str]):
     """Otherwise asyncio would say that a task was destroyed."""
     with LiveCluster(size=3, trace=False) as cluster:
-        cluster.crash("S1", "S2")
+        cluster.kill("S1", "S2")
         cluster.pause("S3")  # so that nobody answers
         Timer(0.3, os.kill, (os.getpid(), signal.SIGINT)).start()
         with pytest.raises(KeyboardInterrupt):
@@ -353,7 +354,7 @@ def test_a_server_that_can_not_trust_its_log_does_not_start_and_the_others_do(tm
     with LiveCluster(size=2, data=tmp_path / "data") as cluster:
         run_async(set_x(cluster))
         cluster.stop()
-        cluster.link("S2", "S1", up=False)
+        cluster.set_link("S2", "S1", up=False)
         [log] = (tmp_path / "data" / "S1").glob("wal.*")
         log.write_bytes(b"x" + log.read_bytes()[1:])
         with pytest.raises(ControlError, match="the write-ahead log is damaged at byte 0"):

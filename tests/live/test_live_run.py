@@ -135,7 +135,7 @@ def test_time_passes_while_the_machine_sleeps(monkeypatch: pytest.MonkeyPatch):
 
 def test_a_server_that_has_written_nothing_restarts_too():
     with LiveCluster(size=1, config=Config(election_timeout_ms=(60_000, 60_000))) as cluster:
-        cluster.crash()
+        cluster.kill()
         assert not cluster.view.servers["S1"].alive
         cluster.start()
         assert cluster.view.servers["S1"].alive
@@ -152,7 +152,7 @@ def test_without_its_beginning_a_run_is_not_recorded(tmp_path: Path):
         run_async(append("1"))
         assert cluster.violations == ()
         os.truncate(cluster.data / "clients.trace", 0)  # somebody needs space on the disk
-        cluster.restart()
+        cluster.rolling_restart()
         run_async(append("11"))
         with pytest.raises(ControlError, match=r"clients.trace has lost its beginning"):
             assert cluster.violations

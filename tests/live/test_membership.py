@@ -73,8 +73,8 @@ def test_a_server_that_does_not_run_does_not_become_a_voter():
     async def add() -> None:
         async with Client(cluster.data) as client:
             await asyncio.to_thread(cluster.crash, "S3")
-            cluster.link("S1", "S2", delay_ms=(50, 50))  # a new leader commits its first entry late, and changes nothing before
-            cluster.link("S2", "S1", delay_ms=(50, 50))
+            cluster.set_link("S1", "S2", delay_ms=(50, 50))  # a new leader commits its first entry late, and changes nothing before
+            cluster.set_link("S2", "S1", delay_ms=(50, 50))
             await client.change_membership(["S1", "S2", "S3"])
 
     with LiveCluster(size=3, voters=2) as cluster, pytest.raises(ControlError, match="was given up; the voters are S1, S2"):

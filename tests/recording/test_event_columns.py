@@ -144,7 +144,7 @@ def test_rest_is_message_pack() -> None:
     """As the page says: structs are maps with their class as `type` where there is a choice, or arrays that begin with their tag."""
     cluster = Cluster(size=3, seed=7)
     cluster.client("C1").set("x", "1")
-    cluster.link("S1", "S2", loss=0.5)
+    cluster.set_link("S1", "S2", loss=0.5)
     table = cluster.recording._columns.table()
     rest = {kind: table.filter(pa.compute.equal(table["kind"], kind))["rest"].to_pylist() for kind in EVENT_TYPES}
     assert msgpack.decode(rest["MessageSent"][-1])[0] in {kind.__name__ for kind in get_args(Message)}

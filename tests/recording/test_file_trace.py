@@ -16,7 +16,7 @@ from raftcore.recording.file_trace import KEPT_CHUNKS, DecodedEvents, FileTrace
 def run() -> Cluster:
     """With messages that are lost, duplicated, and held for many chunks."""
     cluster = Cluster(size=3, config=Config(loss=0.2))
-    cluster.link("S1", "S2", duplication=0.5)
+    cluster.set_link("S1", "S2", duplication=0.5)
     cluster.run_until(lambda view: view.messages)
     cluster.hold_message(held := min(cluster.view.messages))
     cluster.client("C1").set("x", "1")

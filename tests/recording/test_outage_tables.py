@@ -99,7 +99,7 @@ def test_nothing_is_committed_while_all_disks_are_stuck(stuck: dict[str, float])
     cluster = led_by()
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
-        cluster.disk(server, **stuck)
+        cluster.set_disk(server, **stuck)
     for number in range(20):
         cluster.submit(f"C{number + 1}", "SET x 1")
         cluster.run_for(1_000)
@@ -113,10 +113,10 @@ def test_an_idle_cluster_with_stuck_disks_has_an_outage() -> None:
     cluster = led_by()
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
-        cluster.disk(server, sync_ms=5_000)
+        cluster.set_disk(server, sync_ms=5_000)
     cluster.run_for(1_000)
     for server in cluster.server_ids:
-        cluster.disk(server, sync_ms=1)
+        cluster.set_disk(server, sync_ms=1)
     cluster.run_for(1_000)
     assert outage_ms(cluster, began_ms) == pytest.approx(1_000)
 
@@ -126,10 +126,10 @@ def test_only_a_majority_of_stuck_disks_is_an_outage(fault: dict[str, float]) ->
     cluster = led_by(size=5)
     followers = [server for server in cluster.server_ids if server != cluster.leader]
     for server in followers[:2]:
-        cluster.disk(server, **fault)
+        cluster.set_disk(server, **fault)
     cluster.run_for(500)
     assert outage_ms(cluster, 300) == 0
-    cluster.disk(followers[2], **fault)
+    cluster.set_disk(followers[2], **fault)
     cluster.run_for(500)
     assert outage_ms(cluster, 300) == pytest.approx(500)
     assert cluster.recording.outages["cause"].iloc[-1] == "majority's disks stuck"
@@ -140,7 +140,7 @@ def test_without_check_quorum_a_sync_may_take_until_the_longest_timeout() -> Non
     cluster = led_by(config=Config(check_quorum=False))
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
-        cluster.disk(server, sync_ms=200)
+        cluster.set_disk(server, sync_ms=200)
     cluster.run_for(500)
     assert outage_ms(cluster, began_ms) == 0
 
@@ -157,7 +157,7 @@ def test_a_cut_link_stays_cut_when_the_configuration_changes() -> None:
 def test_a_leader_with_a_stuck_disk_causes_an_outage() -> None:
     cluster = led_by()
     leader = cluster.leader
-    cluster.disk(leader, sync_ms=60_000)
+    cluster.set_disk(leader, sync_ms=60_000)
     began_ms = cluster.now_ms
     cluster.submit("C1", "SET x 1", through=leader)
     cluster.run_until(lambda view: view.leader not in (None, leader))
@@ -172,11 +172,11 @@ def test_a_repaired_disk_ends_the_outage_at_once() -> None:
     cluster = led_by()
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
-        cluster.disk(server, sync_ms=60_000)
+        cluster.set_disk(server, sync_ms=60_000)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(100)
     for server in cluster.server_ids:
-        cluster.disk(server, sync_ms=1)
+        cluster.set_disk(server, sync_ms=1)
     cluster.run_for(1_000)
     assert outage_ms(cluster, began_ms) == pytest.approx(100)
     assert cluster.view.servers["S1"].kv_store["x"] == "1"
@@ -186,7 +186,7 @@ def test_a_slightly_slow_disk_is_no_outage() -> None:
     cluster = led_by()
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
-        cluster.disk(server, sync_ms=100)
+        cluster.set_disk(server, sync_ms=100)
     for number in range(20):
         cluster.submit(f"C{number + 1}", "SET x 1")
         cluster.run_for(1_000)
@@ -198,7 +198,7 @@ def test_links_slower_than_an_election_timeout_are_an_outage() -> None:
     cluster = led_by()
     began_ms = cluster.now_ms
     for one, other in (("S1", "S2"), ("S1", "S3"), ("S2", "S3")):
-        cluster.link(one, other, delay_ms=(20_000, 20_000))
+        cluster.set_link(one, other, delay_ms=(20_000, 20_000))
     cluster.run_for(5_000)
     assert outage_ms(cluster, began_ms) == 5_000
     assert cluster.recording.outages["cause"].iloc[-1] == "links too slow"
@@ -207,7 +207,7 @@ def test_links_slower_than_an_election_timeout_are_an_outage() -> None:
 def test_disks_slower_than_new_election_timeouts_are_the_cause_of_an_outage() -> None:
     cluster = led_by()
     for server in {"S1", "S2", "S3"} - {cluster.leader}:
-        cluster.disk(server, sync_ms=140)
+        cluster.set_disk(server, sync_ms=140)
     cluster.run_for(1_000)
     cluster.set_config(election_timeout_ms=(100, 130))
     cluster.run_for(1)
@@ -220,7 +220,7 @@ def test_no_leader_commits_anything_during_an_outage_of_disks(seed: int) -> None
     cluster = led_by(size=3 + 2 * (seed % 2), seed=seed)
     for number in range(12):
         for server in cluster.server_ids:
-            cluster.disk(server, sync_ms=[1, 3_000][number % 2] if (seed + 3 * number + 5 * int(server[1:])) % 4 else 1)
+            cluster.set_disk(server, sync_ms=[1, 3_000][number % 2] if (seed + 3 * number + 5 * int(server[1:])) % 4 else 1)
         cluster.submit(f"C{number + 1}", f"SET x {number}")
         cluster.run_for(700)
     outages = cluster.recording.outages
@@ -242,7 +242,7 @@ def test_links_that_lose_every_message_count_as_cut():
 def test_a_link_is_too_slow_if_most_of_its_messages_are(quantiles: tuple[float, ...], stuck_ms: float) -> None:
     cluster = led_by(size=2, config=Config(check_quorum=False, delay_quantiles=quantiles))
     began_ms, (follower,) = cluster.now_ms, {"S1", "S2"} - {cluster.leader}
-    cluster.link(follower, cluster.leader, delay_ms=(10, 50_000))
+    cluster.set_link(follower, cluster.leader, delay_ms=(10, 50_000))
     cluster.submit("C1", "SET x 1")
     cluster.run_for(3_000)
     assert bool(cluster.view.pending) == bool(stuck_ms)
@@ -257,9 +257,9 @@ def test_an_election_timeout_lasts_longer_on_a_slow_clock(slow: str, cause: str)
         cluster.set_clock_rate(server, 0.1)
     for server in followers:
         if slow == "links":
-            cluster.link(cluster.leader, server, delay_ms=(400, 400))
+            cluster.set_link(cluster.leader, server, delay_ms=(400, 400))
         else:
-            cluster.disk(server, sync_ms=400)
+            cluster.set_disk(server, sync_ms=400)
     assert cluster.client("C1").set("x", "1").ok
     assert outage_ms(cluster, began_ms) == 0
     for server in followers:
@@ -277,8 +277,8 @@ def test_a_fast_clock_is_no_outage_while_its_server_leads() -> None:
 
 def test_slow_replies_are_an_outage_on_the_links_that_have_them() -> None:
     cluster = Cluster(size=2, config=Config(check_quorum=False, reply_delays_ms=(50_000, 50_000)))
-    cluster.link("S1", "S2", delay_ms=(5, 5))
-    cluster.link("S2", "S1", delay_ms=(5, 5))
+    cluster.set_link("S1", "S2", delay_ms=(5, 5))
+    cluster.set_link("S2", "S1", delay_ms=(5, 5))
     cluster.run_for(1_000)
     cluster.heal()
     committed = cluster.totals.commit_index
@@ -310,7 +310,7 @@ def test_heavy_loss_is_an_outage_although_the_leader_stays(loss: float, stuck_ms
     began_ms, leader, committed = cluster.now_ms, cluster.leader, cluster.totals.commit_index
     if only_replies:
         for follower in sorted({"S1", "S2", "S3"} - {leader}):
-            cluster.link(follower, leader, loss=loss)
+            cluster.set_link(follower, leader, loss=loss)
     else:
         cluster.set_config(loss=loss)
     cluster.submit("C1", "SET x 1", through=leader)

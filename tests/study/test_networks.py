@@ -83,7 +83,7 @@ def test_replies_have_a_distribution_of_their_own():
     assert [*flights.loc["AppendEntries"], *flights.loc["AppendEntriesReply"]] == pytest.approx([20, 3, 4, 1], rel=0.1)
     assert cluster.recording.parameters["reply_delays_ms"].count(" ") == 199
     follower = min(set(cluster.server_ids) - {cluster.leader})
-    cluster.link(follower, cluster.leader, delay_ms=(30, 30))
+    cluster.set_link(follower, cluster.leader, delay_ms=(30, 30))
     cluster.run_for(500)
     assert cluster.recording.messages.query(f"source == '{follower}'")["flight_ms"].max() == pytest.approx(30)
 

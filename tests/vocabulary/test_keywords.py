@@ -26,8 +26,8 @@ MISSPELT: dict[str, tuple[Callable[..., object], str, str]] = {
     "an option of a lab": (Lab, "cluster", "Lab takes no 'cluster'; there are run"),
     "an option of a hunt": (hunt, "seed", "hunt takes no 'seed'; did you mean 'seeds'?"),
     "an option of an exploration": (explore, "limits", "explore takes no 'limits'; did you mean 'limit'?"),
-    "a fault of a link": (Cluster(3).link, "los", "link takes no 'los'; did you mean 'loss'?"),
-    "a fault of a disk": (Cluster(3).disk, "sync", "disk takes no 'sync'; did you mean 'sync_ms'?"),
+    "a fault of a link": (Cluster(3).set_link, "los", "set_link takes no 'los'; did you mean 'loss'?"),
+    "a fault of a disk": (Cluster(3).set_disk, "sync", "set_disk takes no 'sync'; did you mean 'sync_ms'?"),
     "nothing like any": (Bounds, "qqq", "Bounds takes no 'qqq'; there are size, terms, commands, heartbeats, crashes, losses"),
 }
 
@@ -50,7 +50,7 @@ def test_unknown_keyword_is_found_among_known_ones() -> None:
     with pytest.raises(ConfigError, match="takes no 'sede'; did you mean 'seed'"):
         Cluster(size=3, sede=2)  # type: ignore[call-arg]
     with pytest.raises(ConfigError, match="takes no 'duplicaton'; did you mean 'duplication'"):
-        Cluster(3).link("S1", "S2", loss=0.1, duplicaton=0.1)  # type: ignore[call-arg]
+        Cluster(3).set_link("S1", "S2", loss=0.1, duplicaton=0.1)  # type: ignore[call-arg]
 
 
 def test_keyword_only_structs_work_as_structs() -> None:
@@ -80,8 +80,8 @@ def test_an_interrupt_while_a_value_is_shown_is_not_lost() -> None:
         short_repr(1, show=interrupt)
 
 
-def test_an_action_with_too_few_or_too_many_arguments_names_those_that_it_takes() -> None:
-    with pytest.raises(TypeError, match=r"crash takes \(server, power_loss\): .*'server'"):
+def test_an_action_with_too_few_or_too_many_arguments_is_refused() -> None:
+    with pytest.raises(TypeError, match=r"crash\(\) missing .*'server'"):
         Cluster(3).crash()  # type: ignore[call-arg]
-    with pytest.raises(TypeError, match=r"heal takes \(\): "):
+    with pytest.raises(TypeError, match=r"heal\(\) takes 1 positional argument"):
         Cluster(3).heal(3)  # type: ignore[call-arg]

@@ -98,8 +98,8 @@ def test_published_schema_matches_the_code() -> None:
 
 def test_integer_and_float_make_the_same_run() -> None:
     cluster = Cluster(3, seed=7)
-    cluster.link("S1", "S2", delay_ms=(5, 5))
-    cluster.disk("S1", sync_ms=7)
+    cluster.set_link("S1", "S2", delay_ms=(5, 5))
+    cluster.set_disk("S1", sync_ms=7)
     cluster.set_clock_rate("S2", 2)
     again = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()))
     again.run_to(0)

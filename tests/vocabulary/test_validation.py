@@ -133,11 +133,11 @@ def test_missing_field_gets_a_plain_sentence() -> None:
 def test_refused_action_creates_no_server() -> None:
     cluster = Cluster(3)
     for refused in (
-        lambda: cluster.link("C1", "S9", up=False),
+        lambda: cluster.set_link("C1", "S9", up=False),
         lambda: cluster.partition({"C1", "S9"}),
         lambda: cluster.submit("C1", Set("x", "1"), "S9"),
         lambda: cluster.submit("C1", "SET x"),
-        lambda: cluster.link("C1", "C2", up=False),
+        lambda: cluster.set_link("C1", "C2", up=False),
     ):
         with pytest.raises(RaftLabError):
             refused()
@@ -215,7 +215,7 @@ def test_numpy_and_pandas_integers_are_accepted(one: Any) -> None:
     cluster = Cluster(size=3)
     cluster.client("C1").set("x", "1")
     check(history(cluster), KEY_VALUE, budget=one)
-    cluster.disk("S1", capacity_bytes=one)
+    cluster.set_disk("S1", capacity_bytes=one)
     assert Scenario.from_json(cluster.scenario.to_json()) == cluster.scenario
 
 
@@ -230,9 +230,9 @@ def test_numpy_and_pandas_floats_are_accepted(half: Any) -> None:
     for value in (half, 0.5):
         cluster = Cluster(3)
         cluster.run_for(value)
-        cluster.link("S1", "S2", loss=value, delay_ms=(value, value))
+        cluster.set_link("S1", "S2", loss=value, delay_ms=(value, value))
         cluster.set_clock_rate("S1", value)
-        cluster.disk("S1", sync_ms=value)
+        cluster.set_disk("S1", sync_ms=value)
         cluster.act(act.Heal(cluster.now_ms + value))
         cluster.run_to(100 + value)
         cluster.trace.position_at(value)

@@ -11,6 +11,7 @@ from msgspec import Meta, Struct, ValidationError, convert
 from msgspec.structs import replace
 
 from raftcore import Cluster
+from raftcore.cluster.internals import act_now
 from raftcore.vocabulary.actions import Action, ChangeMembership, Submit
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.errors import ControlError
@@ -254,7 +255,7 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
         case AddServer():
             cluster.create_server()
         case SetMembership():
-            cluster.act_now(changed_membership(cluster.view.configuration, command))
+            act_now(cluster, changed_membership(cluster.view.configuration, command))
         case SubmitText():
             cluster.submit(command.client, command.text, through=command.through)
         case TakeActions():
@@ -263,7 +264,7 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
                 if action.at_ms:
                     cluster.act(replace(action, at_ms=now_ms + action.at_ms))
                 else:
-                    cluster.act_now(action)
+                    act_now(cluster, action)
         case HoldMessages():
             cluster.run_for(0)  # after a step, some may still arrive at this very moment
             view = cluster.view
@@ -273,7 +274,7 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
             for message in sorted(cluster.view.held_ms):
                 cluster.release_message(message)
         case _:
-            cluster.act_now(command)
+            act_now(cluster, command)
 
 
 def changed_membership(now: Configuration, command: SetMembership) -> ChangeMembership:

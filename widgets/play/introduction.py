@@ -1,6 +1,7 @@
 """The first minute of a new cluster: a slow election, one write, and then the invitation to crash the leader."""
 
 from raftcore import Cluster
+from raftcore.cluster.internals import given_actions
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.commands import Set
 from widgets.play.branch import Branch
@@ -19,13 +20,13 @@ class Introduction:
 
     def __init__(self, branch: Branch, cluster: Cluster) -> None:
         self._branch, self._cluster = branch, cluster
-        self._given = len(cluster.given_actions)
+        self._given = len(given_actions(cluster))
         self._has_written = False
         self.speed, self.invitation = ELECTION_SPEED, ""
 
     def follow(self, selected: Branch) -> bool:
         """Take the next step if the run is ready for it. False once somebody has acted on the cluster or selected another run."""
-        if selected is not self._branch or len(self._cluster.given_actions) != self._given:
+        if selected is not self._branch or len(given_actions(self._cluster)) != self._given:
             return False
         view = self._cluster.view
         if view.leader is None or self.invitation:
@@ -37,7 +38,7 @@ class Introduction:
             self.speed = WRITE_SPEED if has_the_write(leader) else DEFAULT_SPEED
         else:
             self._branch.execute(SubmitText("C1", f"SET {KEY} {VALUE}", through=leader.id))
-            self._given, self._has_written = len(self._cluster.given_actions), True
+            self._given, self._has_written = len(given_actions(self._cluster)), True
         return True
 
 

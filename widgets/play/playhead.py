@@ -8,6 +8,7 @@ from contextlib import suppress
 from itertools import count
 
 from raftcore import Cluster
+from raftcore.cluster.internals import given_actions
 from raftcore.cluster.rule_timeout import WATCHDOG
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
@@ -206,7 +207,7 @@ class Playhead:
                 raise ControlError(f"{fork.origin.name} was deleted while its fork was made")
             if fork.undone:
                 return self._add_undone(fork, fork.undone)
-            branch = Branch(next(self._numbers), fork.cluster, fork.origin, fork.at_ms, inherited=len(fork.cluster.given_actions))
+            branch = Branch(next(self._numbers), fork.cluster, fork.origin, fork.at_ms, inherited=len(given_actions(fork.cluster)))
             self.branches.append(branch)
             self.select(fork.origin.number)
             self.select(branch.number)
@@ -219,7 +220,7 @@ class Playhead:
         is_replaced = origin.parent is not None and origin.takes_back and not origin.has_own_actions
         parent = origin.parent if is_replaced and origin.parent else origin
         title = f"without: {undone.text}"
-        branch = Branch(next(self._numbers), fork.cluster, parent, fork.at_ms, title, len(fork.cluster.given_actions))
+        branch = Branch(next(self._numbers), fork.cluster, parent, fork.at_ms, title, len(given_actions(fork.cluster)))
         branch.takes_back = True
         self.branches.append(branch)
         self.main.branch, self.is_comparing = branch, False
@@ -235,7 +236,7 @@ class Playhead:
         """
         with self.lock:
             before = self.main.branch
-            branch = Branch(next(self._numbers), cluster, title=name, inherited=len(cluster.given_actions))
+            branch = Branch(next(self._numbers), cluster, title=name, inherited=len(given_actions(cluster)))
             branch.recipe = name
             self.autopilot = Autopilot()
             self.branches.append(branch)

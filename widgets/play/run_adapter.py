@@ -11,11 +11,12 @@ from raftcore import Cluster
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.codegen import as_code, as_test
+from raftcore.cluster.internals import TakesActions, act_now, begin_fork, given_actions
 from raftcore.cluster.simulation import GivenAction
 from raftcore.modelcheck import ModelPath
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.run import Run
-from raftcore.vocabulary.actions import Action, Submit
+from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
@@ -37,10 +38,9 @@ if TYPE_CHECKING:
 
 
 @runtime_checkable
-class LiveActor(Protocol):
+class LiveActor(TakesActions, Protocol):
     """A LiveCluster. Its package is not imported here, since Windows does not have what it needs."""
 
-    def act_now(self, action: Action) -> None: ...
     def is_running(self, server: str) -> bool: ...
 
 
@@ -88,7 +88,7 @@ class RunAdapter:
     @property
     def given_actions(self) -> Sequence[GivenAction]:
         """What the run was given, in this order, with what is scheduled for later. A file has only the actions that were taken."""
-        return self._source.given_actions if self._source else self._recorded_actions
+        return given_actions(self._source) if self._source else self._recorded_actions
 
     @cached_property
     def _recorded_actions(self) -> Sequence[GivenAction]:
@@ -100,7 +100,7 @@ class RunAdapter:
         Raises ControlError and UnknownRulesError.
         """
         if self._source:
-            return self._source.begin_fork(at_ms, without)
+            return begin_fork(self._source, at_ms, without)
         scenario = self.run.scenario.until(at_ms)
         repeated = tuple(action for place, action in enumerate(scenario.actions) if place not in without)
         return Cluster.from_scenario(replace(scenario, actions=repeated))
@@ -216,16 +216,16 @@ class LiveClusterAdapter(LiveRecordingAdapter):
     def execute(self, command: ClusterCommand) -> None:
         match command:
             case SubmitText():
-                self._actor.act_now(Submit(0.0, command.client, parse_command(command.text), command.through))
+                act_now(self._actor, Submit(0.0, command.client, parse_command(command.text), command.through))
             case TakeActions() if not any(action.at_ms for action in command.actions):
                 for action in command.actions:
-                    self._actor.act_now(action)
+                    act_now(self._actor, action)
             case SetMembership():
-                self._actor.act_now(changed_membership(self.run.trace.view().configuration, command))
+                act_now(self._actor, changed_membership(self.run.trace.view().configuration, command))
             case TakeActions() | AddServer() | HoldMessages() | ReleaseMessages():
                 raise ControlError(f"only a simulated cluster can {describe_command(command)}")
             case _:
-                self._actor.act_now(command)
+                act_now(self._actor, command)
         self.read_on()
 
 

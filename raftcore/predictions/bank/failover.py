@@ -104,7 +104,7 @@ def half_replicated(seed: int) -> Cluster:
     leader = leader_of(cluster)
     others = [name for name in cluster.server_ids if name != leader.id]
     for name in random.sample(others, random.randint(0, 4)):
-        cluster.link(leader.id, name, up=False)
+        cluster.set_link(leader.id, name, up=False)
     cluster.submit("C1", f"SET z {random.randint(10, 99)}", through=leader.id)
     cluster.run_for(40)
     cluster.crash(leader.id)

@@ -273,7 +273,7 @@ def one_way(seed: int) -> Cluster:
     can_send = Random(seed).random() < 0.5
     for other in cluster.server_ids:
         if other != leader:
-            cluster.link(*((other, leader) if can_send else (leader, other)), up=False)
+            cluster.set_link(*((other, leader) if can_send else (leader, other)), up=False)
     return cluster
 
 

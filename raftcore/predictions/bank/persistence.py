@@ -95,7 +95,7 @@ def still_writing(seed: int) -> Cluster:
     """The leader's disk is slow, and it has entries that are not written yet."""
     cluster, random = led_cluster(seed), Random(seed)
     leader = leader_of(cluster)
-    cluster.disk(leader.id, sync_ms=200)
+    cluster.set_disk(leader.id, sync_ms=200)
     for number in range(random.randint(1, 4)):
         cluster.submit(f"C{number + 2}", f"SET w {number}", through=leader.id)
         cluster.run_for(random.choice([5, 30]))
@@ -135,7 +135,7 @@ def slow_disks(seed: int) -> Cluster:
     """Some servers need long for each write."""
     cluster, random = led_cluster(seed), Random(seed)
     for name in random.sample(cluster.server_ids, random.randint(1, 4)):
-        cluster.disk(name, sync_ms=SLOW_MS)
+        cluster.set_disk(name, sync_ms=SLOW_MS)
     return cluster
 
 
@@ -145,7 +145,7 @@ def slow_disk(run: Cluster) -> Answer:
     leader = leader_of(run)
     slow = [name for name, server in run.view.servers.items() if server.disk and server.disk.sync_ms >= SLOW_MS]
     if not slow:
-        raise UnsuitableRun("no disk is slow; make one slow: cluster.disk(…, sync_ms=100)")
+        raise UnsuitableRun("no disk is slow; make one slow: cluster.set_disk(…, sync_ms=100)")
     begin_ms = run.now_ms
     if commit_command(run) is None:
         raise UnsuitableRun("in this cluster no command can be committed; restart servers or heal links first")
@@ -170,7 +170,7 @@ def forgetful_disks(seed: int) -> Cluster:
     random = Random(seed)
     cluster = Cluster(5, seed, FIGURE_2)
     for name in random.sample(cluster.server_ids, random.randint(1, 4)):
-        cluster.disk(name, loses_writes=True)
+        cluster.set_disk(name, loses_writes=True)
     cluster.client("C1").set("x", str(random.randint(1, 9)))
     cluster.run_for(100)
     return cluster

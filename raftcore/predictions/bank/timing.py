@@ -104,12 +104,12 @@ def exact_timeout(seed: int) -> Cluster:
 def starts_election(run: Cluster, leader: ServerId, follower: ServerId, lost: int) -> bool:
     """Whether the follower starts an election if so many heartbeats to it get lost, one after the other."""
     trial = run.fork()
-    trial.link(leader, follower, up=False)
+    trial.set_link(leader, follower, up=False)
     reader, dropped = trial.trace.subscribe(len(trial.trace)), 0
     while dropped < lost:
         trial.step()
         dropped += sum(isinstance(event, MessageDropped) and event.target == follower for event in reader.take())
-    trial.link(leader, follower, up=True)
+    trial.set_link(leader, follower, up=True)
     trial.run_for(2 * trial.config.heartbeat_ms)
     return any(isinstance(event, RoleChanged) and event.role is Role.CANDIDATE for event in reader.take())
 
@@ -123,7 +123,7 @@ def lost_heartbeats(run: Cluster) -> Answer:
         raise UnsuitableRun("this question needs constant delays and timeouts; call it with a seed, and it makes its own cluster")
     follower = next(name for name in run.server_ids if name != leader.id)
     right = next(lost for lost in count() if starts_election(run, leader.id, follower, lost + 1))
-    run.link(leader.id, follower, up=False)
+    run.set_link(leader.id, follower, up=False)
     run.run_for(2 * timeout_ms)
     mistakes = {
         right + 1: f"Then {(right + 2) * interval_ms:g} ms pass between two heartbeats that arrive, which is longer than the timeout.",

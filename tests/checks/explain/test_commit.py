@@ -32,8 +32,8 @@ def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:
     cluster = led_by_s1()
     cluster.crash("S2")
     cluster.pause("S3")
-    cluster.link("S1", "S4", up=False)
-    cluster.link("S5", "S1", up=False)
+    cluster.set_link("S1", "S4", up=False)
+    cluster.set_link("S5", "S1", up=False)
     ask_s1(cluster, wait_ms=40)
     cut_ms = f"{cluster.now_ms - 40:,.0f} ms"
     assert (
@@ -44,10 +44,10 @@ def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:
 
 def test_a_cut_link_keeps_the_time_of_the_cut_when_it_is_changed_again() -> None:
     cluster = led_by_s1(3)
-    cluster.link("S1", "S2", loss=1.0)
+    cluster.set_link("S1", "S2", loss=1.0)
     cut_ms = cluster.now_ms
     cluster.run_for(50)
-    cluster.link("S1", "S2", delay_ms=(1, 2))
+    cluster.set_link("S1", "S2", delay_ms=(1, 2))
     assert dict(cluster.view.cut_ms) == {("S1", "S2"): cut_ms}
     cluster.heal()
     assert not cluster.view.cut_ms
@@ -59,7 +59,7 @@ def test_a_cut_link_keeps_the_time_of_the_cut_when_it_is_changed_again() -> None
 def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
     cluster = led_by_s1(3)
     for name in ("S1", "S2", "S3"):
-        cluster.disk(name, sync_ms=100)
+        cluster.set_disk(name, sync_ms=100)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(lambda view: view.servers["S1"].log.last_index == 2)
     assert "So far it knows this of no server; S2 and S3 have not received it, and S1 has not synced it to its own disk" in (

@@ -108,8 +108,8 @@ def test_a_split_vote() -> None:
     cluster.run_for(150)
     for name in ("S1", "S2"):
         cluster.time_out(name)
-    cluster.link("S1", "S4", delay_ms=(30, 30))
-    cluster.link("S2", "S3", delay_ms=(30, 30))
+    cluster.set_link("S1", "S4", delay_ms=(30, 30))
+    cluster.set_link("S2", "S3", delay_ms=(30, 30))
     cluster.run_until(lambda view: all(len(view.servers[name].votes) == 2 for name in ("S1", "S2")))
     cluster.run_for(30)
     assert why_no_leader(cluster.view).startswith(
@@ -155,7 +155,7 @@ def test_a_candidate_whose_log_is_behind() -> None:
     cluster.client("C1").set("x", "1")
     cluster.crash("S1")
     cluster.heal()
-    cluster.link("S2", "S3", delay_ms=(100, 100))
+    cluster.set_link("S2", "S3", delay_ms=(100, 100))
     cluster.time_out("S3")
     cluster.run_for(30)
     term = cluster.view.servers["S3"].current_term

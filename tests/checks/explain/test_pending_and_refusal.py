@@ -48,7 +48,7 @@ def slow_client() -> Cluster:
     cluster = led_by_s1(3, Config(session_timeout_ms=400))
     cluster.client("C1").set("x", "1")
     for server in cluster.server_ids:
-        cluster.link("C1", server, delay_ms=(900, 900))
+        cluster.set_link("C1", server, delay_ms=(900, 900))
     cluster.submit("C1", "SET x 2")
     for _ in range(4):
         cluster.run_for(300)
@@ -181,7 +181,7 @@ def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
 def test_the_answer_was_lost() -> None:
     cluster = led_by_s1(3, Config())
     cluster.client("C1").set("x", "1")
-    cluster.link("S1", "C1", up=False)
+    cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
     assert why_pending(cluster.view, waiting(cluster.view)) == (
         "S1 has applied it, but the answer was lost; the session repeats it when C1 retries. Thesis 6.3"
@@ -204,7 +204,7 @@ def test_a_read_waits_for_an_entry_of_the_leaders_own_term() -> None:
     cluster = Cluster(size=3, seed=1, config=Config(delay_ms=(20, 20)))
     time_out_s1(cluster)
     cluster.run_until(lambda view: bool(view.leaders))
-    cluster.link("C1", "S1", delay_ms=(0, 0))
+    cluster.set_link("C1", "S1", delay_ms=(0, 0))
     ask_s1(cluster, "GET x", wait_ms=5)
     assert why_pending(cluster.view, waiting(cluster.view)).startswith(
         "S1 answers no read before it has committed an entry of its own term 1, since only then it knows which entries are committed "
@@ -224,7 +224,7 @@ def test_there_is_no_leader() -> None:
 
 def test_a_client_retries_after_a_refusal() -> None:
     cluster = led_by_s1(3)
-    cluster.link("S1", "S2", up=False)
+    cluster.set_link("S1", "S2", up=False)
     cluster.transfer_leadership("S2")
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(lambda view: any(isinstance(it.message, ClientReply) for it in view.messages.values()))
@@ -262,7 +262,7 @@ def test_a_paused_leader_does_not_answer_a_read() -> None:
 
 def test_a_server_handles_no_request_before_its_disk_has_synced() -> None:
     cluster = led_by_s1(3)
-    cluster.disk("S1", sync_ms=200)
+    cluster.set_disk("S1", sync_ms=200)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(lambda view: view.servers["S1"].log.last_index == 2)
     cluster.submit("C2", "SET x 2", through="S1")
@@ -273,8 +273,8 @@ def test_a_server_handles_no_request_before_its_disk_has_synced() -> None:
 def test_the_request_or_the_answer_was_dropped() -> None:
     cluster = led_by_s1(3)
     cluster.crash("S3")
-    cluster.link("C1", "S1", up=False)
-    cluster.link("S1", "C2", up=False)
+    cluster.set_link("C1", "S1", up=False)
+    cluster.set_link("S1", "C2", up=False)
     for client, text in (("C1", "SET x 1"), ("C2", "SET x 2")):
         cluster.submit(client, text, through="S1")
     cluster.run_for(100)
@@ -285,7 +285,7 @@ def test_the_request_or_the_answer_was_dropped() -> None:
 
 def test_a_stale_read_needs_no_leader() -> None:
     cluster = led_by_s1(3, Config(client_sessions=False, reads=ReadMode.STALE, pre_vote=False, leader_guard=False))
-    cluster.link("S3", "C1", up=False)
+    cluster.set_link("S3", "C1", up=False)
     cluster.submit("C1", "GET x", through="S3")
     cluster.run_for(50)
     lost = "S3's answer was dropped (link cut). C1 tries the next server after a timeout"

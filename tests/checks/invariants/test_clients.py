@@ -221,10 +221,10 @@ def test_a_repeated_compare_and_set_is_found_in_a_cluster() -> None:
     elect(cluster, "S1")
     cluster.submit("C1", "SET x 1")
     settle(cluster)
-    cluster.link("S1", "C1", up=False)
+    cluster.set_link("S1", "C1", up=False)
     cluster.submit("C1", "CAS x 1 2", through="S1")
     settle(cluster)
-    cluster.link("S1", "C1", up=True)
+    cluster.set_link("S1", "C1", up=True)
     cluster.run_for(2_000)
     assert [it.sentence for it in cluster.violations] == [
         "C1 got an answer to its command 2: failure with 2, but the result at index 4 was success with 2"

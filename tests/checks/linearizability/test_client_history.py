@@ -123,7 +123,7 @@ def cluster_with_lost_answers(command: str, config: Config = DEFAULTS) -> Cluste
     cluster = led_cluster(config)
     cluster.client("C1").set("x", "a")
     for server in cluster.server_ids:
-        cluster.link(server, "C1", up=False)
+        cluster.set_link(server, "C1", up=False)
     cluster.submit("C1", command)
     cluster.run_for(100)
     return cluster
@@ -131,7 +131,7 @@ def cluster_with_lost_answers(command: str, config: Config = DEFAULTS) -> Cluste
 
 def restore_answers(cluster: Cluster) -> None:
     for server in cluster.server_ids:
-        cluster.link(server, "C1", up=True)
+        cluster.set_link(server, "C1", up=True)
 
 
 def checked_operations(cluster: Cluster) -> list[str]:

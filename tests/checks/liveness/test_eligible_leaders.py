@@ -30,9 +30,9 @@ HEALTHY = Link(CONFIG.delay_ms)
 @pytest.mark.parametrize("fault", [{"sync_fails": True}, {"loses_writes": True}, {"sync_ms": 2.0}, {"capacity_bytes": 1 << 30}])
 def test_server_with_any_disk_fault_is_not_healthy(fault: dict[str, Any]) -> None:
     cluster = Cluster(3)
-    cluster.disk("S1", **fault)
+    cluster.set_disk("S1", **fault)
     assert [is_healthy(server, cluster.config) for server in cluster.view.servers.values()] == [False, True, True]
-    cluster.disk("S2", sync_ms=0.5)
+    cluster.set_disk("S2", sync_ms=0.5)
     assert is_healthy(cluster.view.servers["S2"], cluster.config)
 
 
@@ -117,7 +117,7 @@ def test_server_may_lead_badly_if_its_quorum_needs_a_faulty_link(to_s2: Link, to
 
 def test_server_with_a_slow_disk_may_lead_badly_while_it_runs_with_a_quorum() -> None:
     cluster = Cluster(3)
-    cluster.disk("S1", sync_ms=100)
+    cluster.set_disk("S1", sync_ms=100)
     assert may_lead_badly(cluster.view, CONFIG, cluster.view.servers["S1"])
     cluster.pause("S1")
     assert not may_lead_badly(cluster.view, CONFIG, cluster.view.servers["S1"])

@@ -128,7 +128,7 @@ def test_an_argument_that_is_no_history_is_refused() -> None:
 def test_a_command_that_was_applied_twice_is_the_contradiction() -> None:
     cluster = Cluster(size=3, seed=5, config=Config(client_sessions=False, client_retry_ms=100))
     cluster.run_until(lambda view: view.leader is not None)
-    cluster.link(cluster.leader or "", "C1", up=False)
+    cluster.set_link(cluster.leader or "", "C1", up=False)
     cluster.submit("C1", "APPEND x a")
     cluster.run_for(250)
     cluster.client("C2").get("x")

@@ -85,10 +85,10 @@ def test_an_action_starts_the_time_limit_again() -> None:
 @pytest.mark.parametrize(
     "fault",
     [
-        lambda cluster: cluster.disk("S1", sync_fails=True),
+        lambda cluster: cluster.set_disk("S1", sync_fails=True),
         lambda cluster: cluster.set_clock_rate("S1", 2),
         lambda cluster: (cluster.crash("S1"), cluster.crash("S2")),
-        lambda cluster: cluster.link("S1", "S2", loss=0.1),
+        lambda cluster: cluster.set_link("S1", "S2", loss=0.1),
         lambda cluster: cluster.set_config(loss=0.1),
         lambda cluster: cluster.set_config(delay_ms=(10, 100)),
         lambda cluster: cluster.partition(["S1"], ["S2"], ["S3"]),
@@ -153,7 +153,7 @@ def test_a_client_whose_own_links_are_cut_is_not_overdue() -> None:
     cluster = Cluster(3)
     cluster.run_for(WAIT_MS)
     for name in cluster.server_ids:
-        cluster.link("C1", name, up=False)
+        cluster.set_link("C1", name, up=False)
     cluster.run_for(WAIT_MS)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(12_000)
@@ -222,7 +222,7 @@ def test_a_leader_that_is_paused_while_it_removes_itself_is_a_fault() -> None:
 
 def with_reordering(cluster: Cluster) -> Cluster:
     for source, target in permutations(cluster.server_ids, 2):
-        cluster.link(source, target, reordering=1)
+        cluster.set_link(source, target, reordering=1)
     return cluster
 
 

@@ -58,7 +58,7 @@ def test_leader_with_a_slow_clock_may_step_down_late() -> None:
     leader, followers = with_leader(cluster)
     cluster.set_clock_rate(leader, 0.01)
     for name in followers:
-        cluster.link(name, leader, up=False)
+        cluster.set_link(name, leader, up=False)
     keep_asking(cluster, 25_000, "GET x", clients=20)
     assert_not_accused_of_giving_up(cluster)
 
@@ -95,7 +95,7 @@ def test_leader_that_loses_replies_may_step_down_long_after_the_fault_began() ->
     cluster = Cluster(3, seed=0, config=Config(client_limit_ms=300, client_retry_ms=50))
     cluster.run_for(1_500)
     for name in ("S1", "S3"):
-        cluster.link(name, "S2", loss=0.6)
+        cluster.set_link(name, "S2", loss=0.6)
     for _ in range(50):
         for client in sorted({"C1", "C2"} - set(cluster.view.pending)):
             cluster.submit(client, "SET x 1")
@@ -119,6 +119,6 @@ def test_impatient_client_is_named_if_a_leader_that_hears_nobody_stays() -> None
     cluster = Cluster(3, seed=3, config=Config(client_limit_ms=3_000), rules=Rules(has_lost_majority=lambda _me: False))
     leader, followers = with_leader(cluster)
     for name in followers:
-        cluster.link(name, leader, up=False)
+        cluster.set_link(name, leader, up=False)
     keep_asking(cluster, 15_000)
     assert any("C1 gave up" in sentence for sentence in sentences(cluster))

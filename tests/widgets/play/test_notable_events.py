@@ -72,7 +72,7 @@ def test_the_restart_of_a_leader_that_crashed_ends_no_leadership():
 
 def test_a_refusal_that_is_repeated_is_notable_once():
     cluster = with_leader()
-    cluster.link(cluster.leader, "S3", delay_ms=(1, 90), reordering=0.9)
+    cluster.set_link(cluster.leader, "S3", delay_ms=(1, 90), reordering=0.9)
     for value in range(9):
         cluster.submit(f"C{value + 1}", f"SET x {value}")
     cluster.run_for(1_000)

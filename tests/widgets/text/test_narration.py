@@ -74,10 +74,10 @@ def faults() -> Cluster:
         lambda: cluster.pause("S2"),
         lambda: cluster.resume("S2"),
         lambda: cluster.set_clock_rate("S2", 2),
-        lambda: cluster.disk("S2", sync_ms=80),
+        lambda: cluster.set_disk("S2", sync_ms=80),
         lambda: cluster.set_config(delay_ms=(5, 10)),
         lambda: cluster.set_timers({"S2": 100}),
-        lambda: cluster.link("S1", "S2", loss=0.6),
+        lambda: cluster.set_link("S1", "S2", loss=0.6),
         lambda: cluster.flip_bit("S3"),
         lambda: cluster.crash("S3", power_loss=False),
         lambda: cluster.restart("S3"),
@@ -324,7 +324,7 @@ def test_messages_wait_at_a_paused_server():
 
 def test_a_transfer_that_waited_for_the_disk_is_no_timeout():
     cluster = led_by_s1(3)
-    cluster.disk("S2", sync_ms=60)
+    cluster.set_disk("S2", sync_ms=60)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(40)
     cluster.transfer_leadership("S2")
@@ -334,7 +334,7 @@ def test_a_transfer_that_waited_for_the_disk_is_no_timeout():
 
 def test_a_restart_names_the_entries_that_the_disk_has_lost():
     cluster = led_by_s1(3)
-    cluster.disk("S3", loses_writes=True)
+    cluster.set_disk("S3", loses_writes=True)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(200)
     cluster.crash("S3")
@@ -351,13 +351,13 @@ def test_messages_that_wait_for_a_person_are_mentioned():
 def test_links_that_change_together_are_counted():
     cluster = led_by_s1(5)
     for name in ("S3", "S4", "S5"):
-        cluster.link("S1", name, up=False)
+        cluster.set_link("S1", name, up=False)
     assert latest(cluster).text == "3 links have changed: 3 are cut now. §5.5"
     cluster.run_for(1)
     for source, target in (("S1", "S2"), ("S2", "S1")):
-        cluster.link(source, target, up=False)
+        cluster.set_link(source, target, up=False)
     assert latest(cluster).text == "The link between S1 and S2 is cut in both directions. §5.5"
     cluster.run_for(1)
     for source, target in (("S1", "S2"), ("S2", "S1")):
-        cluster.link(source, target, up=True)
+        cluster.set_link(source, target, up=True)
     assert latest(cluster).text == "The link between S1 and S2 works again in both directions. §5.5"

@@ -114,10 +114,10 @@ def test_a_partition_that_cuts_nothing_is_no_fault():
 def test_faults_that_overlap_share_a_band():
     happenings = [
         lambda it: it.isolate("S1"),
-        lambda it: it.link("S2", "S3", up=False),
-        lambda it: it.link("S3", "S2", up=False),
-        lambda it: it.link("S1", "S3", loss=0.3),
-        lambda it: it.link("S2", "S1", delay_ms=(50, 80)),
+        lambda it: it.set_link("S2", "S3", up=False),
+        lambda it: it.set_link("S3", "S2", up=False),
+        lambda it: it.set_link("S1", "S3", loss=0.3),
+        lambda it: it.set_link("S2", "S1", delay_ms=(50, 80)),
         lambda it: it.set_clock_rate("S2", 2),
     ]
     assert [fault.label for fault in faults_of(*happenings)] == [
@@ -137,21 +137,21 @@ def test_a_name_holds_only_while_all_its_links_are_cut(act):
 
 
 def test_a_link_that_is_restored_ends_its_fault():
-    assert faults_of(lambda it: it.link("S1", "S2", up=False), lambda it: it.link("S1", "S2", up=True)) == [
+    assert faults_of(lambda it: it.set_link("S1", "S2", up=False), lambda it: it.set_link("S1", "S2", up=True)) == [
         Fault(100.0, 200.0, "S1 → S2 cut")
     ]
 
 
 def test_a_link_with_the_configured_delay_is_no_fault():
-    assert faults_of(lambda it: it.link("S1", "S2", delay_ms=it.config.delay_ms, loss=0)) == []
+    assert faults_of(lambda it: it.set_link("S1", "S2", delay_ms=it.config.delay_ms, loss=0)) == []
 
 
 def test_faulty_clocks_and_disks_are_faults_until_they_are_repaired():
     happenings = [
         lambda it: it.set_clock_rate("S1", 2),
-        lambda it: it.disk("S2", sync_fails=True),
+        lambda it: it.set_disk("S2", sync_fails=True),
         lambda it: it.set_clock_rate("S1", 1),
-        lambda it: it.disk("S2", sync_fails=False),
+        lambda it: it.set_disk("S2", sync_fails=False),
     ]
     assert [fault.label for fault in faults_of(*happenings)] == [
         "S1 clock 2×",

@@ -17,7 +17,7 @@ def cluster() -> Cluster:
     cluster.run_for(10_000)
     cluster.partition({"S1", "S2"}, {"S3", "S4", "S5", "S6"})
     cluster.set_clock_rate("S5", 0.9)
-    cluster.disk("S6", capacity_bytes=10**9)
+    cluster.set_disk("S6", capacity_bytes=10**9)
     cluster.crash("S4")
     cluster.run_for(500)
     cluster.pause("S3")

@@ -236,7 +236,7 @@ def test_an_unchanged_history_is_checked_once():
 def applied_twice() -> Cluster:
     cluster = Cluster(size=3, seed=5, config=Config(client_sessions=False, client_retry_ms=100))
     cluster.run_until(lambda view: view.leader is not None)
-    cluster.link(cluster.leader, "C1", up=False)
+    cluster.set_link(cluster.leader, "C1", up=False)
     cluster.submit("C1", "APPEND x a")
     cluster.run_for(250)
     cluster.client("C2").get("x")

@@ -311,7 +311,7 @@ def test_membership_transfers_and_disk_faults_have_a_text():
     cluster.take_snapshot("S1")
     cluster.run_for(500)
     cluster.client("C1").get("x")
-    cluster.disk("S2", sync_fails=True)
+    cluster.set_disk("S2", sync_fails=True)
     cluster.set_clock_rate("S3", 2)
     cluster.client("C1").set("y", "1")
     cluster.flip_bit("S1")

@@ -35,5 +35,5 @@ def test_servers_are_on_one_side_while_any_direction_connects_them():
     cluster.partition(["S1", "S3"], ["S2", "S4", "S5"])
     assert draw_ring(cluster.view)["sides"] == [["S1", "S3"], ["S2", "S4", "S5"]]
 
-    cluster.link("S1", "S2", up=True)
+    cluster.set_link("S1", "S2", up=True)
     assert draw_ring(cluster.view)["sides"] == [["S1", "S2", "S3", "S4", "S5"]]

@@ -1,0 +1,34 @@
+"""What a lab needs of a cluster beyond its public methods. Notebooks do not use this module."""
+
+# ruff: noqa: SLF001  these functions are the only access to these members from outside
+
+from collections.abc import Container, Sequence
+from typing import Protocol
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.simulation import GivenAction
+from raftcore.vocabulary.actions import Action
+
+
+class TakesActions(Protocol):
+    """A Cluster or a LiveCluster."""
+
+    def _act_now(self, action: Action) -> object: ...
+
+
+def act_now(cluster: TakesActions, action: Action) -> None:
+    """Take an action now, whatever its `at_ms`. Raises what `Cluster.act` raises."""
+    cluster._act_now(action)
+
+
+def given_actions(cluster: Cluster) -> Sequence[GivenAction]:
+    """All actions in the order in which the run was given them, also those scheduled for later."""
+    return cluster._simulation.given
+
+
+def begin_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -> Cluster:
+    """A fork at time 0, which `run_to(at_ms)` completes, also in portions. Raises ConfigError.
+
+    without: the places in `given_actions` of those that it does not repeat.
+    """
+    return cluster._begin_fork(at_ms, without)

@@ -1,0 +1,54 @@
+"""The public methods of the two kinds of clusters, as `help` and an editor show them."""
+
+import ast
+import inspect
+import pydoc
+from typing import get_args
+
+import pytest
+
+from raftcore import Cluster
+from raftcore.cluster.action_methods import ActionMethods
+from raftcore.live import LiveCluster
+from raftcore.vocabulary.actions import Action, SetDisk, method_name
+
+
+def public_methods(kind: type) -> set[str]:
+    return {name for name, _ in inspect.getmembers(kind, inspect.isfunction) if name[0] != "_"}
+
+
+@pytest.mark.parametrize("name", sorted(public_methods(Cluster) & public_methods(LiveCluster)))
+def test_a_live_cluster_has_the_signature_of_a_simulated_one(name: str) -> None:
+    simulated, live = (inspect.signature(getattr(kind, name)) for kind in (Cluster, LiveCluster))
+    assert live == simulated
+
+
+def test_help_shows_no_internal_names() -> None:
+    shown = pydoc.render_doc(Cluster, renderer=pydoc.plaintext)
+    assert "crash(self, server: str, power_loss: bool = True)" in shown
+    for name in ("self:", "UnsetType", "UNSET", "begin_fork", "given_actions", "act_now"):
+        assert name not in shown
+
+
+def test_each_method_is_defined_in_the_source_text() -> None:
+    """An editor reads only that."""
+    tree = ast.parse(inspect.getsource(Cluster) + inspect.getsource(ActionMethods))
+    functions = [node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)]
+    assert public_methods(Cluster) <= {it.name for it in functions if ast.get_docstring(it)}
+
+
+@pytest.mark.parametrize("kind", get_args(Action), ids=method_name)
+def test_the_method_of_an_action_takes_its_fields(kind: type[Action]) -> None:
+    """Code that is copied from a run relies on that."""
+    parameters = inspect.signature(getattr(Cluster, method_name(kind))).parameters
+    assert list(parameters)[1:] == list(kind.__struct_fields__[1:])
+
+
+def test_the_capacity_of_a_disk_changes_only_if_it_is_given() -> None:
+    cluster = Cluster(size=1)
+    cluster.set_disk("S1", sync_ms=2.0)
+    cluster.set_disk("S1", capacity_bytes=None)
+    assert cluster.scenario.actions == (
+        SetDisk(0.0, "S1", sync_ms=2.0),
+        SetDisk(0.0, "S1", capacity_bytes=None),
+    )

@@ -79,7 +79,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
         return next((found.sentence for found in cluster.violations if found.property == self.property), "")
 
     def fixed(self) -> "PlantedBug":
-        """The same trigger with correct rules. It exposes nothing."""
+        """This bug's trigger with correct rules. It exposes nothing."""
         return replace(self, rules=Rules())
 
 

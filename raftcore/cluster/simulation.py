@@ -47,7 +47,7 @@ RunClock: TypeAlias = Callable[[VirtualClock, float, int], bool]
 
 
 def one_by_one(run_one: RunClock) -> RunClock:
-    """The same function, called for each thing that happens, so that its limits apply to each."""
+    """Wrap `run_one` to call it once for each step of the clock, so that its limits apply to each."""
 
     def run(clock: VirtualClock, until_ms: float, limit: int) -> bool:
         for _ in range(limit):  # noqa: SIM110  a generator would hide the line that raised StopIteration
@@ -82,7 +82,7 @@ class GivenAction(Struct, gc=False):
         return self.is_undone or self.was_refused
 
     def in_fork(self, at_ms: float, undone: bool) -> "GivenAction":
-        """The same for a fork at this time. There, what was refused later may be possible."""
+        """This action as a fork at this time is given it. There, what was refused later may be possible."""
         return replace(self, is_undone=self.is_undone or undone, was_refused=self.was_refused and self.action.at_ms <= at_ms)
 
 

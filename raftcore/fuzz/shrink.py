@@ -55,7 +55,7 @@ def shrink(failure: Failure, rules: AnyRules, on_progress: Callable[[str], objec
 
 
 def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
-    """The same failure without any action, if it still occurs."""
+    """Replay the failure's scenario without any action; None if the failure is gone then."""
     return replay(replace(failure.scenario, actions=()), rules, failure.violation.property, failure.faults_end_ms)
 
 

@@ -19,7 +19,7 @@ HEALTHY = Link((0.0, 0.0))
 
 
 def with_real_links(config: Config) -> Config:
-    """The same configuration, in which HEALTHY links are healthy: its delays and losses are those of a simulated network."""
+    """The configuration without its simulated delays and losses, so that HEALTHY is healthy."""
     return replace(config, delay_ms=HEALTHY.delay_ms, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=(), loss=HEALTHY.loss)
 
 

@@ -22,7 +22,7 @@ _WITHOUT_NAMES = {int, float, bool, type, type(None)}
 
 
 def permuted(value: CanonicalValue, names: Mapping[ServerId, ServerId]) -> CanonicalValue:
-    """The same value with other server names."""
+    """The value with each server name replaced as `names` says."""
     if isinstance(value, str):
         return names.get(value, value)
     if not isinstance(value, _COLLECTIONS):

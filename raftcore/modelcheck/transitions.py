@@ -233,7 +233,7 @@ class TransitionTable:
 
 
 def _tracking_rules(rules: Rules, called: set[str]) -> Rules:
-    """The same rules, which add the name of each custom rule to `called` when it is called."""
+    """Wrap each custom rule, so that a call adds its name to `called`."""
     return replace(rules, **{name: _tracking_rule(called, name, getattr(rules, name)) for name in rules.custom})
 
 

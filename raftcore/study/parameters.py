@@ -76,7 +76,7 @@ def arguments(point: Point) -> dict[str, Any]:
 
 
 def labels(point: Point) -> dict[str, Value]:
-    """The same point as cells of the table. A range such as (150, 300) is written "150–300"."""
+    """A point's parameters as cells of the table. A range such as (150, 300) is written "150–300"."""
     return {name: _label(name, value) for name, value in point.items()}
 
 

@@ -76,7 +76,7 @@ class LogView(Struct, frozen=True):
         return tuple(found)
 
     def truncate(self, last_index: Index) -> "LogView":
-        """The same log without the entries after `last_index`."""
+        """This log without the entries after `last_index`."""
         kept = -(-last_index // CHUNK)
         chunks = self.chunks
         for chunk in range(kept, -(-self.last_index // CHUNK)):

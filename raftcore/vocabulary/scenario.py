@@ -73,7 +73,7 @@ class Scenario(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid
             raise ConfigError(f"config={short_repr(self.config)} must be a Config, for example Config(heartbeat_ms=50)")
 
     def until(self, at_ms: float, actions: int | None = None) -> "Scenario":
-        """The same scenario without the actions after `at_ms`, and at most with its first so many `actions`. Raises ConfigError."""
+        """This scenario up to `at_ms`, with at most its first `actions` actions. Raises ConfigError."""
         until_ms = as_float(at_ms)
         if until_ms is None:
             raise ConfigError(f"at_ms={short_repr(at_ms)} is not a time in a run; give simulated milliseconds since its start")

@@ -64,7 +64,7 @@ def global_names(function: Callable[..., Any]) -> Iterator[tuple[str, Any]]:
 
 
 def global_names_across_modules(function: Callable[..., Any]) -> Iterator[tuple[str, Any]]:
-    """The same, also through the functions that it takes from other modules of the user, such as `helpers.is_fresh`."""
+    """The global names that a function uses, with their values, also through the user's modules."""
     waiting, seen = [function], set[FunctionType]()
     while waiting:
         current = waiting.pop()
@@ -110,7 +110,7 @@ def is_user_code(filename: str) -> bool:
 
 
 def is_user_module(module: ModuleType) -> bool:
-    """The same for a module. A package without a file is judged by its folders."""
+    """Whether a module's file, or else each of its folders, is the user's code."""
     file = getattr(module, "__file__", None)
     places = [file] if file else getattr(module, "__path__", None)
     return places is not None and all(map(is_user_code, places))

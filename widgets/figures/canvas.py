@@ -52,7 +52,7 @@ TEMPLATE = go.layout.Template(
         "height": 320,
     }
 )
-"""The same look for figures that a notebook makes with plotly: px.line(…, template=TEMPLATE)."""
+"""The lab's look for a notebook's own plotly figures: px.line(…, template=TEMPLATE)."""
 
 TIME_AXIS: Props = {
     "showgrid": False, "zeroline": False, "separatethousands": True, "exponentformat": "none", "ticksuffix": " ms", "nticks": 9,

@@ -31,7 +31,7 @@ def _within(pairs: dict[str, tuple[Any, Any]]) -> Patch:
 
 
 def rounded(value: Any) -> Any:
-    """The same data with numbers rounded to two decimals, which halves the file.
+    """The data with its numbers rounded to two decimals, which halves the file.
 
     >>> rounded({"timer": [1.23456, 2], "on": True})
     {'timer': [1.23, 2], 'on': True}

@@ -238,7 +238,7 @@ def parse_command(data: UiCommand) -> ClusterCommand | PlayerCommand:
 
 
 def _with_times(data: UiCommand) -> UiCommand:
-    """The same, with an `at_ms` of 0 in each action that has none."""
+    """The command with an `at_ms` of 0 in each action that has none."""
     if data.get("type") in ACTION_TYPES:
         return {"at_ms": 0.0, **data}
     actions = data.get("actions")

@@ -196,7 +196,7 @@ class Player:
             self._forks.begin_undo(self.playhead.moments[0])
 
     def undo_now(self) -> None:
-        """The same, and return when it is done."""
+        """Take back the latest action up to the moment shown, and return when that is done."""
         self._forks.require_none()
         builder = take_back(self.playhead.moments[0])
         builder.advance()

@@ -22,5 +22,5 @@ def reason_text(reason: Reason) -> str:
 
 
 def reason_suffix(reason: Reason | None) -> str:
-    """The same behind a comma; "" without a reason."""
+    """The text of a reason behind a comma; "" without a reason."""
     return f", {reason_text(reason)}" if reason else ""

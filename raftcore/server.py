@@ -114,7 +114,7 @@ class Server:
     def resume(self) -> None:
         """Resume, and process the messages that waited."""
         self.paused = False
-        self._go_on()
+        self._process_waiting()
 
     @property
     def inbox(self) -> deque[Stimulus]:
@@ -323,7 +323,7 @@ class Server:
         if self._emit:
             state = self.node.state
             self._emit(Synced(self._clock.now_ms, self.id, state.current_term, state.voted_for, state.log.last_index))
-        self._go_on()
+        self._process_waiting()
 
     def _wake(self, at_ms: float) -> None:
         if at_ms != self._wake_ms:  # replaced by an earlier wake-up
@@ -333,9 +333,9 @@ class Server:
             self._clock.call_at(wake_ms, self._wake, wake_ms)
         else:
             self._wake_ms = inf
-            self._go_on()
+            self._process_waiting()
 
-    def _go_on(self) -> None:
+    def _process_waiting(self) -> None:
         """Process what waits, then set the next wake-up, even if a rule raised an error."""
         if self._syncing or self.paused or not self.alive:
             return

@@ -17,13 +17,13 @@ _NEEDS_APOSTROPHE = re.compile(r"(?![+-][0-9]+(\.[0-9]+)?\Z)(\s*[=+@-]|['\t\r])"
 def write_csv(path: Path, rows: Iterable[Iterable[str | int]]) -> None:
     """Write rows as a CSV file. Raises OSError."""
     with path.open("w", encoding=ENCODING, newline="", errors=WITHOUT_ENCODING) as file:
-        csv.writer(file).writerows([harmless(cell) for cell in row] for row in rows)
+        csv.writer(file).writerows([escape_formula(cell) for cell in row] for row in rows)
 
 
-def harmless(cell: str | int) -> str | int:
+def escape_formula(cell: str | int) -> str | int:
     """The cell with an apostrophe in front if a spreadsheet would take it for a formula, or if it has one, so that this can be undone.
 
-    >>> harmless("=1+1"), harmless("-1"), harmless("-1+A1"), harmless("'a")
+    >>> escape_formula("=1+1"), escape_formula("-1"), escape_formula("-1+A1"), escape_formula("'a")
     ("'=1+1", '-1', "'-1+A1", "''a")
     """
     return f"'{cell}" if isinstance(cell, str) and _NEEDS_APOSTROPHE.match(cell) else cell

@@ -4,7 +4,7 @@ import re
 
 from helpers.paths import ROOT
 
-from raftcore.challenges import CHALLENGES, led, verify
+from raftcore.challenges import CHALLENGES, cluster_with_leader, verify
 from raftcore.recording.exports import SHIVIZ_PARSER
 from raftcore.study import LocalProcesses
 
@@ -87,7 +87,7 @@ def test_challenges_page_examples_run():
     assert names["result"].points == 10
     try:
         exec(written, names)
-        cluster = led(seed=3)
+        cluster = cluster_with_leader(seed=3)
         names["solve"](cluster)
         assert verify(cluster, "New leader").points == 10
     finally:

@@ -11,7 +11,7 @@ verify(cluster, challenge.name).points
 from raftcore.challenges.attempt import Judgement
 from raftcore.challenges.catalogue import CHALLENGES, find_challenge
 from raftcore.challenges.challenge import Challenge, GoalMissed
-from raftcore.challenges.starts import led, with_logs
+from raftcore.challenges.starts import cluster_with_leader, with_logs
 from raftcore.challenges.verify import verify
 
-__all__ = ["CHALLENGES", "Challenge", "GoalMissed", "Judgement", "find_challenge", "led", "verify", "with_logs"]
+__all__ = ["CHALLENGES", "Challenge", "GoalMissed", "Judgement", "cluster_with_leader", "find_challenge", "verify", "with_logs"]

@@ -1,7 +1,7 @@
 """Challenges about what clients see (§8, thesis ch. 6)."""
 
 from raftcore.challenges.challenge import Challenge, Judge, in_ring_order
-from raftcore.challenges.starts import led
+from raftcore.challenges.starts import cluster_with_leader
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import DropMessage, DuplicateMessage, Heal, Isolate, Partition, SetClockRate, SetLink, Submit
@@ -112,7 +112,7 @@ CLIENTS = (
     Challenge(
         name="Old value",
         goal="These leaders answer reads under a lease. Let C1 read an old value of x, after C2's write was complete.",
-        start=lambda seed: led(seed, size=3, config=LEASES, clients=2),
+        start=lambda seed: cluster_with_leader(seed, size=3, config=LEASES, clients=2),
         allowed=(SetClockRate, Submit, Partition, Isolate, SetLink, Heal),
         budget=7,
         par=4,
@@ -129,7 +129,7 @@ CLIENTS = (
     Challenge(
         name="Sent twice, applied once",
         goal="Bring one command of C1 into the log twice. The state machine must notice it.",
-        start=lambda seed: led(seed, size=3, clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
         allowed=(Submit, DropMessage, DuplicateMessage, SetLink, Heal),
         budget=4,
         par=2,
@@ -146,7 +146,7 @@ CLIENTS = (
     Challenge(
         name="Applied twice",
         goal="These servers keep no client sessions. Let C1 append 1 to x once, and have it appended twice.",
-        start=lambda seed: led(seed, size=3, config=Config(client_sessions=False, client_retry_ms=100.0), clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, config=Config(client_sessions=False, client_retry_ms=100.0), clients=1),
         allowed=(Submit, DropMessage, DuplicateMessage, SetLink, Heal),
         budget=4,
         par=2,
@@ -163,7 +163,7 @@ CLIENTS = (
     Challenge(
         name="Done, but nobody knows",
         goal="Let C1 give up on a command that has taken effect. Here clients ask once, and give up after a second.",
-        start=lambda seed: led(seed, size=3, config=Config(client_retry_ms=2_000.0, client_limit_ms=1_000.0), clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, config=Config(client_retry_ms=2_000.0, client_limit_ms=1_000.0), clients=1),
         allowed=(Submit, SetLink, DropMessage, Partition, Isolate, Heal),
         budget=5,
         par=2,

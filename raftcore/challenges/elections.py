@@ -1,7 +1,7 @@
 """Challenges about elections (§5.2)."""
 
 from raftcore.challenges.challenge import Challenge, Judge, in_ring_order
-from raftcore.challenges.starts import led
+from raftcore.challenges.starts import cluster_with_leader
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, Heal, Isolate, Partition, Restart, SetLink, SetTimers, TimeOut
@@ -24,7 +24,7 @@ def judge_chosen_leader(start: ClusterView) -> Judge:
 
 
 def start_chosen_leader(seed: int) -> Cluster:
-    cluster = led(seed)
+    cluster = cluster_with_leader(seed)
     _, wanted, *_ = in_ring_order(cluster.view)
     cluster.set_clock_rate(wanted, 0.5)  # so that luck does not help
     return cluster
@@ -68,7 +68,7 @@ def judge_split_votes(start: ClusterView) -> Judge:
 
 
 def start_split_votes(seed: int) -> Cluster:
-    cluster = led(seed, config=FIGURE_2)
+    cluster = cluster_with_leader(seed, config=FIGURE_2)
     leader, *_ = in_ring_order(cluster.view)
     cluster.crash(leader)
     cluster.run_for(140)
@@ -137,7 +137,7 @@ ELECTIONS = (
     Challenge(
         name="Two leaders",
         goal="Let two servers lead at the same time.",
-        start=lambda seed: led(seed, config=FIGURE_2),
+        start=lambda seed: cluster_with_leader(seed, config=FIGURE_2),
         allowed=(Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=4,
         par=1,

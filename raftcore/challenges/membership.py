@@ -1,7 +1,7 @@
 """Challenges about membership changes (§6)."""
 
 from raftcore.challenges.challenge import Challenge, Judge, in_ring_order
-from raftcore.challenges.starts import led
+from raftcore.challenges.starts import cluster_with_leader
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import ChangeMembership, Crash, Heal, Isolate, Partition, SetLink, Submit
@@ -14,7 +14,7 @@ OLD, NEW = ("S1", "S2", "S3"), ("S4", "S5", "S6")
 
 def with_new_servers(seed: int) -> Cluster:
     """S1 to S3 are the voters, and S4 to S6 exist, but belong to no cluster yet."""
-    cluster = led(seed, size=3, clients=1)
+    cluster = cluster_with_leader(seed, size=3, clients=1)
     for name in NEW:
         cluster.create_server(name)
     return cluster
@@ -131,7 +131,7 @@ MEMBERSHIP = (
     Challenge(
         name="Removed server",
         goal="Let a server that was removed depose {leader}. These servers have neither pre-vote nor leader stickiness.",
-        start=lambda seed: led(seed, size=4, config=Config(pre_vote=False, leader_guard=False)),
+        start=lambda seed: cluster_with_leader(seed, size=4, config=Config(pre_vote=False, leader_guard=False)),
         allowed=(ChangeMembership, Isolate, Partition, SetLink, Heal),
         budget=6,
         par=3,

@@ -3,7 +3,7 @@
 from itertools import combinations
 
 from raftcore.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
-from raftcore.challenges.starts import led
+from raftcore.challenges.starts import cluster_with_leader
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Heal, Isolate, Partition, SetLink, Submit
@@ -106,7 +106,7 @@ PARTITIONS = (
     Challenge(
         name="No majority",
         goal="Keep the cluster without any leader for two seconds, while all servers run.",
-        start=led,
+        start=cluster_with_leader,
         allowed=(Partition, Isolate, SetLink, Heal),
         budget=4,
         par=2,
@@ -123,7 +123,7 @@ PARTITIONS = (
     Challenge(
         name="One cut link",
         goal="Cut a single link, so that the leader changes twice. These servers have no pre-vote.",
-        start=lambda seed: led(seed, config=Config(pre_vote=False, leader_guard=False)),
+        start=lambda seed: cluster_with_leader(seed, config=Config(pre_vote=False, leader_guard=False)),
         allowed=(SetLink,),
         budget=1,
         par=1,
@@ -140,7 +140,7 @@ PARTITIONS = (
     Challenge(
         name="Deaf leader",
         goal="Let {leader} step down, though every message that it sends arrives.",
-        start=led,
+        start=cluster_with_leader,
         allowed=(SetLink,),
         budget=5,
         par=3,
@@ -157,7 +157,7 @@ PARTITIONS = (
     Challenge(
         name="Two links are enough",
         goal="Cut eight of the ten links between servers, and then let a client's command be committed.",
-        start=lambda seed: led(seed, clients=1),
+        start=lambda seed: cluster_with_leader(seed, clients=1),
         allowed=(Partition, Isolate, SetLink, Heal, Submit),
         budget=10,
         par=4,

@@ -2,7 +2,7 @@
 
 from raftcore.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
 from raftcore.challenges.judges import judge_lost_write
-from raftcore.challenges.starts import led
+from raftcore.challenges.starts import cluster_with_leader
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, FlipBit, Restart, SetDisk, Submit
@@ -35,7 +35,7 @@ def solve_slow_disk(cluster: Cluster) -> None:
 
 
 def start_false_disks(seed: int) -> Cluster:
-    cluster = led(seed, size=3, clients=1)
+    cluster = cluster_with_leader(seed, size=3, clients=1)
     for name in cluster.server_ids:
         cluster.set_disk(name, loses_writes=True)
     return cluster
@@ -95,7 +95,7 @@ PERSISTENCE = (
     Challenge(
         name="Slow disk",
         goal="Have {leader} replaced, although all servers run and no link is slow. Election timeouts are only 40 to 80 ms here.",
-        start=lambda seed: led(seed, size=3, config=SHORT_TIMEOUTS, clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, config=SHORT_TIMEOUTS, clients=1),
         allowed=(SetDisk, Submit),
         budget=4,
         par=2,
@@ -129,7 +129,7 @@ PERSISTENCE = (
     Challenge(
         name="Full disk",
         goal="Let {leader} halt because of its disk, and yet C1 gets its answer.",
-        start=lambda seed: led(seed, size=3, clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
         allowed=(SetDisk, Submit),
         budget=4,
         par=2,
@@ -146,7 +146,7 @@ PERSISTENCE = (
     Challenge(
         name="Damaged disk",
         goal="Let a server refuse to start because of a single wrong bit.",
-        start=lambda seed: led(seed, size=3, clients=2),
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=2),
         allowed=(FlipBit, Crash, Restart),
         budget=5,
         par=3,

@@ -2,7 +2,7 @@
 
 from raftcore.challenges.challenge import Challenge, Judge, in_ring_order
 from raftcore.challenges.judges import removed_entries
-from raftcore.challenges.starts import led
+from raftcore.challenges.starts import cluster_with_leader
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -70,7 +70,7 @@ REPLICATION = (
     Challenge(
         name="Removed entries",
         goal="Let a server remove three commands of clients from its log at once.",
-        start=lambda seed: led(seed, clients=3),
+        start=lambda seed: cluster_with_leader(seed, clients=3),
         allowed=(Submit, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=9,
         par=5,
@@ -87,7 +87,7 @@ REPLICATION = (
     Challenge(
         name="Missing entry",
         goal="Let a follower refuse entries because it lacks the one before them.",
-        start=lambda seed: led(seed, size=3, clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
         allowed=(Submit, DropMessage, HoldMessage, ReleaseMessage, DelayMessage),
         budget=4,
         par=2,

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from raftcore.bugs.replication import count_any_term
 from raftcore.challenges.challenge import Challenge, Judge, in_ring_order
 from raftcore.challenges.judges import judge_lost_write, removed_entries
-from raftcore.challenges.starts import NO_TIMEOUTS, led, with_logs
+from raftcore.challenges.starts import NO_TIMEOUTS, cluster_with_leader, with_logs
 from raftcore.challenges.wrong_rules import vote_for_all, vote_for_any_log
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
@@ -208,7 +208,7 @@ SAFETY = (
     Challenge(
         name="Lose a write",
         goal="These servers vote without comparing logs. Lose a write that a client was told is done.",
-        start=lambda seed: led(seed, config=NO_TIMEOUTS, rules=Rules(answer_request_vote=vote_for_any_log)),
+        start=lambda seed: cluster_with_leader(seed, config=NO_TIMEOUTS, rules=Rules(answer_request_vote=vote_for_any_log)),
         allowed=(Submit, TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=7,
         par=3,
@@ -225,7 +225,9 @@ SAFETY = (
     Challenge(
         name="Two leaders in one term",
         goal="These servers forget for whom they have voted. Elect two leaders in the same term.",
-        start=lambda seed: led(seed, config=replace(NO_TIMEOUTS, delay_ms=(10.0, 10.0)), rules=Rules(answer_request_vote=vote_for_all)),
+        start=lambda seed: cluster_with_leader(
+            seed, config=replace(NO_TIMEOUTS, delay_ms=(10.0, 10.0)), rules=Rules(answer_request_vote=vote_for_all)
+        ),
         allowed=(TimeOut, Crash, Restart),
         budget=4,
         par=2,

@@ -1,7 +1,7 @@
 """Challenges about snapshots (§7)."""
 
 from raftcore.challenges.challenge import Challenge, Judge, in_ring_order
-from raftcore.challenges.starts import led
+from raftcore.challenges.starts import cluster_with_leader
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, Heal, Isolate, Partition, Restart, SetLink, Submit, TakeSnapshot
@@ -53,7 +53,7 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
 
 
 def start_interrupted_snapshot(seed: int) -> Cluster:
-    cluster = led(seed, size=3, config=Config(snapshot_every=0, snapshot_chunk_bytes=32), clients=1)
+    cluster = cluster_with_leader(seed, size=3, config=Config(snapshot_every=0, snapshot_chunk_bytes=32), clients=1)
     leader, other, _ = in_ring_order(cluster.view)
     cluster.crash(other)
     for number in range(6):
@@ -80,7 +80,7 @@ SNAPSHOTS = (
     Challenge(
         name="Too far behind",
         goal="Let a follower need a snapshot, because the leader no longer has the entries that it lacks.",
-        start=lambda seed: led(seed, size=3, config=FEW_IN_FLIGHT, clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, config=FEW_IN_FLIGHT, clients=1),
         allowed=(Submit, TakeSnapshot, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=8,
         par=5,

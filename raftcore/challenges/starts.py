@@ -14,7 +14,9 @@ NO_TIMEOUTS = replace(FIGURE_2, election_timeout_ms=(600_000.0, 600_000.0))
 """Figure 2, and no election timer runs out within a challenge: only a person starts elections."""
 
 
-def led(seed: int, size: int = 5, config: Config = DEFAULTS, rules: Rules | Rulebook | None = None, clients: int = 0) -> Cluster:
+def cluster_with_leader(
+    seed: int, size: int = 5, config: Config = DEFAULTS, rules: Rules | Rulebook | None = None, clients: int = 0
+) -> Cluster:
     """A cluster with a leader. The seed decides which one. Each of the `clients` has set x to 0, so it has a session."""
     cluster = Cluster(size, seed, config, rules)
     chosen, (first_ms, last_ms) = f"S{cluster.scenario.seed % size + 1}", config.election_timeout_ms

@@ -1,7 +1,7 @@
 """Challenges about time (§5.6: broadcast time ≪ election timeout ≪ MTBF)."""
 
 from raftcore.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
-from raftcore.challenges.starts import led
+from raftcore.challenges.starts import cluster_with_leader
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, Isolate, Partition, SetClockRate, SetConfig, SetLink, Submit
@@ -81,7 +81,7 @@ def judge_availability(start: ClusterView) -> Judge:
 
 
 def start_lossy(seed: int) -> Cluster:
-    cluster = led(seed, config=Config(pre_vote=False, leader_guard=False))
+    cluster = cluster_with_leader(seed, config=Config(pre_vote=False, leader_guard=False))
     _, one, other, *_ = in_ring_order(cluster.view)
     cluster.crash(one)
     cluster.crash(other)
@@ -122,7 +122,7 @@ TIMING = (
     Challenge(
         name="Fast failover",
         goal="Have a new leader less than 150 ms after the old one crashed.",
-        start=led,
+        start=cluster_with_leader,
         allowed=(SetConfig, Crash),
         budget=7,
         par=4,
@@ -139,7 +139,7 @@ TIMING = (
     Challenge(
         name="Endless elections",
         goal="Let ten terms in a row begin without a leader, by a change of the timing only. These servers have no pre-vote.",
-        start=lambda seed: led(seed, config=Config(pre_vote=False)),
+        start=lambda seed: cluster_with_leader(seed, config=Config(pre_vote=False)),
         allowed=(SetConfig,),
         budget=2,
         par=1,
@@ -173,7 +173,7 @@ TIMING = (
     Challenge(
         name="Slow clock",
         goal="A leader without a majority steps down after an election timeout. Have two leaders for 100 ms all the same.",
-        start=led,
+        start=cluster_with_leader,
         allowed=(SetClockRate, Isolate, Partition, SetLink),
         budget=4,
         par=2,

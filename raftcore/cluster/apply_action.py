@@ -169,7 +169,7 @@ def apply_partition(world: SimWorld, action: act.Partition) -> None:
     clients = sorted(world.clients.keys() & (group_of.keys() | named_before))
     for source, target in _links(world.server_ids, clients):
         together = source not in group_of or target not in group_of or group_of[source] == group_of[target]
-        _set_up(world, source, target, together)
+        _connect_or_cut(world, source, target, together)
 
 
 @applies(act.Isolate)
@@ -179,7 +179,7 @@ def apply_isolate(world: SimWorld, action: act.Isolate) -> None:
     world.emit_action(action)
     for source, target in _links(world.server_ids):
         if name in (source, target):
-            _set_up(world, source, target, up=False)
+            _connect_or_cut(world, source, target, up=False)
 
 
 @applies(act.Heal)
@@ -327,7 +327,7 @@ def apply_reseed(world: SimWorld, action: act.Reseed) -> None:
     world.reseed(action.seed)
 
 
-def _set_up(world: SimWorld, source: Address, target: Address, up: bool) -> None:
+def _connect_or_cut(world: SimWorld, source: Address, target: Address, up: bool) -> None:
     """Connect or cut one direction of a link, unless it is so already."""
     link = world.network.link(source, target)
     if link.up is not up:

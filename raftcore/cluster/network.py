@@ -272,14 +272,14 @@ class SimNetwork:
     def _send_through_faults(self, direction: _DirectedLink, flight: MessageSent) -> None:
         """Send a message over a faulty link. A duplicate arrives after its original, and later messages may overtake it."""
         link = direction.link
-        self._fly(direction, flight, direction.draws_fault("loss", link.loss))
+        self._schedule_flight(direction, flight, direction.draws_fault("loss", link.loss))
         if direction.draws_fault("duplication", link.duplication):
             self.last_id += 1
             arrival_ms = flight.deliver_at_ms + direction.extra_delay_ms("duplication")
             copy = replace(flight, id=self.last_id, deliver_at_ms=arrival_ms, copy_of=flight.id)
-            self._fly(direction, copy, direction.draws_fault("loss of copies", link.loss))
+            self._schedule_flight(direction, copy, direction.draws_fault("loss of copies", link.loss))
 
-    def _fly(self, direction: _DirectedLink, flight: MessageSent, lost: bool) -> None:
+    def _schedule_flight(self, direction: _DirectedLink, flight: MessageSent, lost: bool) -> None:
         """Schedule the delivery of one message, or its loss half-way."""
         if self.emit:
             self.emit(flight)
@@ -340,7 +340,7 @@ class SimNetwork:
         self.last_id += 1
         arrival_ms = now_ms + flight.deliver_at_ms - flight.at_ms
         copy = replace(flight, at_ms=now_ms, id=self.last_id, deliver_at_ms=arrival_ms, copy_of=flight.id)
-        self._fly(self._direction(flight.source, flight.target), copy, lost=False)
+        self._schedule_flight(self._direction(flight.source, flight.target), copy, lost=False)
 
     def _reschedule(self, flight: MessageSent, deliver_at_ms: float) -> None:
         if self.emit:

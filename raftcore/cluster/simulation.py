@@ -282,9 +282,9 @@ class Simulation:
 
     def _take(self, action: Action) -> SubmittedCommand | None:
         with Uninterrupted(), self.step_guard:
-            return self._execute(self._act_last, action)
+            return self._execute(self._act_after_due_events, action)
 
-    def _act_last(self, action: Action) -> SubmittedCommand | None:
+    def _act_after_due_events(self, action: Action) -> SubmittedCommand | None:
         """Take an action after every event of this instant, as when the run is repeated."""
         now_ms = action.at_ms
         while self._next_ms <= now_ms and not self._advance_time(now_ms, SLICE):

@@ -91,7 +91,7 @@ class RandomRun(FaultInjector):
 
     def _weighted_actions(self, faults: FaultMix) -> list[RandomAction]:
         """All possible actions, each repeated according to its weight."""
-        cluster, nemesis, on_one = self.cluster, SplitBrainNemesis(self.cluster, self.random), self._on_one
+        cluster, nemesis, on_one = self.cluster, SplitBrainNemesis(self.cluster, self.random), self._on_random_server
         crash, kill = on_one(cluster.crash), on_one(partial(cluster.crash, power_loss=False))
         restart, pause, resume = on_one(cluster.restart), on_one(cluster.pause), on_one(cluster.resume)
         kinds: dict[str, list[RandomAction]] = {
@@ -118,7 +118,7 @@ class RandomRun(FaultInjector):
             "disks": [self._degrade_disk, self._repair_disk],
             "timing": [self._change_timing],
             "bit_flips": [on_one(cluster.flip_bit)],
-            "leader_faults": [self._hit_leader, self._hit_leader, self._hit_new_leader],
+            "leader_faults": [self._crash_or_disconnect_leader, self._crash_or_disconnect_leader, self._hit_new_leader],
             "reads": [*[partial(self._read, nemesis)] * 2, nemesis.elect_second_leader, nemesis.crash_leader_after_write, self._flood],
             "messages": [*[self._hold, self._release] * 2, self._drop, self._duplicate, self._delay],
             "timers": [self._set_timers] * 3,
@@ -131,7 +131,7 @@ class RandomRun(FaultInjector):
         leaders = [server.id for server in self.cluster.view.leaders]
         return self.random.choice(leaders if leaders and self.random.random() < 0.3 else self.cluster.server_ids)
 
-    def _on_one(self, action: Callable[[ServerId], object]) -> RandomAction:
+    def _on_random_server(self, action: Callable[[ServerId], object]) -> RandomAction:
         return lambda: action(self._server())
 
     def _hold(self) -> None:
@@ -230,7 +230,7 @@ class RandomRun(FaultInjector):
         else:
             self.read(self._leader(), self.random.choice("xyz"), self.random.choice([ReadMode.READ_INDEX, ReadMode.LEASE]))
 
-    def _hit_leader(self) -> None:
+    def _crash_or_disconnect_leader(self) -> None:
         """Crash or disconnect a leader, often right after it has received a command."""
         leader, random = self._leader(), self.random
         if random.random() < 0.5:
@@ -244,7 +244,7 @@ class RandomRun(FaultInjector):
         with suppress(ConditionNotReached):
             cluster.run_until(lambda view: not _leader_terms(view) <= leaderships, self.election_wait_ms, LEADERSHIP)
             cluster.run_for(self._moment_ms())
-            self.random.choice([self._split, self._hit_leader])()
+            self.random.choice([self._split, self._crash_or_disconnect_leader])()
 
     def _transfer_over_slow_link(self) -> None:
         """Transfer leadership over a slow link and stop the leader, so that TimeoutNow arrives after the transfer was given up."""

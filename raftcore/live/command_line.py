@@ -146,7 +146,7 @@ def _print(line: str) -> None:
     sys.stdout.flush()
 
 
-def _complain(sentence: str) -> None:
+def _print_error(sentence: str) -> None:
     sys.stderr.write(f"{sentence}\n")
 
 
@@ -163,7 +163,7 @@ def _serve(wanted: argparse.Namespace) -> int:
         cluster = LiveCluster(wanted.servers, wanted.data, _config(wanted.set), trace, wanted.voters)
     with cluster:
         for warning in warnings:
-            _complain(str(warning.message))
+            _print_error(str(warning.message))
         names = ", ".join(filter(cluster.is_running, cluster.server_ids))
         _print(f"Ready: {names}. Their data is in {cluster.data}. Press Ctrl-C to stop.")
         _print(f"Try: python -m raftcore set x 1 --data {shlex.quote(str(wanted.data))}")
@@ -171,7 +171,7 @@ def _serve(wanted: argparse.Namespace) -> int:
             _report_ends(cluster)
         except KeyboardInterrupt:
             return DONE
-    _complain("all servers have ended")
+    _print_error("all servers have ended")
     return FAILED
 
 
@@ -182,7 +182,7 @@ def _report_ends(cluster: "LiveCluster") -> None:
         time.sleep(POLL_S)
         for server in [server for server in running if not cluster.is_running(server)]:
             running.remove(server)
-            _complain(f"{server} has ended; {cluster.data / server}.log may say why")
+            _print_error(f"{server} has ended; {cluster.data / server}.log may say why")
 
 
 def _create(wanted: argparse.Namespace) -> int:
@@ -227,7 +227,7 @@ async def _ask(wanted: argparse.Namespace, command: Command) -> int:
     if wanted.json:
         _print(json.dumps({"ok": answer.ok, "value": answer.value, "index": answer.index}, ensure_ascii=False))
     if answer.ok is None:
-        _complain(_no_answer(command, servers))
+        _print_error(_no_answer(command, servers))
         return NO_ANSWER
     return _print_answer(answer, wanted.json)
 
@@ -238,10 +238,10 @@ def _print_answer(answer: Completed, as_json: bool) -> int:
         reason = (
             f"its value is {json.dumps(answer.value, ensure_ascii=False)}" if isinstance(command, Cas) else "the value would be too long"
         )
-        _complain(f"{shortened(format_command(command))} changed nothing: {reason}")
+        _print_error(f"{shortened(format_command(command))} changed nothing: {reason}")
         return FAILED
     if isinstance(command, Get) and answer.value is None:
-        _complain(f"{command.key} has no value")
+        _print_error(f"{command.key} has no value")
         return FAILED
     if answer.value is not None and not as_json:
         _print(answer.value)
@@ -283,7 +283,7 @@ async def _print_values(wanted: argparse.Namespace) -> int:
                     else:
                         _print(value if value is not None else "(no value)")
         except TimeoutError:
-            _complain(_no_answer(Get(wanted.key), await client.status()))
+            _print_error(_no_answer(Get(wanted.key), await client.status()))
             return NO_ANSWER
     return DONE
 
@@ -302,10 +302,10 @@ def _change_membership(wanted: argparse.Namespace) -> int:
     try:
         why_not = asyncio.run(_members(wanted))
     except ControlError as refusal:
-        _complain(str(refusal))
+        _print_error(str(refusal))
         return FAILED
     if why_not:
-        _complain(why_not)
+        _print_error(why_not)
         return NO_ANSWER
     _status(wanted)
     return DONE  # also if a leader that removed itself has no successor yet

@@ -82,7 +82,7 @@ class Incoming(asyncio.Protocol):
     def __init__(self, host: Host) -> None:
         self._host = host
         self._reader = FrameReader()
-        self._handle: Callable[[bytes], None] = self._greet
+        self._handle: Callable[[bytes], None] = self._accept_hello
         self._transport: asyncio.WriteTransport | None = None
         self._unsent = bytearray()
         self._source = "a new connection"
@@ -155,13 +155,13 @@ class Incoming(asyncio.Protocol):
         self.close()
 
     def _check_hello(self) -> None:
-        if self._handle == self._greet:
+        if self._handle == self._accept_hello:
             self._refuse(f"nothing valid arrived within {HELLO_LIMIT_S:g} s")
 
     def _ignore(self, _body: bytes) -> None:
         """Ignore what follows an invalid frame."""
 
-    def _greet(self, body: bytes) -> None:
+    def _accept_hello(self, body: bytes) -> None:
         hello: Hello = decode(HELLO, body)
         if hello.version != VERSION:
             raise FrameError(f"this server speaks version {VERSION} of the protocol, and the other side version {hello.version}")

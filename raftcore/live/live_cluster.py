@@ -320,9 +320,9 @@ class LiveCluster(LiveRun):
 
     # ---- processes
 
-    def _read_on(self) -> None:
+    def _read_new_events(self) -> None:
         self._record_ends()
-        super()._read_on()
+        super()._read_new_events()
 
     def _record_ends(self) -> None:
         """Record the end of servers that something else has killed: they can't."""

@@ -73,7 +73,7 @@ class LiveRun:
             why_untraced = "" if self._has_ended else self._data.why_untraced
         if why_untraced:
             raise ControlError(why_untraced)
-        self._read_on()
+        self._read_new_events()
         return self._trace
 
     @property
@@ -112,10 +112,10 @@ class LiveRun:
     def end(self) -> None:
         """Read the last events. The files are not needed any more."""
         if not self._data.why_untraced:
-            self._read_on()
+            self._read_new_events()
             self._has_ended = True
 
-    def _read_on(self) -> None:
+    def _read_new_events(self) -> None:
         """Add what the processes have recorded since the last time."""
         with self._lock, Uninterrupted(patience_s=inf):  # reading always ends
             if not self._has_ended:

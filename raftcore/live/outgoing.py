@@ -68,7 +68,7 @@ class Outgoing(asyncio.Protocol):
         else:
             self._loop.call_soon(self._lose, message)
 
-    def complain(self, reason: str) -> None:
+    def log_unreachable(self, reason: str) -> None:
         """Log why the server can't be reached, unless that is known from the last attempt."""
         if reason != self._complaint:
             LOG.warning("no connection to %s: %s", self._hello.target, reason)
@@ -92,7 +92,7 @@ class Outgoing(asyncio.Protocol):
             await self._address.connect(lambda: self)
         except OSError as error:
             if isinstance(error, SSLError):
-                self.complain(str(error))
+                self.log_unreachable(str(error))
             self._pause()
             waiting, self._waiting = self._waiting, []
             for message in waiting:
@@ -120,7 +120,7 @@ class Outgoing(asyncio.Protocol):
             for body in self._reader.feed(data):
                 self._receive(body)
         except FrameError as error:
-            self.complain(str(error))
+            self.log_unreachable(str(error))
             if self._transport:
                 self._transport.abort()
 

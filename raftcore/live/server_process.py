@@ -269,7 +269,7 @@ class ServerProcess:
 
     def _refused(self, peer: ServerId, body: bytes) -> None:
         """This server has ended the connection to it."""
-        self._links[peer].complain(decode(REFUSED, body).reason)
+        self._links[peer].log_unreachable(decode(REFUSED, body).reason)
 
     def why_refused(self, hello: Hello) -> str:
         """Why this side can't be served, or ""."""

@@ -16,7 +16,7 @@ from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import natural_sort_key
-from raftcore.spreadsheet import ENCODING, harmless
+from raftcore.spreadsheet import ENCODING, escape_formula
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set
@@ -28,7 +28,7 @@ from raftcore.vocabulary.config import Config
 def csv_bytes(table: pd.DataFrame) -> bytes:
     """The table as a CSV file without formulas: any text in a recording may come from a stranger."""
     with Uninterrupted():  # pandas loses an interrupt that arrives while it compares dtypes
-        texts = {str(name): table[name].map(harmless, na_action="ignore") for name in table.select_dtypes(["string", "category"])}
+        texts = {str(name): table[name].map(escape_formula, na_action="ignore") for name in table.select_dtypes(["string", "category"])}
         table = table.assign(**texts)
     return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)  # RFC 4180; else a \r in a value would end its row
 

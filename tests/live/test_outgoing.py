@@ -22,7 +22,7 @@ def test_a_refused_side_waits_longer_each_time_and_both_log_it_once(cluster: Liv
         ended = asyncio.Event()
         hello = Hello(VERSION, "another cluster", "S2", "S1")
         link = Outgoing(
-            open_cluster(cluster.data).address("S1"), hello, lambda body: link.complain(decode(REFUSED, body).reason), end=ended.set
+            open_cluster(cluster.data).address("S1"), hello, lambda body: link.log_unreachable(decode(REFUSED, body).reason), end=ended.set
         )
         pauses_s = []
         for _ in range(4):

@@ -157,14 +157,17 @@ class _HistoryPlot:
         ]
 
     def _leader_bars(self) -> list[Any]:
-        shown = [(lane, led) for lane, periods in enumerate(self._background.lanes) for led in periods]
-        colours = [term_colours(led.term) for _, led in shown]
+        shown = [(lane, leadership) for lane, periods in enumerate(self._background.lanes) for leadership in periods]
+        colours = [term_colours(leadership.term) for _, leadership in shown]
         texts = {
-            "text": [f"{led.server} · term {led.term}" for _, led in shown],
-            "hovertext": [f"{led.server} led term {led.term}<br>{period(led.begin_ms, led.end_ms)}" for _, led in shown],
+            "text": [f"{leadership.server} · term {leadership.term}" for _, leadership in shown],
+            "hovertext": [
+                f"{leadership.server} led term {leadership.term}<br>{period(leadership.begin_ms, leadership.end_ms)}"
+                for _, leadership in shown
+            ],
             "insidetextfont": {"color": [ink for _, ink in colours], "size": 11},
         }
-        place = self._spans((led.begin_ms, led.end_ms) for _, led in shown)
+        place = self._spans((leadership.begin_ms, leadership.end_ms) for _, leadership in shown)
         marker = {"color": [fill for fill, _ in colours], "line": {"width": 0}}
         y = [lane + 0.5 for lane, _ in shown]
         return [go.Bar(name="leaders", **place, **texts, **LABEL, y=y, width=BAR, marker=marker, hoverinfo="text")]

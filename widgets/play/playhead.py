@@ -138,7 +138,7 @@ class Playhead:
             if self.shown_ms < self.main.branch.adapter.end_ms:
                 self.go_to(moment_after(self.main.branch.run, self.shown_ms))
             elif self.main.branch.adapter.is_live:
-                self.main.branch.adapter.read_on()
+                self.main.branch.adapter.read_new_events()
             elif self.main.branch.cluster is None:
                 raise ControlError(END_OF_RECORDING)
             else:
@@ -175,7 +175,7 @@ class Playhead:
     def advance(self, span_ms: float) -> bool:
         """Go on by this simulated time; at the end, run the cluster. False at the end of a recording."""
         with self.lock:
-            self.main.branch.adapter.read_on()
+            self.main.branch.adapter.read_new_events()
             if self._moment_ms is not None:
                 self.go_to(self._moment_ms + span_ms)
             elif self.main.branch.cluster is None:

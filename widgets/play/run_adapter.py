@@ -77,7 +77,7 @@ class RunAdapter:
         """The latest time that a lab shows."""
         return self.run.now_ms
 
-    def read_on(self) -> None:
+    def read_new_events(self) -> None:
         """Show what has happened in a live cluster up to now."""
 
     def execute(self, command: ClusterCommand) -> None:
@@ -210,7 +210,7 @@ class LiveClusterAdapter(LiveRecordingAdapter):
     def end_ms(self) -> float:
         return self._end_ms
 
-    def read_on(self) -> None:
+    def read_new_events(self) -> None:
         self._end_ms = self.run.now_ms
 
     def execute(self, command: ClusterCommand) -> None:
@@ -226,7 +226,7 @@ class LiveClusterAdapter(LiveRecordingAdapter):
                 raise ControlError(f"only a simulated cluster can {describe_command(command)}")
             case _:
                 act_now(self._actor, command)
-        self.read_on()
+        self.read_new_events()
 
 
 def adapt_run(run: Run) -> RunAdapter:

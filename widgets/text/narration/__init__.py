@@ -75,12 +75,12 @@ def narrate(trace: Trace, position: int) -> Narration:
         moment = Moment(trace, end)
         narration = _narrate_moment(moment)
         if narration is not None:
-            return replace(narration, text=f"{narration.text}{_also_done(moment)}")
+            return replace(narration, text=f"{narration.text}{_other_actions_text(moment)}")
         end = moment.first
     return BEGINNING
 
 
-def _also_done(moment: Moment) -> str:
+def _other_actions_text(moment: Moment) -> str:
     """The other actions at the same time, so that no fault is overlooked."""
     latest = moment.events[0]
     is_link = isinstance(latest, events.Acted) and isinstance(latest.action, SetLink)  # links are told together

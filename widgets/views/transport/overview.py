@@ -46,19 +46,19 @@ class Overview:
         self._position = max(self._position, end)
 
     def _end_leadership(self, event: RoleChanged | Crashed | Halted) -> None:
-        led = self._leading.pop(event.server, None)
-        if led is not None:
-            led.until_ms = event.at_ms
+        led_term = self._leading.pop(event.server, None)
+        if led_term is not None:
+            led_term.until_ms = event.at_ms
 
     def _begin_role(self, event: RoleChanged) -> None:
         if event.term > self.terms[-1].term:
             self.terms.append(TermSpan(event.at_ms, event.term))
             if len(self.terms) > MAX_TERMS:
                 self.terms = longest(self.terms, MAX_TERMS // 2)
-        led = next((span for span in reversed(self.terms) if span.term == event.term), None) if event.role is Role.LEADER else None
-        if led is not None:
-            led.leader, led.led_ms, led.until_ms = event.server, event.at_ms, None
-            self._leading[event.server] = led
+        led_term = next((span for span in reversed(self.terms) if span.term == event.term), None) if event.role is Role.LEADER else None
+        if led_term is not None:
+            led_term.leader, led_term.led_ms, led_term.until_ms = event.server, event.at_ms, None
+            self._leading[event.server] = led_term
 
 
 def longest(terms: Sequence[TermSpan], count: int) -> list[TermSpan]:

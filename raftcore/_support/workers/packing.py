@@ -13,6 +13,7 @@ from types import CodeType, ModuleType
 from typing import Any, ClassVar
 
 import cloudpickle
+from msgspec import StructMeta
 
 from raftcore.vocabulary.source_lines import is_user_module
 
@@ -62,7 +63,9 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
     )
 
     def reducer_override(self, value: object) -> object:
-        """Refer to the random generators of libraries by name."""
+        """Refer by name to the random generators of libraries, and to classes of msgspec."""
+        if isinstance(value, StructMeta) and value.__module__ != "__main__":
+            return NotImplemented  # cloudpickle would copy it without its fields
         for module, name in GENERATORS.items():
             if module in sys.modules and value is getattr(sys.modules[module], name, self):
                 return resolve_name, (f"{module}:{name}",)

@@ -19,6 +19,7 @@ SETTINGS = """
 import enum
 from collections import Counter, defaultdict, deque
 from dataclasses import dataclass
+from msgspec import Struct
 from raftcore import Config, Rules
 from raftcore.consensus import election
 
@@ -33,6 +34,9 @@ CALLS, VOTES, LATEST = Counter(a=1), defaultdict(list), deque([1], maxlen=2)
 class Kind(enum.Enum):
     ONE = 1
 
+class Point(Struct):
+    x: int
+
 @dataclass
 class Limits:
     least: int = 0
@@ -40,7 +44,7 @@ class Limits:
     @property
     def loss(self): return LOSS
 
-def loss(given=NOTHING): return LOSS * Kind.ONE.value if given is NOTHING else given
+def loss(given=NOTHING): return LOSS * Point(Kind.ONE.value).x if given is NOTHING else given
 
 def fixed(): return 1
 

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus import election, replication
+from raftcore.consensus.extensions import pre_vote
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
@@ -60,7 +61,7 @@ def ignore_earlier_pre_votes(me: NodeState, request: PreVote) -> PreVoteReply | 
     """Answer a pre-vote, but not one of an earlier term."""
     if request.next_term <= me.current_term:
         return None  # wrong: it must learn of the later term, or it asks for ever
-    return election.answer_pre_vote(me, request)
+    return pre_vote.answer_pre_vote(me, request)
 
 
 # ---- triggers

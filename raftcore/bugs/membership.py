@@ -7,7 +7,8 @@ from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import ROUND_TRIP_MS, PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
-from raftcore.consensus import membership_change, replication, snapshotting
+from raftcore.consensus import replication
+from raftcore.consensus.extensions import membership, snapshots
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import Index, ServerId
@@ -22,7 +23,7 @@ from raftcore.vocabulary.quorum import has_majority
 def snapshot_old_configuration(me: NodeState, index: Index, data: bytes) -> None:
     """Take a snapshot with the first configuration in the log."""
     before, (_, configuration) = me.snapshot, me.log.configurations[0]
-    snapshotting.take_snapshot(me, index, data)
+    snapshots.take_snapshot(me, index, data)
     if me.snapshot and me.snapshot is not before:
         me.snapshot = replace(me.snapshot, configuration=configuration)  # wrong: the entries that changed it are compacted now
 
@@ -39,7 +40,7 @@ def keep_truncated_configuration(me: NodeState, request: AppendEntries) -> Appen
 
 def change_before_first_commit(me: NodeState, wanted: Configuration) -> str:
     """Why a membership change cannot start; not because the leader has committed nothing in its term."""
-    objection = membership_change.why_no_change(me, wanted)
+    objection = membership.why_no_change(me, wanted)
     return "" if "of its own term" in objection else objection  # wrong: the change of an earlier leader may still be committed
 
 
@@ -61,7 +62,7 @@ def never_removed(me: NodeState) -> bool:
 def advance_own_change_only(me: NodeState) -> None:
     """Take the next step of a membership change that this leader was asked for."""
     if me.leader_state and me.leader_state.change:  # wrong: a new leader must also complete a joint configuration in its log (§6)
-        membership_change.advance_change(me)
+        membership.advance_change(me)
 
 
 def count_itself(me: NodeState) -> None:

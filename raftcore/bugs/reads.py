@@ -7,7 +7,8 @@ from msgspec.structs import replace
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.rulebook import Rulebook
-from raftcore.consensus import election, reads, replication
+from raftcore.consensus import election, replication
+from raftcore.consensus.extensions import reads, stickiness, transfer
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
@@ -70,13 +71,13 @@ def hear_leader_in_same_term_only(me: NodeState, request: RequestVote | PreVote)
     """Whether this server hears from a leader, and therefore does not enter a later term."""
     in_that_term = isinstance(request, RequestVote) and request.term == me.current_term
     # wrong: another message may have raised the term while the lease still holds
-    return not in_that_term and election.hears_leader(me, request)
+    return not in_that_term and stickiness.hears_leader(me, request)
 
 
 def obey_any_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
     """Campaign after every TimeoutNow."""
     wanted = {"term": me.current_term, "leader_id": me.leader_id, "round": me.leader_round, "answered": me.first_round}
-    return election.answer_timeout_now(me, replace(request, **wanted))  # wrong: the transfer may have been given up
+    return transfer.answer_timeout_now(me, replace(request, **wanted))  # wrong: the transfer may have been given up
 
 
 def refuse_with_round(me: NodeState, request: AppendEntries) -> AppendEntriesReply:

@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
-from raftcore.consensus import snapshotting
+from raftcore.consensus.extensions import snapshots
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import Index
@@ -18,7 +18,7 @@ def truncate_after_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
     end = max(request.last_included_index, me.log.base_index)
     if request.term >= me.current_term and end < me.log.last_index:
         me.log.replace_from(end + 1, ())  # wrong: entries after the snapshot's last one stay (Figure 13, step 6)
-    return snapshotting.answer_install_snapshot(me, request)
+    return snapshots.answer_install_snapshot(me, request)
 
 
 def keep_conflicting_log(me: NodeState, request: InstallSnapshot) -> InstallSnapshotReply:
@@ -26,13 +26,13 @@ def keep_conflicting_log(me: NodeState, request: InstallSnapshot) -> InstallSnap
     index = request.last_included_index
     if me.log.base_index < index <= me.log.last_index:
         request = replace(request, last_included_term=me.log.term_at(index))  # wrong: an entry of another term is a conflict
-    return snapshotting.answer_install_snapshot(me, request)
+    return snapshots.answer_install_snapshot(me, request)
 
 
 def compact_while_sending(me: NodeState, index: Index, data: bytes) -> None:
     """Take a snapshot and compact the log, even while an older snapshot is being sent."""
-    kept = min(snapshotting.max_entries_in_flight(me), (index - me.log.base_index) // 2)
-    snapshotting.take_snapshot(me, index, data)
+    kept = min(snapshots.max_entries_in_flight(me), (index - me.log.base_index) // 2)
+    snapshots.take_snapshot(me, index, data)
     if me.snapshot_index == index and me.log.base_index < index - kept:
         me.log.compact(index - kept)  # wrong: the follower needs the entries after the snapshot that is being sent
 
@@ -41,7 +41,7 @@ def never_lower_offset(me: NodeState, reply: InstallSnapshotReply) -> None:
     """Send the chunk after the last one that the follower has ever acknowledged."""
     progress = me.progress.get(reply.follower_id)
     offset = max(reply.offset, progress.offset if progress else 0)  # wrong: a follower that restarts has lost its chunks
-    snapshotting.handle_install_snapshot_reply(me, replace(reply, offset=offset))
+    snapshots.handle_install_snapshot_reply(me, replace(reply, offset=offset))
 
 
 # ---- triggers

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from raftcore.cluster.apply_message_action import MESSAGE_HANDLERS
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.world import SimWorld
+from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
-from raftcore.consensus.transfer import why_no_transfer
 from raftcore.server import Server
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, ServerId, is_client_name

@@ -10,8 +10,11 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import assert_never
 
 from raftcore.consensus.custom_rules.guard import guarded
-from raftcore.consensus.election import deny_pre_vote, deny_vote, mark_as_transferred
-from raftcore.consensus.membership_change import start_change
+from raftcore.consensus.election import deny_vote
+from raftcore.consensus.extensions.membership import start_change
+from raftcore.consensus.extensions.pre_vote import deny_pre_vote
+from raftcore.consensus.extensions.reads import confirm_rounds, start_early_reads, start_round
+from raftcore.consensus.extensions.transfer import mark_as_transferred, start_transfer, why_no_transfer
 from raftcore.consensus.node_io import (
     DeadlineReached,
     ProposalBatch,
@@ -23,10 +26,8 @@ from raftcore.consensus.node_io import (
     SnapshotReady,
     Stimulus,
 )
-from raftcore.consensus.reads import confirm_rounds, start_early_reads, start_round
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.consensus.transfer import start_transfer, why_no_transfer
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config

@@ -5,9 +5,9 @@ term. After that it pipelines. Each reply carries all that is needed to interpre
 reply counts only in the term of its request.
 """
 
+from raftcore.consensus.extensions.snapshots import send_chunk, start_install_snapshot
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
-from raftcore.consensus.snapshotting import send_chunk, start_install_snapshot
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER, PROBE, REPLICATE, SNAPSHOT, Index, ServerId
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply, ClientRequest, Entry

@@ -13,7 +13,8 @@ from typing import Any, get_args, get_type_hints
 from msgspec import Struct
 from msgspec.structs import astuple
 
-from raftcore.consensus import election, membership_change, reads, replication, snapshotting, transfer
+from raftcore.consensus import election, replication
+from raftcore.consensus.extensions import membership, pre_vote, reads, snapshots, stickiness, transfer
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Result
@@ -54,12 +55,12 @@ class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     handle_request_vote_reply: Callable[[NodeState, RequestVoteReply], None] = election.handle_request_vote_reply
     is_quorum: Callable[[Configuration, AbstractSet[ServerId]], bool] = is_quorum
     start_leading: Callable[[NodeState], None] = election.start_leading
-    hears_leader: Callable[[NodeState, RequestVote | PreVote], bool] = election.hears_leader
+    hears_leader: Callable[[NodeState, RequestVote | PreVote], bool] = stickiness.hears_leader
 
-    start_pre_vote: Callable[[NodeState], None] = election.start_pre_vote
-    answer_pre_vote: Callable[[NodeState, PreVote], PreVoteReply | None] = election.answer_pre_vote
-    handle_pre_vote_reply: Callable[[NodeState, PreVoteReply], None] = election.handle_pre_vote_reply
-    answer_timeout_now: Callable[[NodeState, TimeoutNow], bool] = election.answer_timeout_now
+    start_pre_vote: Callable[[NodeState], None] = pre_vote.start_pre_vote
+    answer_pre_vote: Callable[[NodeState, PreVote], PreVoteReply | None] = pre_vote.answer_pre_vote
+    handle_pre_vote_reply: Callable[[NodeState, PreVoteReply], None] = pre_vote.handle_pre_vote_reply
+    answer_timeout_now: Callable[[NodeState, TimeoutNow], bool] = transfer.answer_timeout_now
     advance_transfer: Callable[[NodeState], None] = transfer.advance_transfer
 
     answer_client_request: Callable[[NodeState, ClientRequest], ClientReply | None] = replication.answer_client_request
@@ -69,13 +70,13 @@ class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     handle_append_entries_reply: Callable[[NodeState, AppendEntriesReply], None] = replication.handle_append_entries_reply
     advance_commit_index: Callable[[NodeState], None] = replication.advance_commit_index
 
-    take_snapshot: Callable[[NodeState, Index, bytes], None] = snapshotting.take_snapshot
-    answer_install_snapshot: Callable[[NodeState, InstallSnapshot], InstallSnapshotReply] = snapshotting.answer_install_snapshot
-    handle_install_snapshot_reply: Callable[[NodeState, InstallSnapshotReply], None] = snapshotting.handle_install_snapshot_reply
+    take_snapshot: Callable[[NodeState, Index, bytes], None] = snapshots.take_snapshot
+    answer_install_snapshot: Callable[[NodeState, InstallSnapshot], InstallSnapshotReply] = snapshots.answer_install_snapshot
+    handle_install_snapshot_reply: Callable[[NodeState, InstallSnapshotReply], None] = snapshots.handle_install_snapshot_reply
 
-    why_no_change: Callable[[NodeState, Configuration], str] = membership_change.why_no_change
-    advance_change: Callable[[NodeState], None] = membership_change.advance_change
-    is_removed: Callable[[NodeState], bool] = membership_change.is_removed
+    why_no_change: Callable[[NodeState, Configuration], str] = membership.why_no_change
+    advance_change: Callable[[NodeState], None] = membership.advance_change
+    is_removed: Callable[[NodeState], bool] = membership.is_removed
 
     answer_read: Callable[[NodeState, ClientRequest], ClientReply | None] = reads.answer_read
     has_lost_majority: Callable[[NodeState], bool] = reads.has_lost_majority

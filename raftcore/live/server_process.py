@@ -15,11 +15,11 @@ from random import SystemRandom
 from typing import Any
 
 from raftcore.atomic_files import save_atomically
-from raftcore.consensus.membership_change import CHANGE_IN_PROGRESS, why_no_change
+from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS, why_no_change
+from raftcore.consensus.extensions.reads import has_committed_in_its_term
+from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
-from raftcore.consensus.reads import has_committed_in_its_term
 from raftcore.consensus.rule_table import Rules
-from raftcore.consensus.transfer import why_no_transfer
 from raftcore.live.addresses import ServerAddress
 from raftcore.live.cluster_file import NEW, DataDirectory, start_clock, trace_file
 from raftcore.live.incoming import MAX_CONNECTIONS, Incoming

@@ -11,7 +11,8 @@ from collections.abc import Mapping
 from random import Random
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.consensus import reads, replication
+from raftcore.consensus import replication
+from raftcore.consensus.extensions import reads
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.study.parameters import Value

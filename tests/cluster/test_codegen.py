@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Cluster, Config, ReadMode, Role, Rules, diff
 from raftcore.cluster.codegen import as_code
-from raftcore.consensus import election
+from raftcore.consensus.extensions import stickiness
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.custom_rule import CustomRule
@@ -19,7 +19,7 @@ from raftcore.vocabulary.messages import RequestVoteReply
 
 
 def everything_done() -> Cluster:
-    cluster = Cluster(3, seed=7, config=Config(reads=ReadMode.LEASE, sync_ms=2), rules={"S3": Rules(hears_leader=election.hears_leader)})
+    cluster = Cluster(3, seed=7, config=Config(reads=ReadMode.LEASE, sync_ms=2), rules={"S3": Rules(hears_leader=stickiness.hears_leader)})
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", 'it\'s "1"')
     cluster.submit("C2", Get("x y", ReadMode.STALE), through="S2")
@@ -29,7 +29,7 @@ def everything_done() -> Cluster:
     cluster.heal()
     cluster.reseed(11)
     cluster.set_disk("S1", sync_ms=7)
-    cluster.swap_rules(Rules(hears_leader=election.hears_leader), "S2")
+    cluster.swap_rules(Rules(hears_leader=stickiness.hears_leader), "S2")
     cluster.set_clock_rate("S2", 1.5)
     cluster.set_config(election_timeout_ms=(200, 400), delay_ms=(5, 25), loss=0)
     cluster.crash("S3")

@@ -7,7 +7,8 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules
-from raftcore.consensus import election, replication, snapshotting
+from raftcore.consensus import election, replication
+from raftcore.consensus.extensions import snapshots
 from raftcore.recording import Recording
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import InstallSnapshot
@@ -29,7 +30,7 @@ def writes(name: str, value: Any) -> Rules:
 
 def takes(data: bytes, ahead: int = 0) -> Rules:
     def take(me, index, image):
-        snapshotting.take_snapshot(me, index, image)
+        snapshots.take_snapshot(me, index, image)
         me.snapshot = Snapshot(index + ahead, me.current_term, me.configuration, data or image)
 
     return Rules(take_snapshot=take)

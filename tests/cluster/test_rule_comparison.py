@@ -14,7 +14,8 @@ from raftcore.cluster import state_copy
 from raftcore.cluster.rule_comparison import REFERENCE_RULE
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.cluster.state_copy import copy_state
-from raftcore.consensus import election, replication, transfer
+from raftcore.consensus import election, replication
+from raftcore.consensus.extensions import transfer
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.workload import RandomRun

@@ -13,6 +13,7 @@ from raftcore import Cluster, Config, Rules, Scenario, diff
 from raftcore.cluster.internals import begin_fork
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
+from raftcore.consensus.extensions import stickiness, transfer
 from raftcore.consensus.state import NodeState
 from raftcore.recording import Recording
 from raftcore.vocabulary import actions as act
@@ -150,7 +151,7 @@ def test_copied_code_has_a_name_for_each_version_of_a_rule() -> None:
 
 def test_a_rule_of_raftcore_is_imported_by_name_from_a_file() -> None:
     cluster = running_cluster()
-    cluster.swap_rules(Rules(hears_leader=election.hears_leader, answer_request_vote=election.answer_timeout_now), "S3")
+    cluster.swap_rules(Rules(hears_leader=stickiness.hears_leader, answer_request_vote=transfer.answer_timeout_now), "S3")
     again = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()))
     again.run_to(cluster.now_ms)
     assert diff(again, cluster) is None
@@ -178,12 +179,15 @@ def test_a_refused_swap_changes_nothing(rules: Any, server: Any, kind: type[Exce
 @pytest.mark.parametrize(
     "rule, said",
     [
-        (CustomRule(None, "vote", "raftcore.consensus.election:hears_leader", True), "this Raft has no rule 'vote'"),
-        (CustomRule("S1", "hears_leader", "raftcore.consensus.election:hears_leader", True), "needs server=None"),
+        (CustomRule(None, "vote", "raftcore.consensus.extensions.stickiness:hears_leader", True), "this Raft has no rule 'vote'"),
+        (CustomRule("S1", "hears_leader", "raftcore.consensus.extensions.stickiness:hears_leader", True), "needs server=None"),
         (CustomRule(None, "server", "raftcore.server:Server", True), "needs server=None and a rule such as"),
         (CustomRule(None, "hears_leader", "os:getpid", True), "Only rules of raftcore are imported"),
         (CustomRule(None, "hears_leader", "raftcore.consensus.election:nobody", True), "can't be imported here"),
-        (CustomRule(None, "start_election", "raftcore.consensus.election:answer_pre_vote", True), "the rule start_election is given"),
+        (
+            CustomRule(None, "start_election", "raftcore.consensus.extensions.pre_vote:answer_pre_vote", True),
+            "the rule start_election is given",
+        ),
     ],
 )
 def test_a_swap_with_an_invalid_rule_name_is_refused_now_and_for_later(rule: CustomRule, said: str) -> None:

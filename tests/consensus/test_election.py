@@ -6,7 +6,7 @@ import pytest
 from helpers.raft_network import RULES_WITHOUT_NO_OP, RaftNetwork
 
 from raftcore import Cluster
-from raftcore.consensus import election
+from raftcore.consensus.extensions import pre_vote, stickiness, transfer
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
@@ -196,8 +196,8 @@ def test_only_server_with_a_majority_is_elected_whatever_its_name(centre: str, s
 
 def test_pre_vote_event_names_the_requested_term() -> None:
     me = NodeState("S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(2))
-    election.start_pre_vote(me)
-    election.handle_pre_vote_reply(me, PreVoteReply(2, 3, "S2", vote_granted=True))
+    pre_vote.start_pre_vote(me)
+    pre_vote.handle_pre_vote_reply(me, PreVoteReply(2, 3, "S2", vote_granted=True))
 
     counted = [(event.voter, event.term, event.pre_vote) for event in me.events if isinstance(event, VoteCounted)]
     assert counted == [("S1", 3, True), ("S2", 3, True)]
@@ -213,10 +213,10 @@ def test_election_that_the_leader_asked_for_ends_leader_stickiness() -> None:
     """Thesis 3.10, 4.2.3: if the target loses, it may vote for another server at once."""
     me = NodeState("S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(2))
     me.follow("S2", heard_round=1)
-    assert election.hears_leader(me, RequestVote(3, "S3", 0, 0))
-    assert election.answer_timeout_now(me, TimeoutNow(2, "S2", round=1, answered=1))
-    election.mark_as_transferred(me)
-    assert not election.hears_leader(me, RequestVote(4, "S3", 0, 0))
+    assert stickiness.hears_leader(me, RequestVote(3, "S3", 0, 0))
+    assert transfer.answer_timeout_now(me, TimeoutNow(2, "S2", round=1, answered=1))
+    transfer.mark_as_transferred(me)
+    assert not stickiness.hears_leader(me, RequestVote(4, "S3", 0, 0))
 
 
 def test_own_start_election_is_used_for_a_transfer_too() -> None:

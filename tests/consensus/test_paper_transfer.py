@@ -3,9 +3,9 @@
 import pytest
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
+from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.leader_state import LeaderTransfer
 from raftcore.consensus.node_io import DeadlineReached, ProposeTransfer
-from raftcore.consensus.transfer import why_no_transfer
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import TransferEnded, TransferStarted

@@ -6,7 +6,7 @@ import pytest
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
 from raftcore import Cluster
-from raftcore.consensus import reads
+from raftcore.consensus.extensions import reads
 from raftcore.consensus.leader_state import EXACT_ROUNDS, LeaderState
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch
 from raftcore.vocabulary.commands import Get, ReadMode

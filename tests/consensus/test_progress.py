@@ -2,8 +2,8 @@
 
 from collections import deque
 
+from raftcore.consensus.extensions.snapshots import needed_by_followers
 from raftcore.consensus.progress import Progress
-from raftcore.consensus.snapshotting import needed_by_followers
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT
 from raftcore.vocabulary.config import Config

@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.checks.explain import why_refused
+from raftcore.consensus.extensions.membership import is_removed
 from raftcore.consensus.log import Log
-from raftcore.consensus.membership_change import is_removed
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.replication import advance_commit_index, start_append_entries, start_heartbeat

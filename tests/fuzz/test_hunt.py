@@ -13,6 +13,7 @@ from raftcore import FIGURE_2, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
+from raftcore.consensus.extensions import pre_vote
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import Counterexample, FaultMix, hunt, runner, silent
 from raftcore.fuzz.hunt import minimize
@@ -33,7 +34,7 @@ def divide(me: NodeState, request: RequestVote) -> RequestVoteReply:
 def wait_at_first(me: NodeState) -> None:
     if me.now_ms < 1:
         raise ValueError("no election at the start")
-    election.start_pre_vote(me)
+    pre_vote.start_pre_vote(me)
 
 
 @pytest.fixture(scope="module")

@@ -6,7 +6,7 @@ from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.bugs.availability import lead_without_no_op, never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
 from raftcore.checks.liveness.eligible_leaders import eligible_leaders, has_disruptive_server
-from raftcore.consensus.reads import answer_read
+from raftcore.consensus.extensions.reads import answer_read
 from raftcore.consensus.replication import advance_commit_index, answer_client_request, handle_append_entries_reply
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import FaultMix, hunt, silent

@@ -8,7 +8,8 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules
-from raftcore.consensus import election, membership_change, replication, snapshotting, transfer
+from raftcore.consensus import replication
+from raftcore.consensus.extensions import membership, snapshots, transfer
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.hunt import hunt
 from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
@@ -20,22 +21,22 @@ from raftcore.vocabulary.reasons import Reason
 from tests.helpers.led_clusters import led
 
 CORRECT = Rules(
-    why_no_change=partial(membership_change.why_no_change),
-    answer_timeout_now=partial(election.answer_timeout_now),
-    take_snapshot=partial(snapshotting.take_snapshot),
+    why_no_change=partial(membership.why_no_change),
+    answer_timeout_now=partial(transfer.answer_timeout_now),
+    take_snapshot=partial(snapshots.take_snapshot),
 )
 
 
 def refuse_joint_changes(me: NodeState, wanted: Configuration) -> str:
-    return "too many" if len(set(wanted.voters) ^ set(me.configuration.voters)) > 1 else membership_change.why_no_change(me, wanted)
+    return "too many" if len(set(wanted.voters) ^ set(me.configuration.voters)) > 1 else membership.why_no_change(me, wanted)
 
 
 def never_promote(me: NodeState) -> None:
     change = me.leader_state.change if me.leader_state else None
     if change and set(change.wanted.voters) - set(me.configuration.all_voters):
-        membership_change.end_change(me, "too slow")
+        membership.end_change(me, "too slow")
     else:
-        membership_change.advance_change(me)
+        membership.advance_change(me)
 
 
 def ignore_timeout_now(me: NodeState, request: TimeoutNow) -> bool:

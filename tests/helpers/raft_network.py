@@ -7,7 +7,7 @@ if the method says so.
 from collections.abc import Iterable, Mapping
 from typing import TypeVar
 
-from raftcore.consensus.membership_change import why_no_change
+from raftcore.consensus.extensions.membership import why_no_change
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import DeadlineReached, ProposeConfChange, ProposeTransfer, Ready, Saved, SnapshotReady, Stimulus
 from raftcore.consensus.rule_table import Rules

@@ -6,7 +6,7 @@ import pytest
 from helpers.waiting import run_async, wait_until
 
 from raftcore.__main__ import main
-from raftcore.consensus.membership_change import CHANGE_IN_PROGRESS
+from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS
 from raftcore.live import Client, LiveCluster, command_line
 from raftcore.vocabulary.actions import TransferLeadership
 from raftcore.vocabulary.basic_types import Role

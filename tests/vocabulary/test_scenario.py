@@ -18,7 +18,7 @@ from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.atomic_files import save_atomically
 from raftcore.cluster.codegen import as_code
 from raftcore.cluster.rulebook import Rulebook
-from raftcore.consensus import election
+from raftcore.consensus.extensions import transfer
 from raftcore.consensus.state import NodeState
 from raftcore.recording import Recording
 from raftcore.recording.sources import InMemorySource
@@ -114,9 +114,9 @@ def refuse_all(me: NodeState, request: RequestVote) -> RequestVoteReply:
 
 
 def test_rules_of_raftcore_are_imported_by_name_and_others_must_be_given() -> None:
-    cluster = Cluster(3, seed=7, rules={"S2": Rules(answer_request_vote=election.answer_timeout_now)})
+    cluster = Cluster(3, seed=7, rules={"S2": Rules(answer_request_vote=transfer.answer_timeout_now)})
     (rule,) = cluster.scenario.rules
-    assert rule == CustomRule("S2", "answer_request_vote", "raftcore.consensus.election:answer_timeout_now", importable=True)
+    assert rule == CustomRule("S2", "answer_request_vote", "raftcore.consensus.extensions.transfer:answer_timeout_now", importable=True)
 
     cluster = Cluster(3, seed=7, rules=Rules(answer_request_vote=refuse_all))
     cluster.run_for(2_000)

@@ -52,7 +52,7 @@ SOUND: tuple[act.Action, ...] = (
     act.SetDisk(0.0, "S1", sync_ms=1.0, sync_fails=True, capacity_bytes=9, loses_writes=True, reads_fail=True),
     act.FlipBit(0.0, "S1"),
     act.Reseed(0.0, 5),
-    act.SwapRules(0.0, (CustomRule(None, "hears_leader", "raftcore.consensus.election:hears_leader", importable=True),), "S1"),
+    act.SwapRules(0.0, (CustomRule(None, "hears_leader", "raftcore.consensus.extensions.stickiness:hears_leader", importable=True),), "S1"),
 )
 """One of each, with every field given."""
 

@@ -15,8 +15,8 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore.consensus.custom_rules.inferred_events import ReportedState
+from raftcore.consensus.extensions.snapshots import send_chunk, start_install_snapshot
 from raftcore.consensus.progress import Progress
-from raftcore.consensus.snapshotting import send_chunk, start_install_snapshot
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, PROBE, REPLICATE, SNAPSHOT, Address, Index, ServerId
 from raftcore.vocabulary.events import PreVoteStarted

@@ -49,7 +49,7 @@ UNFINISHED = "the snapshot is not complete yet"
 FINISHED = "this is the last chunk"
 
 GIVEN = """
-from raftcore.consensus.snapshotting import install_snapshot
+from raftcore.consensus.extensions.snapshots import install_snapshot
 from raftcore.consensus.state import SnapshotTransfer
 from raftcore.vocabulary.messages import InstallSnapshotReply
 from raftcore.vocabulary.persistent_state import Snapshot

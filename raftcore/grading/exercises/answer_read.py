@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from raftcore.consensus.reads import has_committed_in_its_term
+from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.grading.exercise import PLAIN_FAULTS, Criterion, Exercise, RecordedCall
 from raftcore.vocabulary.commands import ReadMode
 
@@ -26,7 +26,7 @@ ROUND = "another leader may have been elected, unless a majority answers a heart
 
 GIVEN = """
 from raftcore import Reason
-from raftcore.consensus.reads import await_round
+from raftcore.consensus.extensions.reads import await_round
 from raftcore.vocabulary.messages import ClientReply
 
 

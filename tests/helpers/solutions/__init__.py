@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterator
 from importlib import import_module
 from typing import Any, TypeAlias
 
-from raftcore.consensus import reads, snapshotting, state
+from raftcore.consensus import state
+from raftcore.consensus.extensions import reads, snapshots
 from raftcore.grading import EXERCISES
 from raftcore.vocabulary import basic_types, commands, messages, persistent_state, quorum, reasons
 
@@ -27,7 +28,7 @@ COMMON_MISTAKES = {
 }
 """Mistakes that each function may have: a line before it, and its first line; {call} is a call of itself with the same arguments."""
 
-MODULES = (basic_types, commands, messages, persistent_state, quorum, reads, reasons, snapshotting, state)
+MODULES = (basic_types, commands, messages, persistent_state, quorum, reads, reasons, snapshots, state)
 
 
 def solutions(number: str, kind: str) -> Iterator[tuple[str, Callable[..., Any]]]:

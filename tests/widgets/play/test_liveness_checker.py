@@ -9,7 +9,7 @@ from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.bugs.availability import never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import answer_limit_ms, convergence_limit_ms
 from raftcore.consensus import election
-from raftcore.consensus.membership_change import advance_change
+from raftcore.consensus.extensions.membership import advance_change
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.events import Acted
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply

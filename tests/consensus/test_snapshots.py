@@ -5,9 +5,9 @@ from helpers.raft_network import network_led_by_s1
 from helpers.snapshots import DATA, IN_CHUNKS, VOTERS, chunks, s3_lags
 from msgspec.structs import replace
 
+from raftcore.consensus.extensions.snapshots import answer_install_snapshot, needed_by_followers, take_snapshot
 from raftcore.consensus.node_io import DeadlineReached, SnapshotReady
 from raftcore.consensus.progress import Progress
-from raftcore.consensus.snapshotting import answer_install_snapshot, needed_by_followers, take_snapshot
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.messages import AppendEntriesReply, Entry, InstallSnapshot, InstallSnapshotReply, RequestVote

@@ -3,12 +3,18 @@
 As in etcd, a transfer to another server replaces the one in progress, and a transfer to the leader itself cancels it.
 """
 
+from math import inf
+
+from msgspec.structs import replace
+
+from raftcore.consensus.extensions.reads import start_round
 from raftcore.consensus.leader_state import LeaderState, LeaderTransfer
-from raftcore.consensus.reads import start_round
 from raftcore.consensus.state import NodeState
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import FOLLOWER, ServerId
 from raftcore.vocabulary.events import TransferEnded, TransferStarted
-from raftcore.vocabulary.messages import TimeoutNow
+from raftcore.vocabulary.messages import RequestVote, TimeoutNow
+
+# ---- leader
 
 
 def why_no_transfer(me: NodeState, target: ServerId) -> str:
@@ -62,3 +68,24 @@ def cancel_transfer(me: NodeState, leader_state: LeaderState) -> None:
         leader_state.transfer = None
         start_round(me)
         leader_state.round_is_sent = True  # the next messages carry its number; a later read needs a new round
+
+
+# ---- target
+
+
+def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
+    """Whether to start an election at once, because the leader transfers its leadership to this server (thesis 3.10).
+
+    A late request must be ignored: the leader may have cancelled the transfer and serve clients again. Requests carry the leader's
+    heartbeat round, so one that is older than the latest round received is late. A server that has just restarted, or heard no leader for
+    an election timeout, does not know the latest round. It accepts only a request that was sent after the leader received a reply to a
+    round that this server has seen since.
+    """
+    still_wanted = request.term == me.current_term and request.leader_id == me.leader_id and request.round >= me.leader_round
+    return still_wanted and request.answered >= me.first_round and me.role is FOLLOWER and me.can_campaign
+
+
+def mark_as_transferred(me: NodeState) -> None:
+    """End leader stickiness, here and by the requests for votes also at the voters: the leader asked for this election (thesis 4.2.3)."""
+    me.leader_heard_ms = -inf
+    me.outbox = [(to, replace(message, transferred=True) if isinstance(message, RequestVote) else message) for to, message in me.outbox]

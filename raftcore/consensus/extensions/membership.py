@@ -4,8 +4,8 @@ New servers first catch up as learners (4.2.1). A change of a single voter then 
 other change uses a joint configuration (4.3). A leader takes each step only after the previous one is committed.
 """
 
+from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.leader_state import ConfChange
-from raftcore.consensus.reads import has_committed_in_its_term
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import MembershipChangeEnded

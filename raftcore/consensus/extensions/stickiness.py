@@ -1,0 +1,19 @@
+"""Leader stickiness (thesis 4.2.3): a server that hears a leader grants no vote."""
+
+from raftcore.consensus.extensions.reads import confirm_rounds
+from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.messages import PreVote, RequestVote
+
+
+def hears_leader(me: NodeState, request: RequestVote | PreVote) -> bool:
+    """Whether this server heard from a leader within the minimum election timeout, and therefore refuses to vote (thesis 4.2.3).
+
+    The refusal also holds for a term that this server has already entered, since the leader's lease depends on it (thesis 6.4.1). It does
+    not hold for an election that the leader asked for itself.
+    """
+    if not me.config.leader_guard or (isinstance(request, RequestVote) and request.transferred):
+        return False
+    if me.leader_state:
+        confirm_rounds(me, me.leader_state)
+    heard_ms = me.leader_state.quorum_heard_ms if me.leader_state else me.leader_heard_ms
+    return me.now_ms - heard_ms < me.scaled_ms(me.config.election_timeout_ms[0])

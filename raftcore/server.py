@@ -129,14 +129,10 @@ class Server:
     def receive(self, stimulus: Stimulus) -> None:
         """Process a stimulus, or queue it while the disk syncs or the server is paused."""
         if self._syncing or self.paused:
-            if len(self._inbox) != self._inbox.maxlen:  # is_full, without a call for each message
+            if not self.is_full():
                 self._inbox.append(stimulus)
             return
-        node = self.node
-        ready = node.step(stimulus, self._clock.now_ms)
-        if ready is node.idle and ready.deadline_ms == self._deadline_ms:  # nothing to do
-            return
-        self._process_ready(ready)
+        self._process_ready(self.node.step(stimulus, self._clock.now_ms))
         if self._unsaved or self._deadline_ms < self._wake_ms or self._snapshot_due:
             self._schedule()
 
@@ -199,8 +195,7 @@ class Server:
         elif ready.apply or ready.reads:
             self._carry_out(ready)
         elif ready.send:
-            send = self._send  # Python calls a local variable faster than a field
-            send(self.id, ready.send)
+            self._send(self.id, ready.send)
 
     def hold(self, ready: Ready) -> None:
         """Keep a Ready until the disk has synced (Figure 2: "before responding to RPCs")."""

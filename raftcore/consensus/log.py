@@ -210,8 +210,7 @@ def up_to(entries: tuple[Entry, ...], limit_bytes: int) -> tuple[Entry, ...]:
     total = 0
     for count, entry in enumerate(entries):
         command = entry.command
-        value = getattr(command, "value", "")
-        total += len(value) if value.isascii() else size_bytes(value)  # faster than a call for each entry
+        total += size_bytes(getattr(command, "value", ""))
         if type(command) is Cas:
             total += size_bytes(command.expected)
         if total > limit_bytes:

@@ -6,7 +6,7 @@
 - Conditions that hold for every message, such as a later term (§5.1), are checked once, before the match.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from typing import assert_never
 
 from raftcore.consensus.custom_rules.guard import guarded
@@ -20,7 +20,6 @@ from raftcore.consensus.node_io import (
     ProposalBatch,
     ProposeConfChange,
     ProposeTransfer,
-    RareStimulus,
     Ready,
     Saved,
     SnapshotReady,
@@ -28,14 +27,13 @@ from raftcore.consensus.node_io import (
 )
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId, Term
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import (
     AppendRefused,
     Committed,
     EntriesAppended,
-    Event,
     LogTruncated,
     MembershipChangeEnded,
     TransferEnded,
@@ -85,7 +83,6 @@ class RaftNode:
         self._saved_snapshot = snapshot
         self._saved_version = self.state.log.version
         self._emitted_commit = self.state.commit_index
-        self.idle = Ready((), (), None, (), 0, (), (), self.state.deadline_ms)
 
     def start(self, now_ms: float) -> Ready:
         """Start as if a leader had just been heard: the last one may still hold a lease."""
@@ -96,142 +93,84 @@ class RaftNode:
         return self.step(Saved(), now_ms)  # everything that it has is on the disk
 
     def step(self, stimulus: Stimulus, now_ms: float) -> Ready:
-        """Process one stimulus at `now_ms` and return what to do. If there is nothing to do, it reuses the object `self.idle`."""
+        """Process one stimulus at `now_ms`, and return what the server must do."""
+        self.state.now_ms = now_ms
+        self._dispatch(stimulus)
+        return self._ready()
+
+    def _dispatch(self, stimulus: Stimulus) -> None:
         me, rules = self.state, self.rules
-        me.now_ms = now_ms
-        if type(stimulus) is AppendEntries:  # frequent stimuli come first, since a `match` is slow
-            if stimulus.term > me.current_term:  # all servers, §5.1
-                me.become_follower(stimulus.term)
-            answer = rules.answer_append_entries  # Python calls a local variable faster than a field
-            reply = answer(me, stimulus)
-            me.outbox.append((stimulus.leader_id, reply))
-            if reply.reason:
-                me.emit(AppendRefused(now_ms, me.id, stimulus.leader_id, stimulus.term, stimulus.prev_log_index, reply.reason))
-        elif type(stimulus) is AppendEntriesReply:
-            if stimulus.term > me.current_term:  # all servers, §5.1
-                me.become_follower(stimulus.term)
-            handle = rules.handle_append_entries_reply
-            handle(me, stimulus)
-            self._continue_replication(stimulus.follower_id)
-        else:
-            self._step_other(stimulus)
+        if type(stimulus) is RequestVote and self._stays_with_leader(stimulus, stimulus.term):
+            self._answer_vote(stimulus, deny_vote(me, Reason.LEADER_HEARD))
+            return  # without entering the candidate's term
 
-        save: Sequence[Record] = ()
-        install: Snapshot | None = None
-        if me.log.version != self._saved_version or me.current_term != self._saved_term or me.voted_for != self._saved_vote:
-            save = self._records_to_save()
-            install, me.installed_snapshot = me.installed_snapshot, None
-        apply_from = me.last_applied + 1
-        apply = self._newly_committed() if me.commit_index != me.last_applied else ()  # all servers, §5.3
-        outbox = me.outbox
-        reads: Sequence[ClientRequest] = ()
-        events: Sequence[Event] = ()
-        if me.reads or me.events:
-            reads, events, me.reads, me.events = me.reads, me.events, [], []
-        elif not (outbox or apply or save):
-            self.idle.deadline_ms = me.deadline_ms
-            return self.idle
-        me.outbox = []
-        return Ready(save, outbox, install, apply, apply_from, reads, events, me.deadline_ms)
-
-    def _step_other(self, stimulus: Saved | DeadlineReached | ProposalBatch | RareStimulus) -> None:
-        me = self.state
-        if type(stimulus) is Saved:
-            me.synced_index = me.log.last_index
-            if me.role is LEADER:
-                self._advance_commit()
-        elif type(stimulus) is DeadlineReached:
-            if me.role is LEADER:
-                self._leader_deadline()
-            else:
-                self._election_timeout()
-        elif type(stimulus) is ProposalBatch:
-            self._answer_client_requests(stimulus.requests)
-        else:
-            self._step_rare(stimulus)
-
-    def _step_rare(self, stimulus: RareStimulus) -> None:
-        me, rules = self.state, self.rules
         term = getattr(stimulus, "term", 0)  # only RPCs carry a term
-        if isinstance(stimulus, RequestVote) and term >= me.current_term and rules.hears_leader(me, stimulus):
-            self._answer_vote(stimulus, deny_vote(me, Reason.LEADER_HEARD))  # without entering the later term
-            return
         if term > me.current_term:  # all servers, §5.1
             me.become_follower(term)
+
         match stimulus:
+            # Figure 2
+            case AppendEntries():
+                self._answer_append(stimulus, rules.answer_append_entries(me, stimulus))
+            case AppendEntriesReply():
+                rules.handle_append_entries_reply(me, stimulus)
+                self._continue_replication(stimulus.follower_id)
+            case Saved():
+                self._note_saved()
+            case DeadlineReached() if me.role is LEADER:
+                self._heartbeat_timeout()
+            case DeadlineReached():
+                self._election_timeout()
+            case RequestVote():
+                self._answer_vote(stimulus, rules.answer_request_vote(me, stimulus))
+            case RequestVoteReply():
+                rules.handle_request_vote_reply(me, stimulus)
+                self._count_votes()
             case ClientRequest():
                 self._answer_client_requests((stimulus,))
-            case RequestVote() | RequestVoteReply() | PreVote() | PreVoteReply() | TimeoutNow():
-                self._step_election(stimulus)
-            case InstallSnapshot() | InstallSnapshotReply() | SnapshotReady():
-                self._step_snapshot(stimulus)
-            case ProposeConfChange() | ProposeTransfer():
-                self._start_proposal(stimulus)
+            case ProposalBatch():
+                self._answer_client_requests(stimulus.requests)
             case ClientReply():
                 pass  # for clients only
+            # snapshots (§7)
+            case SnapshotReady():
+                rules.take_snapshot(me, stimulus.index, stimulus.data)
+            case InstallSnapshot():
+                me.send(stimulus.leader_id, rules.answer_install_snapshot(me, stimulus))
+            case InstallSnapshotReply():
+                rules.handle_install_snapshot_reply(me, stimulus)
+                self._continue_replication(stimulus.follower_id)
+            # membership changes (§6)
+            case ProposeConfChange():
+                self._start_change(stimulus.configuration)
+            # pre-vote (thesis 9.6)
+            case PreVote():
+                self._answer_pre_vote(stimulus)
+            case PreVoteReply():
+                rules.handle_pre_vote_reply(me, stimulus)
+                self._count_pre_votes()
+            # leadership transfer (thesis 3.10)
+            case ProposeTransfer():
+                self._start_transfer(stimulus.target)
+            case TimeoutNow():
+                self._answer_timeout_now(stimulus)
             case _:
                 assert_never(stimulus)
 
-    def _step_election(self, message: RequestVote | RequestVoteReply | PreVote | PreVoteReply | TimeoutNow) -> None:
-        me, rules = self.state, self.rules
-        match message:
-            case RequestVote():
-                self._answer_vote(message, rules.answer_request_vote(me, message))
-            case RequestVoteReply():
-                rules.handle_request_vote_reply(me, message)
-                self._count_votes()
-            case PreVote():
-                hears_leader = message.next_term >= me.current_term and rules.hears_leader(me, message)
-                reply = deny_pre_vote(me, message, Reason.LEADER_HEARD) if hears_leader else rules.answer_pre_vote(me, message)
-                if reply:
-                    me.send(message.candidate_id, reply)
-                if reply and reply.reason:
-                    me.emit(VoteDenied(me.now_ms, me.id, message.candidate_id, message.next_term, reply.reason, pre_vote=True))
-            case PreVoteReply():
-                rules.handle_pre_vote_reply(me, message)
-                self._count_pre_votes()
-            case TimeoutNow():
-                if rules.answer_timeout_now(me, message):
-                    rules.start_election(me)
-                    mark_as_transferred(me)
-                    self._count_votes()
+    # ---- followers (§5.2)
+
+    def _answer_append(self, request: AppendEntries, reply: AppendEntriesReply) -> None:
+        me, leader = self.state, request.leader_id
+        me.send(leader, reply)
+        if reply.reason:
+            index = request.prev_log_index
+            me.emit(AppendRefused(me.now_ms, me.id, leader, request.term, index, reply.reason))
 
     def _answer_vote(self, request: RequestVote, reply: RequestVoteReply) -> None:
         me = self.state
         me.send(request.candidate_id, reply)
         if reply.reason:
             me.emit(VoteDenied(me.now_ms, me.id, request.candidate_id, request.term, reply.reason))
-
-    def _step_snapshot(self, stimulus: InstallSnapshot | InstallSnapshotReply | SnapshotReady) -> None:
-        me, rules = self.state, self.rules
-        match stimulus:
-            case InstallSnapshot():
-                me.send(stimulus.leader_id, rules.answer_install_snapshot(me, stimulus))
-            case InstallSnapshotReply():
-                rules.handle_install_snapshot_reply(me, stimulus)
-                self._continue_replication(stimulus.follower_id)
-            case SnapshotReady():
-                rules.take_snapshot(me, stimulus.index, stimulus.data)
-
-    def _start_proposal(self, proposal: ProposeConfChange | ProposeTransfer) -> None:
-        """Start a membership change or a transfer, if it is still possible: the proposal may have waited."""
-        me = self.state
-        if isinstance(proposal, ProposeConfChange):
-            if why_not := self.rules.why_no_change(me, proposal.configuration):
-                me.emit(MembershipChangeEnded(me.now_ms, me.id, why_not))
-            else:
-                start_change(me, proposal.configuration)
-                self._advance_change()
-        elif why_no_transfer(me, proposal.target):
-            current = me.leader_state and me.leader_state.transfer
-            if proposal.target != me.id and not (current and current.target == proposal.target):
-                me.emit(TransferEnded(me.now_ms, me.id, proposal.target, done=False))
-        else:
-            start_transfer(me, proposal.target)
-            self.rules.advance_transfer(me)
-        self._replicate()
-
-    # ---- elections
 
     def _election_timeout(self) -> None:
         me = self.state
@@ -244,11 +183,7 @@ class RaftNode:
             self.rules.start_election(me)
             self._count_votes()
 
-    def _count_pre_votes(self) -> None:
-        me = self.state
-        if me.pre_votes and self.rules.is_quorum(me.configuration, me.pre_votes):
-            self.rules.start_election(me)
-            self._count_votes()
+    # ---- candidates (§5.2)
 
     def _count_votes(self) -> None:
         me = self.state
@@ -260,9 +195,9 @@ class RaftNode:
                 me.leader_state.round_is_sent = True
             me.deadline_ms = me.now_ms + me.heartbeat_ms
 
-    # ---- leader
+    # ---- leaders (§5.2, §5.3)
 
-    def _leader_deadline(self) -> None:
+    def _heartbeat_timeout(self) -> None:
         """Step down if no majority has answered; otherwise start the next heartbeat round."""
         me, rules, leader_state = self.state, self.rules, self.state.leader_state
         assert leader_state
@@ -283,9 +218,9 @@ class RaftNode:
 
     def _broadcast(self) -> None:
         """Send the heartbeat round that was just started. Servers whose removal is committed receive their last message."""
-        me, start_heartbeat = self.state, self.rules.start_heartbeat
+        me = self.state
         for peer in me.progress:
-            start_heartbeat(me, peer)
+            self.rules.start_heartbeat(me, peer)
         if me.leader_state:
             me.leader_state.round_is_sent = True
             if me.leader_state.reads:  # a sole voter needs no reply
@@ -305,6 +240,13 @@ class RaftNode:
                 self._broadcast()
             self._replicate()
 
+    def _replicate(self) -> None:
+        """Send each follower what it lacks (Figure 2: "If last log index ≥ nextIndex for a follower")."""
+        me = self.state
+        for peer, progress in me.progress.items():
+            if me.log.last_index >= progress.next_index:
+                self.rules.start_append_entries(me, peer)
+
     def _continue_replication(self, follower: ServerId) -> None:
         """After a follower's reply, commit what is possible and send what it lacks."""
         me = self.state
@@ -322,6 +264,13 @@ class RaftNode:
         elif me.log.last_index >= progress.next_index:
             self.rules.start_append_entries(me, follower)
 
+    def _note_saved(self) -> None:
+        """A leader counts itself towards a quorum only for what is on its disk (thesis 10.2.1)."""
+        me = self.state
+        me.synced_index = me.log.last_index
+        if me.role is LEADER:
+            self._advance_commit()
+
     def _advance_commit(self) -> None:
         """Commit what a quorum has saved, then continue with reads and membership changes that waited for it."""
         me, rules = self.state, self.rules
@@ -338,6 +287,18 @@ class RaftNode:
             if me.log.last_index > log_end:
                 self._replicate()
 
+    # ---- extensions
+
+    def _start_change(self, wanted: Configuration) -> None:
+        """Start a membership change, if it is still possible: the proposal may have waited."""
+        me = self.state
+        if why_not := self.rules.why_no_change(me, wanted):
+            me.emit(MembershipChangeEnded(me.now_ms, me.id, why_not))
+        else:
+            start_change(me, wanted)
+            self._advance_change()
+        self._replicate()
+
     def _advance_change(self) -> None:
         """Continue a membership change. Then commit and confirm reads again: a new configuration may need fewer servers for that (§6)."""
         me, log_end = self.state, self.state.log.last_index
@@ -347,14 +308,59 @@ class RaftNode:
                 confirm_rounds(me, me.leader_state)
             self._advance_commit()
 
-    def _replicate(self) -> None:
-        """Send each follower what it lacks (Figure 2: "If last log index ≥ nextIndex for a follower")."""
+    def _stays_with_leader(self, request: RequestVote | PreVote, term: Term) -> bool:
+        """Leader stickiness (thesis 4.2.3). A request for an earlier term is refused as stale."""
+        return term >= self.state.current_term and self.rules.hears_leader(self.state, request)
+
+    def _answer_pre_vote(self, request: PreVote) -> None:
+        me, candidate, term = self.state, request.candidate_id, request.next_term
+        reply: PreVoteReply | None
+        if self._stays_with_leader(request, term):
+            reply = deny_pre_vote(me, request, Reason.LEADER_HEARD)
+        else:
+            reply = self.rules.answer_pre_vote(me, request)
+        if reply:
+            me.send(candidate, reply)
+        if reply and reply.reason:
+            me.emit(VoteDenied(me.now_ms, me.id, candidate, term, reply.reason, pre_vote=True))
+
+    def _count_pre_votes(self) -> None:
         me = self.state
-        for peer, progress in me.progress.items():
-            if me.log.last_index >= progress.next_index:
-                self.rules.start_append_entries(me, peer)
+        if me.pre_votes and self.rules.is_quorum(me.configuration, me.pre_votes):
+            self.rules.start_election(me)
+            self._count_votes()
+
+    def _start_transfer(self, target: ServerId) -> None:
+        """Start a leadership transfer, if it is still possible: the proposal may have waited."""
+        me = self.state
+        current = me.leader_state and me.leader_state.transfer
+        if not why_no_transfer(me, target):
+            start_transfer(me, target)
+            self.rules.advance_transfer(me)
+        elif target != me.id and not (current and current.target == target):
+            me.emit(TransferEnded(me.now_ms, me.id, target, done=False))
+        self._replicate()
+
+    def _answer_timeout_now(self, request: TimeoutNow) -> None:
+        me = self.state
+        if self.rules.answer_timeout_now(me, request):
+            self.rules.start_election(me)
+            mark_as_transferred(me)
+            self._count_votes()
 
     # ---- output of a step
+
+    def _ready(self) -> Ready:
+        """Collect what the rules have changed and sent since the last step."""
+        me = self.state
+        has_changed = me.log.version != self._saved_version or me.current_term != self._saved_term or me.voted_for != self._saved_vote
+        save = self._records_to_save() if has_changed else ()
+        apply_from = me.last_applied + 1
+        apply = self._newly_committed() if me.commit_index != me.last_applied else ()  # all servers
+        ready = Ready(save, me.outbox, me.installed_snapshot, apply, apply_from, me.reads, me.events, me.deadline_ms)
+        me.outbox, me.reads, me.events = [], [], []
+        me.installed_snapshot = None
+        return ready
 
     def _newly_committed(self) -> tuple[Entry, ...]:
         me, applied = self.state, self.state.last_applied

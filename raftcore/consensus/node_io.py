@@ -1,7 +1,7 @@
 """The inputs and the output of `RaftNode.step`: a stimulus and a Ready. Both are plain data."""
 
 from collections.abc import Sequence
-from typing import TypeAlias, final
+from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -26,17 +26,14 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.persistent_state import Record, Snapshot
 
 
-@final
 class DeadlineReached(Struct, frozen=True, gc=False):
     """The deadline of the last Ready has passed: an election timeout, or a leader's next heartbeat."""
 
 
-@final
 class Saved(Struct, frozen=True, gc=False):
     """Everything that earlier Readys asked to save is on the disk."""
 
 
-@final
 class ProposalBatch(Struct, frozen=True, gc=False):
     """Client requests that are appended, saved and replicated together."""
 
@@ -62,12 +59,25 @@ class ProposeTransfer(Struct, frozen=True, gc=False):
     target: ServerId
 
 
-RareStimulus: TypeAlias = (
-    RequestVote | RequestVoteReply | PreVote | PreVoteReply | InstallSnapshot | InstallSnapshotReply | TimeoutNow | ClientRequest |
-    ClientReply | SnapshotReady | ProposeConfChange | ProposeTransfer
-)  # fmt: skip
-
-Stimulus: TypeAlias = AppendEntries | AppendEntriesReply | Saved | DeadlineReached | ProposalBatch | RareStimulus
+Stimulus: TypeAlias = (
+    AppendEntries
+    | AppendEntriesReply
+    | RequestVote
+    | RequestVoteReply
+    | ClientRequest
+    | ClientReply
+    | InstallSnapshot
+    | InstallSnapshotReply
+    | PreVote
+    | PreVoteReply
+    | TimeoutNow
+    | Saved
+    | DeadlineReached
+    | ProposalBatch
+    | SnapshotReady
+    | ProposeConfChange
+    | ProposeTransfer
+)
 
 
 class Ready(Struct, gc=False):
@@ -80,8 +90,6 @@ class Ready(Struct, gc=False):
     reads: requests to answer from the state machine.
     events: what happened in this step.
     deadline_ms: when to step with DeadlineReached, unless a later Ready changes it.
-
-    One with nothing but a deadline is valid only until the next step, which may reuse it.
     """
 
     save: Sequence[Record]

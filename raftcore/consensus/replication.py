@@ -63,9 +63,9 @@ def send_entries(me: NodeState, follower: ServerId, prev_log_index: Index, entri
     """Send an AppendEntries with the entries after `prev_log_index`."""
     log, leader_state = me.log, me.leader_state
     assert leader_state
-    prev_log_term = log.last_term if prev_log_index == log.last_index else log.term_at(prev_log_index)
+    prev_log_term = log.term_at(prev_log_index)
     message = AppendEntries(me.current_term, me.id, prev_log_index, prev_log_term, entries, me.commit_index, leader_state.round)
-    me.outbox.append((follower, message))
+    me.send(follower, message)
 
 
 def handle_append_entries_reply(me: NodeState, reply: AppendEntriesReply) -> None:
@@ -136,7 +136,7 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
     if not me.log.has(request.prev_log_index, request.prev_log_term):  # 2
         return reject_append(me, request, Reason.LOG_GAP if request.prev_log_index > me.log.last_index else Reason.LOG_CONFLICT)
 
-    last_new_index = me.log.merge(request.prev_log_index, request.entries) if request.entries else request.prev_log_index  # 3, 4
+    last_new_index = me.log.merge(request.prev_log_index, request.entries)  # 3, 4
     if request.leader_commit > me.commit_index:  # 5
         me.commit_to(min(request.leader_commit, last_new_index))
     return AppendEntriesReply(me.current_term, me.id, True, last_new_index, round=request.round)

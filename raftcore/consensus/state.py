@@ -188,18 +188,15 @@ class NodeState:
 
     def follow(self, leader_id: ServerId, heard_round: int = 0) -> None:
         """Accept the sender of a current AppendEntries or InstallSnapshot as leader, and reset the election timer (§5.2)."""
-        self.leader_heard_ms = now_ms = self.now_ms
-        if heard_round > self.leader_round:  # noqa: PLR1730  max() is slower, and this runs for each heartbeat
-            self.leader_round = heard_round
-        if self.pre_votes:
-            self.pre_votes = set()
+        self.leader_heard_ms = self.now_ms
+        self.leader_round = max(self.leader_round, heard_round)
+        self.pre_votes = set()
         if self.role is not FOLLOWER:
             self._set_role(FOLLOWER)
         if self.leader_id != leader_id:
             self.first_round = heard_round
             self._set_leader(leader_id)
-        draw = self.draw  # reset_election_timer, without a call for each heartbeat
-        self.deadline_ms = now_ms + self.min_timeout_ms + self.timeout_range_ms * draw()
+        self.reset_election_timer()
 
     def step_down(self) -> None:
         """Become a follower in the same term. The vote of this term stays as it is."""
@@ -261,8 +258,7 @@ class NodeState:
 
     def reset_election_timer(self) -> None:
         """Start a new election timeout of random length (§5.2)."""
-        draw = self.draw
-        self.deadline_ms = self.now_ms + self.min_timeout_ms + self.timeout_range_ms * draw()
+        self.deadline_ms = self.now_ms + self.min_timeout_ms + self.timeout_range_ms * self.draw()
 
     def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
         """Let the election timeout end after this time, as if the clock had jumped: then the leader may have been heard longer ago, too."""

@@ -4,13 +4,10 @@ A joint configuration has two groups of voters, and a quorum needs a majority in
 """
 
 from collections.abc import Collection, Container, Mapping
-from itertools import repeat
 from math import inf
 
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.membership import Configuration
-
-_ZEROS = repeat(0)
 
 
 def majority(size: int) -> int:
@@ -54,7 +51,7 @@ def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Inde
     """
     if not voters:
         return inf
-    return sorted(map(reached.get, voters, _ZEROS))[(len(voters) - 1) // 2]
+    return sorted([reached.get(voter, 0) for voter in voters])[-majority(len(voters))]
 
 
 def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]) -> Index:
@@ -63,8 +60,5 @@ def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]
     >>> quorum_index(Configuration(), {"S1": 7}), quorum_index(Configuration((), ("S1",)), {"S1": 7})
     (0, 7)
     """
-    voters, next_voters = configuration.voters, configuration.next_voters
-    if voters and not next_voters:  # majority_index, without a call for each reply
-        return sorted(map(reached.get, voters, _ZEROS))[(len(voters) - 1) // 2]
-    index = min(majority_index(voters, reached), majority_index(next_voters, reached))
+    index = min(majority_index(configuration.voters, reached), majority_index(configuration.next_voters, reached))
     return 0 if index == inf else int(index)

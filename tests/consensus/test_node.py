@@ -167,18 +167,13 @@ def test_custom_rule_is_used() -> None:
     assert list(node.step(RequestVote(3, "S2", 9, 9), 1.0).send) == [("S2", refused)]
 
 
-def test_step_without_effect_returns_the_idle_ready() -> None:
+def test_a_step_without_effect_asks_for_nothing() -> None:
     network = RaftNetwork(3)
     network.campaign("S1", heard_by="S2 S3")
     node, term = network.nodes["S1"], network.state("S1").current_term
-    _, *quiet = [node.step(AppendEntriesReply(term, "S2", success=True), 5.0) for _ in range(3)]
-    assert quiet[0] is quiet[1]
-    assert (quiet[0].send, quiet[0].save, quiet[0].apply, quiet[0].events) == ((), (), (), ())
-    assert quiet[0].deadline_ms == network.state("S1").deadline_ms
-
-    deadline_ms = quiet[0].deadline_ms
-    node.step(DeadlineReached(), deadline_ms)  # the next heartbeat is due later
-    assert node.step(AppendEntriesReply(term, "S2", success=True), deadline_ms).deadline_ms > deadline_ms
+    *_, ready = [node.step(AppendEntriesReply(term, "S2", success=True), 5.0) for _ in range(2)]
+    assert not any([ready.save, ready.send, ready.install, ready.apply, ready.reads, ready.events])
+    assert ready.deadline_ms == node.state.deadline_ms
 
 
 def follower_of_s2() -> RaftNode:

@@ -1,0 +1,22 @@
+"""The guide to the code names what exists, and quotes its transcript correctly."""
+
+import re
+
+from helpers.paths import ROOT
+
+GUIDE = (ROOT / "docs" / "reading_the_code.md").read_text(encoding="utf-8")
+TEXT, TRANSCRIPT, _ = re.split(r"```(?:text)?\n", GUIDE)
+
+
+def test_each_name_is_in_a_file_that_the_guide_links():
+    files = re.findall(r"\]\((\.\./raftcore/[\w/]+\.py)\)", TEXT)
+    code = "".join((ROOT / "docs" / file).read_text(encoding="utf-8") for file in files)
+    names = re.findall(r"`(\w+)`", TEXT)
+    assert len(names) > 30
+    assert [name for name in names if not re.search(rf"\b{name}\b", code)] == []
+
+
+def test_the_transcript_is_the_beginning_of_the_one_that_is_tested():
+    tested = (ROOT / "tests/transcripts/figure_02_replication.txt").read_text(encoding="utf-8")
+    lines = [line for line in tested.splitlines(True) if line.strip() and line[0] != "#"]
+    assert "".join(lines).startswith(TRANSCRIPT)

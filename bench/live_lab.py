@@ -156,9 +156,7 @@ def reruns_growth(page: Page, cell: str) -> float:
 
 
 def frame_rate(name: str, frames: float, empty: float, least: int) -> Measurement:
-    return Measurement(
-        name, f"{frames:.1f} frames/s", f"{empty:.1f} without a lab", frames / empty, f"{least} frames/s", frames >= least
-    )
+    return Measurement(name, f"{frames:.1f} frames/s", f"{empty:.1f} without a lab", frames / empty, f"{least} frames/s", frames >= least)
 
 
 def quiet_measurements(page: Page, empty: float) -> list[Measurement]:

@@ -21,9 +21,9 @@ def test_a_step_is_told_and_its_subjects_are_marked_and_notable_events_can_be_vi
     end_ms = clock_ms(lab)
     button(lab, "narration-back").click()
     expect(told).to_contain_text(f"{first} leads term", timeout=LIMIT_MS)
-    viewing = lab.locator(".rl-past-note")
-    expect(viewing).to_contain_text(f"You are viewing {clock_ms(lab):,} ms", timeout=LIMIT_MS)
+    viewing = button(lab, "now")
+    expect(viewing).to_be_visible(timeout=LIMIT_MS)
     expect(lab.locator(".rl-lab")).to_have_class(re.compile("rl-past"))
-    button(lab, "to-now").click()
+    viewing.click()
     expect(viewing).to_be_hidden(timeout=LIMIT_MS)
     assert clock_ms(lab) >= end_ms

@@ -12,11 +12,11 @@ from itertools import groupby
 from math import inf
 from typing import final
 
-from raftcore.consensus.custom_rules.errors import rule_error
-from raftcore.consensus.custom_rules.state_writes import is_snapshot_data
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, ProposeConfChange, Ready, Saved, SnapshotReady, Stimulus
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.errors import rule_error
+from raftcore.custom_rules.state_writes import is_snapshot_data
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog

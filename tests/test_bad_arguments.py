@@ -11,9 +11,9 @@ from input_fuzz.junk import Unprintable
 from raftcore import Cluster, Rules, diff
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending
 from raftcore.checks.linearizability.history_files import read_edn, read_jepsen, read_kv
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.election import answer_request_vote
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import Bounds, explore
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.commands import Set

@@ -13,7 +13,7 @@ import pytest
 from input_fuzz.junk import Unprintable
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.checks.linearizability import KEY_VALUE, check
-from raftcore.cluster.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt
 from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.recipes import by_hand

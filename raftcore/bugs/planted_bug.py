@@ -9,8 +9,8 @@ from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS, FuzzConfig
 from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
 from raftcore.checks.liveness.convergence import check_answered, check_not_refused, why_not_converged
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, hunt
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import Config

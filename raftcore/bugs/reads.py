@@ -6,11 +6,11 @@ from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election, reads, replication
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply, ClientRequest, PreVote, RequestVote, TimeoutNow

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.vocabulary.basic_types import Index

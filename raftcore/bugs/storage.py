@@ -5,8 +5,8 @@ from typing import ClassVar
 
 from raftcore.bugs.planted_bug import ROUND_TRIP_MS, PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.node_io import Ready
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog, describe_damage

@@ -4,8 +4,8 @@ from typing import Any
 
 from raftcore.bugs.planted_bug import PlantedBug, elect, settle
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.node_io import Ready, Stimulus
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.events import TransferEnded, TransferStarted

@@ -5,8 +5,8 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import DEFAULTS, Cluster
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 

@@ -18,11 +18,11 @@ from raftcore.cluster.client_api import Client
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import GivenAction, Simulation
 from raftcore.cluster.world import Totals
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.interrupts import Uninterrupted
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.trace import Trace

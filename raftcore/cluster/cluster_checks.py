@@ -7,8 +7,8 @@ from raftcore.checks.monitor import Monitor
 from raftcore.checks.state_invariants.state_monitor import Disk, Server, StateMonitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.clock import VirtualClock
-from raftcore.cluster.rule_comparison import RuleComparison
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.comparison import RuleComparison
 from raftcore.interrupts import Uninterrupted
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ServerId

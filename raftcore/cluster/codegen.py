@@ -160,7 +160,7 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     if wanted:
         yield f"from raftcore import {', '.join(wanted)}"
     if rules_code(scenario.rules, rule_names).startswith("Rulebook("):
-        yield "from raftcore.cluster.rulebook import Rulebook"
+        yield "from raftcore.custom_rules.rulebook import Rulebook"
     yield from dict.fromkeys(map(rule_names.definition, custom))
 
 

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from raftcore.cluster.rule_determinism import Suspects, nondeterminism_message
+from raftcore.custom_rules.determinism import Suspects, nondeterminism_message
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.errors import RuleError

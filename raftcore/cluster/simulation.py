@@ -19,12 +19,12 @@ from msgspec.structs import replace
 from raftcore.cluster.apply_action import Handler, apply_action
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
-from raftcore.cluster.rule_supervisor import RuleSupervisor
-from raftcore.cluster.rule_thread import call_rules, reentrant_in_rules
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.cluster.sim_client import SubmittedCommand
-from raftcore.cluster.step_guard import StepGuard, is_refusal
 from raftcore.cluster.world import SimWorld
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.custom_rules.step_guard import StepGuard, is_refusal
+from raftcore.custom_rules.supervisor import RuleSupervisor
+from raftcore.custom_rules.thread import call_rules, reentrant_in_rules
 from raftcore.interrupts import Uninterrupted
 from raftcore.server import Server
 from raftcore.trace.trace import Trace

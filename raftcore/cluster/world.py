@@ -12,10 +12,10 @@ from msgspec import Struct
 
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.network import SimNetwork
-from raftcore.cluster.rule_comparison import RuleComparison
-from raftcore.cluster.rulebook import CORRECT, Rulebook
 from raftcore.cluster.sim_client import SimClient
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.comparison import RuleComparison
+from raftcore.custom_rules.rulebook import CORRECT, Rulebook
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.trace.trace import Trace

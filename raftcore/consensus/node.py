@@ -9,7 +9,6 @@
 from collections.abc import Callable, Iterable, Sequence
 from typing import assert_never
 
-from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.election import deny_pre_vote, deny_vote, mark_as_transferred
 from raftcore.consensus.membership_change import start_change
 from raftcore.consensus.node_io import (
@@ -27,6 +26,7 @@ from raftcore.consensus.reads import confirm_rounds, start_early_reads, start_ro
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.consensus.transfer import start_transfer, why_no_transfer
+from raftcore.custom_rules.guard import guarded
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config

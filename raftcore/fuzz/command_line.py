@@ -3,7 +3,7 @@
 import argparse
 import sys
 
-from raftcore.cluster.rulebook import CORRECT
+from raftcore.custom_rules.rulebook import CORRECT
 from raftcore.fuzz import swarm
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize

@@ -8,8 +8,8 @@ from msgspec import Struct
 
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rule_supervisor import RUNAWAY
-from raftcore.cluster.rule_timeout import NEVER_RETURNS
+from raftcore.custom_rules.supervisor import RUNAWAY
+from raftcore.custom_rules.timeout import NEVER_RETURNS
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import TimeOut
 from raftcore.vocabulary.basic_types import CANDIDATE, ServerId

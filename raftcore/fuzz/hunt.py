@@ -13,9 +13,9 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.codegen import INDENT, as_code
-from raftcore.cluster.rule_determinism import NONDETERMINISTIC, Suspects, nondeterminism_message, nondeterministic_rule
-from raftcore.cluster.rulebook import Rulebook
-from raftcore.consensus.custom_rules.errors import hide_wrapper_frames
+from raftcore.custom_rules.determinism import NONDETERMINISTIC, Suspects, nondeterminism_message, nondeterministic_rule
+from raftcore.custom_rules.errors import hide_wrapper_frames
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.progress_line import progress_callback, silent

@@ -6,7 +6,7 @@ Only an idle cluster is judged, since faults, clients and followers that catch u
 from collections.abc import Collection
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rule_supervisor import runaway_sentence
+from raftcore.custom_rules.supervisor import runaway_sentence
 from raftcore.vocabulary.errors import RuleError
 
 USUAL_MESSAGES = 5_000

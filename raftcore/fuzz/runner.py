@@ -16,8 +16,8 @@ from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
-from raftcore.cluster.rulebook import Rulebook
-from raftcore.consensus.custom_rules.errors import rule_frames
+from raftcore.custom_rules.errors import rule_frames
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.availability import check_while_connected
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
 from raftcore.fuzz.fault_mix import FaultMix

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.cluster.cluster import AnyRules
-from raftcore.cluster.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, replay
 from raftcore.vocabulary.actions import Action, SetConfig, SetLink

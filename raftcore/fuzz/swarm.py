@@ -8,7 +8,7 @@ from msgspec import Struct
 
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules
-from raftcore.consensus.custom_rules.errors import hide_wrapper_frames
+from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.progress_line import progress_callback, silent
 from raftcore.fuzz.run_statistics import RunStatistics

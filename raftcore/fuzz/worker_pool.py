@@ -25,7 +25,7 @@ from typing import Any, ClassVar, Generic, TypeVar, cast
 
 import cloudpickle
 
-from raftcore.cluster.rule_timeout import WATCHDOG
+from raftcore.custom_rules.timeout import WATCHDOG
 from raftcore.fuzz.user_modules import ModuleState, modules_needed, restore, state_of
 from raftcore.interrupts import Uninterrupted
 from raftcore.vocabulary.errors import ConfigError, RuleError

@@ -6,7 +6,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.cluster.difference_text import Effects
+from raftcore.custom_rules.difference_text import Effects
 from raftcore.fuzz import FaultMix
 from raftcore.vocabulary.config import FIGURE_2, Config
 

@@ -7,7 +7,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rulebook import CORRECT, Rulebook
+from raftcore.custom_rules.rulebook import CORRECT, Rulebook
 from raftcore.grading.exercise import Exercise
 from raftcore.grading.solution import Solution
 from raftcore.trace.view import ServerView

@@ -4,8 +4,8 @@ from contextlib import suppress
 from typing import Any
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rulebook import RAFT, Rulebook
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.fuzz.workload import RandomRun
 from raftcore.grading.exercise import Exercise, RecordedCall
 from raftcore.grading.recorded_calls import case_of, recorded_config

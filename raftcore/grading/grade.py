@@ -8,9 +8,9 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore.cluster.difference_text import Effects
-from raftcore.cluster.rule_comparison import REFERENCE_RULE, differences
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.comparison import REFERENCE_RULE, differences
+from raftcore.custom_rules.difference_text import Effects
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed

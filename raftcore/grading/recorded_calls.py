@@ -7,12 +7,12 @@ from typing import Any, TypeAlias
 
 from msgspec.structs import replace
 
-from raftcore.cluster.rule_comparison import RuleCall, differences
-from raftcore.cluster.rulebook import RAFT
-from raftcore.cluster.state_copy import copy_state
-from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.comparison import RuleCall, differences
+from raftcore.custom_rules.guard import guarded
+from raftcore.custom_rules.rulebook import RAFT
+from raftcore.custom_rules.state_copy import copy_state
 from raftcore.fuzz import FaultMix
 from raftcore.fuzz.workload import RandomRun
 from raftcore.grading.exercise import Criterion, Exercise, RecordedCall

@@ -4,8 +4,8 @@ from string import Formatter
 from typing import Any
 
 from raftcore.checks.format import join_with_and
-from raftcore.cluster.difference_text import Effects, difference_text
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.difference_text import Effects, difference_text
 from raftcore.grading.exercise import Criterion, RecordedCall
 
 

@@ -6,13 +6,13 @@ from collections.abc import Callable, Iterable, Iterator
 from types import ModuleType
 from typing import Any, TypeVar
 
-from raftcore.cluster.difference_text import Effects
-from raftcore.cluster.rule_comparison import RuleCall, differences
-from raftcore.cluster.rule_timeout import NEVER_RETURNS, with_timeout
-from raftcore.cluster.rulebook import Rulebook
-from raftcore.consensus.custom_rules.errors import rule_title
-from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.comparison import RuleCall, differences
+from raftcore.custom_rules.difference_text import Effects
+from raftcore.custom_rules.errors import rule_title
+from raftcore.custom_rules.guard import guarded
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.custom_rules.timeout import NEVER_RETURNS, with_timeout
 from raftcore.grading.exercise import Exercise, RecordedCall
 from raftcore.stopwatch import processor_seconds
 from raftcore.vocabulary.errors import RuleError

@@ -11,8 +11,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.checks.violation import RuleFailure, Violation
-from raftcore.cluster.rule_determinism import NONDETERMINISTIC, nondeterminism_message
-from raftcore.consensus.custom_rules.errors import hide_wrapper_frames
+from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterminism_message
+from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.model import Model, Successor
 from raftcore.modelcheck.model_invariants import SOMETIMES

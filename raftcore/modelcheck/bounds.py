@@ -5,8 +5,8 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import force_setattr
 
-from raftcore.cluster.rulebook import RAFT, Rulebook
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError

@@ -13,11 +13,11 @@ from msgspec.structs import replace
 from raftcore.checks.state_invariants.base import StateViolation
 from raftcore.checks.state_invariants.single_server import check_server
 from raftcore.checks.state_invariants.two_state import ServerSummary, summarize_server
-from raftcore.cluster.rule_determinism import nondeterminism_message, nondeterministic_rule
-from raftcore.cluster.rule_supervisor import blame, needs_blame
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.determinism import nondeterminism_message, nondeterministic_rule
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.custom_rules.supervisor import blame, needs_blame
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.canonical import Interner, canonicalize, canonicalize_files, recovered
 from raftcore.modelcheck.server_harness import DiskFiles, Output, ServerHarness

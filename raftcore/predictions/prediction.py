@@ -1,7 +1,7 @@
 """A question that was asked about one moment of a run."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rule_timeout import limited
+from raftcore.custom_rules.timeout import limited
 from raftcore.predictions.answers import Answer, GivenAnswer
 from raftcore.predictions.question import find_question
 from raftcore.predictions.situations import UnsuitableRun

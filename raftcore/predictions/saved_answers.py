@@ -8,7 +8,7 @@ from msgspec import Struct
 
 from raftcore.atomic_files import save_atomically
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rule_timeout import MOST_BYTES, limited
+from raftcore.custom_rules.timeout import MOST_BYTES, limited
 from raftcore.predictions.answers import GivenAnswer
 from raftcore.predictions.prediction import Prediction
 from raftcore.predictions.question import QUESTIONS

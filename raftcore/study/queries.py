@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.cluster.cluster import AnyRules, Cluster
-from raftcore.cluster.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.hunt import Counterexample, minimize
 from raftcore.fuzz.runner import REPLAY_SLICE_MS, checks_needed_for, replay
 from raftcore.study.measures import require_cluster

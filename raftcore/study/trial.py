@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, TypeAlias
 from msgspec import Struct
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rule_timeout import limited
+from raftcore.custom_rules.timeout import limited
 from raftcore.fuzz.worker_pool import unpack
 from raftcore.stopwatch import Stopwatch
 from raftcore.study.parameters import Point, Value, arguments, check_value

@@ -12,7 +12,7 @@ from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
 from raftcore.checks.linearizability.history_files import read_edn
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules
-from raftcore.cluster.rulebook import CORRECT
+from raftcore.custom_rules.rulebook import CORRECT
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.runner import replay
 from raftcore.recording import Recording

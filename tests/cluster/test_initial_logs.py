@@ -11,7 +11,7 @@ from helpers.raft_network import terms_of
 from raftcore import Cluster, Role, Rules, Scenario
 from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, read_edn
 from raftcore.checks.linearizability.client_history import history
-from raftcore.cluster.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix
 from raftcore.fuzz.initial_logs import random_logs
 from raftcore.fuzz.runner import replay, run_seed

@@ -10,9 +10,9 @@ import pytest
 from helpers.interrupt_at_line import at_line
 
 from raftcore import Cluster, Config, Rules, Scenario, diff
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.recording import Recording
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.custom_rule import CustomRule

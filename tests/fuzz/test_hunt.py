@@ -11,9 +11,9 @@ from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, FaultMix, hunt, runner, silent
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import replay

@@ -8,9 +8,9 @@ from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import silent
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize

@@ -13,7 +13,7 @@ from raftcore import Config, Rules
 from raftcore.__main__ import main
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.liveness.convergence import why_not_converged
-from raftcore.cluster.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix, liveness_after_heal, runner, silent, swarm
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
@@ -128,7 +128,7 @@ def test_command_line_repeats_one_run(capsys: pytest.CaptureFixture[str]) -> Non
 
 
 def test_command_line_repeats_and_shrinks_a_failure(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    for name in ("raftcore.fuzz.command_line", "raftcore.cluster.rulebook"):
+    for name in ("raftcore.fuzz.command_line", "raftcore.custom_rules.rulebook"):
         monkeypatch.setattr(f"{name}.CORRECT", Rulebook.of(PLANTED_BUGS["2"].rules))
     assert main(["swarm", "--seeds", "2", "--cores", "1"]) == 1
     out = capsys.readouterr().out

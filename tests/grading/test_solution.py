@@ -8,9 +8,9 @@ from itertools import count, repeat
 import pytest
 
 from raftcore import Rules
-from raftcore.cluster.rule_comparison import RuleCall
-from raftcore.consensus.custom_rules import guard
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules import guard
+from raftcore.custom_rules.comparison import RuleCall
 from raftcore.grading.exercise import RecordedCall
 from raftcore.grading.exercises import EXERCISES
 from raftcore.grading.recorded_calls import recorded_calls

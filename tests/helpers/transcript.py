@@ -8,9 +8,9 @@ from helpers.transcript_format import Letter, describe_event, describe_messages,
 from msgspec.structs import replace
 
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus.node_io import DeadlineReached, ProposeConfChange, ProposeTransfer
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config

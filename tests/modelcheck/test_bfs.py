@@ -9,9 +9,9 @@ from raftcore import Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks import state_invariants as checks_state_invariants
 from raftcore.checks.monitor import check_trace
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election, replication
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import UNTIMED, Bounds, ModelPath, explore, server_state_checks
 from raftcore.modelcheck import bfs as module
 from raftcore.modelcheck.canonical import canonicalize

@@ -4,10 +4,10 @@ import pytest
 
 from raftcore import Rules
 from raftcore.bugs.storage import VotesBeforeSync
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
 from raftcore.consensus.node_io import DeadlineReached, Stimulus
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import Bounds
 from raftcore.modelcheck.canonical import canonicalize
 from raftcore.modelcheck.server_harness import HarnessDisk, ServerHarness

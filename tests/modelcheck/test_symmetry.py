@@ -4,10 +4,10 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import Rules
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election, replication
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import Bounds, explore
 from raftcore.modelcheck.canonical import Interner
 from raftcore.modelcheck.symmetry import SymmetricTransitions, SymmetryBroken

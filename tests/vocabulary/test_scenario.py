@@ -17,9 +17,9 @@ from msgspec.structs import replace
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.atomic_files import save_atomically
 from raftcore.cluster.codegen import as_code
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.recording import Recording
 from raftcore.recording.sources import InMemorySource
 from raftcore.server import Server

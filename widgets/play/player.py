@@ -22,7 +22,7 @@ from collections.abc import Callable, Sequence
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.cluster.rule_timeout import WATCHDOG
+from raftcore.custom_rules.timeout import WATCHDOG
 from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError

@@ -8,7 +8,7 @@ from contextlib import suppress
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.cluster.rule_timeout import WATCHDOG
+from raftcore.custom_rules.timeout import WATCHDOG
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView

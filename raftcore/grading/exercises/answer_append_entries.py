@@ -1,6 +1,6 @@
 """Exercise 04: a follower stores the leader's entries (§5.3)."""
 
-from raftcore.cluster.difference_text import TIMER
+from raftcore.custom_rules.difference_text import TIMER
 from raftcore.grading.exercise import Criterion, Exercise, RecordedCall, always
 
 

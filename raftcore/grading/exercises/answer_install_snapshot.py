@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from raftcore.cluster.difference_text import TIMER
+from raftcore.custom_rules.difference_text import TIMER
 from raftcore.grading.exercise import PLAIN, PLAIN_FAULTS, Criterion, Exercise, RecordedCall, always
 
 

@@ -1,6 +1,6 @@
 """Exercise 01: a server answers a candidate (§5.2, §5.4.1)."""
 
-from raftcore.cluster.difference_text import TIMER
+from raftcore.custom_rules.difference_text import TIMER
 from raftcore.grading.exercise import Criterion, Exercise, RecordedCall, always
 
 

@@ -1,6 +1,6 @@
 """Exercise 05: a leader learns what a follower has stored (§5.3)."""
 
-from raftcore.cluster.difference_text import LOWERED
+from raftcore.custom_rules.difference_text import LOWERED
 from raftcore.grading.exercise import Criterion, Exercise, RecordedCall
 
 

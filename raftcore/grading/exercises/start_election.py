@@ -1,6 +1,6 @@
 """Exercise 02: a follower becomes a candidate (§5.2)."""
 
-from raftcore.cluster.difference_text import TIMER
+from raftcore.custom_rules.difference_text import TIMER
 from raftcore.grading.exercise import Criterion, Exercise, RecordedCall, always
 
 

@@ -5,7 +5,7 @@ from random import Random
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.predictions.answers import Answer, Choice, yes_or_no
 from raftcore.predictions.bank.partitions import two_sides
 from raftcore.predictions.question import question

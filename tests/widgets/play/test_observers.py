@@ -47,8 +47,8 @@ def test_after_a_lab_has_closed_no_frame_follows_although_a_fork_is_being_made(c
 
 
 def test_a_lab_closes_although_a_rule_does_not_return(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr("raftcore.cluster.rule_timeout.WAITING", 1.0)
-    monkeypatch.setattr("raftcore.cluster.rule_timeout.STUCK_S", 0.1)
+    monkeypatch.setattr("raftcore.custom_rules.timeout.WAITING", 1.0)
+    monkeypatch.setattr("raftcore.custom_rules.timeout.STUCK_S", 0.1)
     called, returns = threading.Event(), threading.Event()
 
     def endless(me, request):

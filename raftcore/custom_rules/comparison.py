@@ -1,0 +1,226 @@
+"""Compares custom rules with reference rules while a cluster runs, call by call, up to the first difference.
+
+The reference is executed first, on a copy of the state (state_copy.py), so the run is the same as without it. Compared is what the rule
+returns, the state of Figure 2, the log, and the messages and events that it adds. Two correct rules may differ in the reason for a refusal,
+in the hints where to try next (end of §5.3), in how far they lower `next_index`, and in the order of messages to different servers: that
+is no difference.
+
+A comparison takes about as long as two calls of a custom rule (0.07 ms), however long the log is.
+"""
+
+from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Set as AbstractSet
+from functools import wraps
+from typing import Any, NamedTuple
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore.checks.violation import Violation
+from raftcore.cluster.clock import VirtualClock
+from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.difference_text import LOWERED, difference_text, value_text
+from raftcore.custom_rules.errors import rule_title, rule_wrapper, safe_repr
+from raftcore.custom_rules.state_copy import copy_state
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, SNAPSHOT, Index, ServerId
+from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply
+from raftcore.vocabulary.reasons import STALE_TERM
+
+REFERENCE_RULE = "Raft's Own Rule"
+"""The property that a custom rule breaks when it does not do what its reference does."""
+
+
+class RuleComparison:
+    """Compares the custom rules of one run with a table of reference rules.
+
+    on_difference: called once, with the first difference. difference: that one; None if there is none so far.
+    """
+
+    def __init__(self, reference: Rules, trace: Trace | None, on_difference: Callable[[Violation], object]) -> None:
+        self._reference, self._trace, self._on_difference = reference, trace, on_difference
+        self.difference: Violation | None = None
+
+    def watch(self, rules: Rules, server: ServerId, clock: VirtualClock) -> Rules:
+        """The same table for this server, in which calls of custom rules are compared until there is a difference."""
+        return replace(rules, **{name: self._compared(name, getattr(rules, name), server, clock) for name in rules.custom})
+
+    def _compared(self, name: str, rule: Callable[..., Any], server: ServerId, clock: VirtualClock) -> Callable[..., Any]:
+        reference, title = getattr(self._reference, name), rule_title(name, rule)
+
+        @rule_wrapper
+        @wraps(rule)
+        def compare(*arguments: Any) -> Any:
+            if self.difference is not None:
+                return rule(*arguments)
+            call = RuleCall(arguments)
+            expected = call.try_on_copy(reference)
+            try:
+                answer = rule(*arguments)
+            except RuleError as error:
+                if "raised" not in expected:
+                    self._report(server, clock.now_ms, f"{error}; its reference has no error")
+                raise
+            actual = call.effects(answer)
+            difference = next(differences(expected, actual), "")
+            if difference:
+                if difference in actual:
+                    what = difference_text(arguments[-1], expected, actual, difference)
+                else:
+                    what = f"has no error, and its reference has: {safe_repr(expected[difference], show=str)}"
+                self._report(server, clock.now_ms, f"{title} {what}{call.request}")
+            return answer
+
+        return compare
+
+    def _report(self, server: ServerId, now_ms: float, what: str) -> None:
+        evidence = (len(self._trace) - 1,) if self._trace else ()
+        self.difference = Violation(REFERENCE_RULE, now_ms, f"on {server}, {what}", (server,), evidence)
+        self._on_difference(self.difference)
+
+
+def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
+    """What came of the reference, by the words that say it, and did not come of the other rule."""
+    return (what for what in expected if what not in actual or not is_same(expected[what], actual[what]))
+
+
+class RuleCall:
+    """One call of a rule: what its arguments were before it, and what came of it."""
+
+    def __init__(self, arguments: tuple[Any, ...]) -> None:
+        self._arguments = arguments
+        self._me = me = arguments[0] if isinstance(arguments[0], NodeState) else None
+        if me:
+            self._start = _Start.of(me, arguments[-1])
+
+    @property
+    def request(self) -> str:
+        """What the rule was given beside the state, as text that is the same in every process."""
+        if len(self._arguments) == 1:
+            return ""
+        request = self._arguments[-1]
+        return f"; it was given {value_text(sorted(request) if isinstance(request, AbstractSet) else request)}"
+
+    def try_on_copy(self, rule: Callable[..., Any]) -> dict[str, Any]:
+        """What would come of this rule. The state stays as it is."""
+        me = copy_state(self._me) if self._me else None
+        arguments = (me, *self._arguments[1:]) if me else self._arguments
+        try:
+            answer = rule(*arguments)
+        except Exception as error:  # noqa: BLE001  a custom rule may have left what the reference can't work with
+            return {"raised": error}
+        start = self._start._replace(sent=0, emitted=0, written_from=0) if me else None
+        return dict(_effects(answer, me, start))
+
+    def effects(self, answer: Any) -> dict[str, Any]:
+        """What has come of the rule that was called, by the words that say it."""
+        return dict(_effects(answer, self._me, self._start if self._me else None))
+
+
+class _Start(NamedTuple):
+    """The state before a call.
+
+    new_index: the first index that the rule may write; entries: how many of them are compared. refused: see _refused_next_index.
+    """
+
+    sent: int
+    emitted: int
+    deadline_ms: float
+    written_from: Index
+    new_index: Index
+    entries: int
+    refused: tuple[ServerId, Index] | None
+
+    @classmethod
+    def of(cls, me: NodeState, request: Any) -> "_Start":
+        has_entries = isinstance(request, AppendEntries)
+        new_index, count = (request.prev_log_index + 1, len(request.entries)) if has_entries else (me.log.last_index + 1, 1)
+        refused = _refused_next_index(me, request) if isinstance(request, AppendEntriesReply) else None
+        return cls(len(me.outbox), len(me.events), me.deadline_ms, me.log.changed_from, new_index, count, refused)
+
+
+def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[ServerId, Index] | None:
+    """A follower that does not have the entry before its nextIndex, and this nextIndex. Raft always lowers it then (§5.3)."""
+    progress = me.progress.get(reply.follower_id)
+    is_current = reply.term == me.current_term and reply.reason is not STALE_TERM
+    if progress is None or progress.state is SNAPSHOT or reply.success or not is_current:
+        return None
+    is_latest = progress.match_index < reply.prev_log_index == progress.next_index - 1
+    return (reply.follower_id, progress.next_index) if is_latest else None
+
+
+def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterator[tuple[str, Any]]:
+    yield ("objected:", bool(answer)) if isinstance(answer, str) else ("returned", answer)
+    if me is None or start is None:
+        return
+    for name, value in _state(me):
+        yield f"left me.{name} =", value
+    if me.role is not LEADER:
+        yield "reset the election timer:", me.deadline_ms != start.deadline_ms
+    log = me.log
+    rewritten = log.changed_from and log.changed_from < start.new_index and log.changed_from != start.written_from
+    yield "wrote the log from index", log.changed_from if rewritten else start.new_index
+    yield f"left me.log.after({start.new_index - 1}, {start.entries}) =", log.after(max(start.new_index - 1, log.base_index), start.entries)
+    if start.refused:
+        follower, next_index = start.refused
+        yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
+    yield "sent", sorted(me.outbox[start.sent :], key=lambda envelope: envelope[0])
+    yield "emitted", sorted({type(event).__name__ for event in me.events[start.emitted :] if not isinstance(event, _STATE_EVENTS)})
+
+
+def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
+    """The state of Figure 2 that matters in this role, and that of the thesis where the configuration asks for it."""
+    log, config, leader_state = me.log, me.config, me.leader_state
+    for name in ("role", "current_term", "voted_for", "commit_index", "snapshot"):
+        yield name, getattr(me, name)
+    yield "log.base_index", log.base_index
+    yield "log.last_index", log.last_index
+    yield "log.last_term", log.last_term
+    yield "log.configuration", log.configuration
+    if me.role is CANDIDATE:
+        yield "votes", sorted(me.votes)
+    if me.role is FOLLOWER:
+        yield "leader_id", me.leader_id
+    if config.pre_vote:
+        yield "pre_votes", sorted(me.pre_votes)
+    if config.leader_guard or config.pre_vote:
+        yield "leader_heard_ms", me.leader_heard_ms
+    yield "reads", list(me.reads)
+    if leader_state:
+        yield "match_index", {peer: progress.match_index for peer, progress in me.progress.items()}
+        yield "followers with next_index > match_index", [peer for peer, it in me.progress.items() if it.next_index > it.match_index]
+        for name in ("reads", "early_reads", "lease_until_ms", "transfer", "transferred", "change"):
+            yield f"leader_state.{name}", getattr(leader_state, name)
+        if config.check_quorum or config.reads is not ReadMode.LOG:  # both count who has answered which round
+            yield "leader_state.answered", leader_state.answered
+
+
+_STATE_EVENTS = (
+    ev.Committed, ev.LeaderRecognized, ev.ProgressChanged, ev.QuorumHeard, ev.RoleChanged, ev.VoteCounted, ev.VoteGranted,
+)  # fmt: skip
+"""Events that follow from the state, which is compared itself."""
+
+_REPLIES = (AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply)
+_HINTS = ("reason", "conflict_term", "conflict_index")
+_VERDICT = ("term", "success", "vote_granted", "installed")
+
+
+def is_same(expected: Any, actual: Any) -> bool:
+    """Whether the values are equal, or replies that differ only as those of two correct rules may.
+
+    >>> is_same(RequestVoteReply(2, "S1", False, STALE_TERM), RequestVoteReply(2, "S1", False)), is_same("S1", "S2")
+    (True, False)
+    """
+    if type(expected) is not type(actual) or not isinstance(expected, _REPLIES):
+        return bool(expected == actual)
+    return all(getattr(expected, name) == getattr(actual, name) for name in _compared_fields(expected))
+
+
+def _compared_fields(reply: Struct) -> list[str]:
+    is_stale = getattr(reply, "reason", None) is STALE_TERM
+    ignored = (*_HINTS, "offset") if getattr(reply, "installed", False) else _HINTS  # the leader sends no more chunks
+    return [name for name in reply.__struct_fields__ if (name in _VERDICT if is_stale else name not in ignored)]

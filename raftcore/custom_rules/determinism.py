@@ -1,0 +1,76 @@
+"""Finds custom rules that are not deterministic: a run with such a rule can't be repeated.
+
+Two repetitions of one run first differ at a call of such a rule.
+"""
+
+from collections.abc import Callable, Mapping
+from functools import wraps
+from itertools import zip_longest
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.errors import rule_title
+from raftcore.custom_rules.inferred_events import reported_state
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.vocabulary.source_lines import definition_place
+
+NONDETERMINISTIC = "Nondeterministic rule"
+"""The name of this problem in hunts and in the model checker."""
+
+REPETITIONS = 10
+"""Some rules differ only in a few of many calls."""
+
+RuleCall = tuple[str, int]
+"""The rule, and a hash of its result."""
+
+Suspects = Mapping[str, Callable[..., Any]]
+"""Custom rules by title, of which one is not deterministic."""
+
+
+def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> Suspects:
+    """The first rule with another result when the same run is repeated; empty if there is none."""
+    first = _recorded_calls(rules, repeat)
+    for _ in range(REPETITIONS):
+        for one, other in zip_longest(first, _recorded_calls(rules, repeat)):
+            if one != other:
+                title = (one or other)[0]
+                return {title: rules.custom_code()[title]}
+    return {}
+
+
+def nondeterminism_message(suspects: Suspects) -> str:
+    """The sentence about such a rule, with the place of its definition."""
+    sentence = f"{' or '.join(suspects)} is not deterministic, so this run can't be repeated; a rule may depend only on its arguments"
+    places = " and ".join(filter(None, map(definition_place, suspects.values())))
+    return f"{sentence} (defined in {places})" if places else sentence
+
+
+def _recorded_calls(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> list[RuleCall]:
+    answers: list[RuleCall] = []
+    by_server = {server: _recording_rules(table, answers) for server, table in rules.by_server.items()}
+    repeat(replace(rules, by_server=by_server, everywhere=_recording_rules(rules.everywhere, answers)))
+    return answers
+
+
+def _recording_rules(rules: Rules, answers: list[RuleCall]) -> Rules:
+    return replace(rules, **{name: _recording_rule(name, getattr(rules, name), answers) for name in rules.custom})
+
+
+def _recording_rule(name: str, rule: Callable[..., Any], answers: list[RuleCall]) -> Callable[..., Any]:
+    title = rule_title(name, rule)
+
+    @wraps(rule)
+    def call_rule(*arguments: Any) -> Any:
+        answer = rule(*arguments)
+        me = arguments[0]
+        answers.append((title, hash(repr((answer, _effects(me) if isinstance(me, NodeState) else ())))))
+        return answer
+
+    return call_rule
+
+
+def _effects(me: NodeState) -> tuple[object, ...]:
+    return reported_state(me), me.commit_index, me.log.last_index, me.log.last_term, me.deadline_ms, me.outbox

@@ -1,0 +1,70 @@
+"""Single calls of guarded rules, on states made by hand."""
+
+import pytest
+from helpers.node_states import THREE, candidate, leader
+
+from raftcore.consensus.log import Log
+from raftcore.consensus.progress import Progress
+from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.guard import guarded
+from raftcore.custom_rules.type_checks import type_error_of
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, RequestVoteReply
+
+INVALID = Entry(2, client_id="nobody")
+"""Shows whether an entry is checked."""
+
+
+def decrement(me: NodeState, reply: AppendEntriesReply) -> None:
+    me.progress[reply.follower_id].next_index -= 1
+
+
+def send_invalid(me: NodeState, target: str) -> None:
+    me.send(target, AppendEntries(2, "S1", 2, 1, (INVALID,), 2))
+
+
+@pytest.mark.parametrize(
+    "next_index, match_index, after",
+    [(1, 0, 1), (2, 0, 1), (4, 3, 4), (4, 2, 3)],
+    ids=["at the first index", "at the second index", "right after matchIndex", "further after matchIndex"],
+)
+def test_a_refusal_lowers_next_index_only_to_what_the_follower_may_lack(next_index: int, match_index: int, after: int) -> None:
+    me = leader()
+    me.progress["S3"] = Progress(next_index, match_index)
+    guarded(Rules(handle_append_entries_reply=decrement)).handle_append_entries_reply(me, AppendEntriesReply(2, "S3", False))
+    assert me.progress["S3"].next_index == after
+
+
+def test_a_refusal_at_the_first_index_does_not_reach_the_rule() -> None:
+    me, replies = leader(), []
+    me.progress["S3"] = Progress(1)
+    rules = guarded(Rules(handle_append_entries_reply=lambda _me, reply: replies.append(reply)))
+    rules.handle_append_entries_reply(me, AppendEntriesReply(2, "S3", False))
+    assert replies == []
+
+
+def test_sent_entries_are_checked() -> None:
+    with pytest.raises(RuleError, match="its client_id is 'nobody'"):
+        guarded(Rules(start_append_entries=send_invalid)).start_append_entries(leader(), "S3")
+
+
+def test_entries_that_were_in_the_log_before_are_not_checked_again() -> None:
+    me = leader()
+    me.log = Log([INVALID, INVALID], 2, 1, THREE)
+    guarded(Rules(start_append_entries=send_invalid)).start_append_entries(me, "S3")
+    assert [message.entries for _, message in me.outbox] == [(INVALID,)]
+
+
+def test_an_invalid_vote_is_reported_although_a_change_of_role_has_removed_it() -> None:
+    def count(me: NodeState, reply: RequestVoteReply) -> None:
+        me.votes.update((reply.voter_id, 3))
+        me.become_leader()
+
+    with pytest.raises(RuleError, match=r"produced VoteCounted.* is 3, and must be a str"):
+        guarded(Rules(handle_request_vote_reply=count)).handle_request_vote_reply(candidate(), RequestVoteReply(2, "S2", True))
+
+
+def test_only_a_sequence_number_may_be_negative() -> None:
+    assert type_error_of(Entry(1, sequence_num=-1)) == ""
+    assert type_error_of(Entry(1, session_id=-1)) == "its session_id is -1, and must not be negative"

@@ -23,7 +23,14 @@ from mutation import mutant_activation, mutant_generation, mutant_tests, type_ch
 
 ROOT = Path(__file__).parents[1]
 WORK = ROOT / "build" / "mutation"  # mutmut writes next to its sources
-PACKAGES = ("raftcore/consensus", "raftcore/storage", "raftcore/statemachine", "raftcore/checks", "raftcore/vocabulary")
+PACKAGES = (
+    "raftcore/consensus",
+    "raftcore/custom_rules",
+    "raftcore/storage",
+    "raftcore/statemachine",
+    "raftcore/checks",
+    "raftcore/vocabulary",
+)
 MOST_MEMORY_BYTES = 6 << 30
 REJECTED = 37  # mutmut's exit code
 ALIVE = ("survived", "no tests")

@@ -15,8 +15,6 @@ from typing import final
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, ProposeConfChange, Ready, Saved, SnapshotReady, Stimulus
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.errors import rule_error
-from raftcore.custom_rules.state_writes import is_snapshot_data
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
@@ -24,11 +22,12 @@ from raftcore.vocabulary.basic_types import LEADER, Address, Index, ServerId
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import Get, ReadMode, Result
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import DiskFullError
+from raftcore.vocabulary.errors import DiskFullError, RuleError
 from raftcore.vocabulary.events import Applied, Event, MembershipChangeEnded, ReadServed, SessionExpired, Synced, TimerSet
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Envelope
-from raftcore.vocabulary.persistent_state import Checkpoint, Snapshot
+from raftcore.vocabulary.persistent_state import Checkpoint, Snapshot, is_snapshot_data
+from raftcore.vocabulary.source_lines import definition_place
 
 _SAVED, _DEADLINE_REACHED = Saved(), DeadlineReached()
 
@@ -71,7 +70,7 @@ class Server:
         recovered = self._wal.recover()
         self.node = RaftNode(server_id, bootstrap, config, draw, rules, recovered.hard_state, recovered.snapshot, recovered.entries)
         self._machine = self.machine_type(config.session_timeout_ms)
-        self.use_rules(self.node.rules)
+        self.use_rules(rules)
         self.applied_index: Index = 0
         if recovered.snapshot:
             self._install(recovered.snapshot)
@@ -307,7 +306,9 @@ class Server:
         data = machine.snapshot_data()
         if self._emit and type(machine) is not StateMachine and not is_snapshot_data(data):
             sentence = f"the state machine {type(machine).__name__} made a snapshot that views and checks can't read"
-            raise rule_error(f"{sentence}; return a SnapshotData as MessagePack, as super().snapshot_data() does", machine.snapshot_data)
+            advice = "return a SnapshotData as MessagePack, as super().snapshot_data() does"
+            place = definition_place(machine.snapshot_data)
+            raise RuleError(f"{sentence}; {advice} (defined in {place})")
         return data
 
     def _disk_synced(self, kept: bool) -> None:

@@ -238,7 +238,8 @@ class Simulation:
             action_ms = self.scheduled[0][0] if self.scheduled else math.inf
             if not self._run_clock(clock, min(until_ms, action_ms), limit):
                 causes = len(self.actions) + len(self.world.servers) ** 2
-                self._supervisor.check_runaway(clock, limit, causes, self.world.config.heartbeat_ms)
+                pending, heartbeat_ms = len(clock.queue), self.world.config.heartbeat_ms
+                self._supervisor.check_runaway(clock.now_ms, pending, limit, causes, heartbeat_ms)
                 return False
             clock.now_ms = max(clock.now_ms, min(until_ms, action_ms))
             if action_ms > until_ms:

@@ -26,7 +26,6 @@ from raftcore.consensus.reads import confirm_rounds, start_early_reads, start_ro
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.consensus.transfer import start_transfer, why_no_transfer
-from raftcore.custom_rules.guard import guarded
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
@@ -77,7 +76,7 @@ class RaftNode:
         snapshot: Snapshot | None = None,
         entries: Iterable[Entry] = (),
     ) -> None:
-        self.rules = guarded(rules)
+        self.rules = rules
         self.state = NodeState(server_id, bootstrap, config, draw, saved, snapshot, entries)
         self._saved_term = saved.current_term
         self._saved_vote = saved.voted_for

@@ -46,7 +46,7 @@ class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     (`me.vote_for(…)`). Only leadership must start with `me.become_leader()` and end with `me.step_down()` or `me.become_follower(term)`.
 
     Raises ConfigError for a value that is not callable or does not accept the rule's arguments. What a custom rule returns, sends and
-    writes is validated each time it runs (custom_rules/guard.py).
+    writes is validated each time it runs (raftcore/custom_rules).
     """
 
     start_election: Callable[[NodeState], None] = election.start_election

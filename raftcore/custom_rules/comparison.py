@@ -17,7 +17,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.checks.violation import Violation
-from raftcore.cluster.clock import VirtualClock
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.difference_text import LOWERED, difference_text, value_text
@@ -26,6 +25,7 @@ from raftcore.custom_rules.state_copy import copy_state
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, SNAPSHOT, Index, ServerId
+from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply
@@ -45,11 +45,11 @@ class RuleComparison:
         self._reference, self._trace, self._on_difference = reference, trace, on_difference
         self.difference: Violation | None = None
 
-    def watch(self, rules: Rules, server: ServerId, clock: VirtualClock) -> Rules:
+    def watch(self, rules: Rules, server: ServerId, clock: Clock) -> Rules:
         """The same table for this server, in which calls of custom rules are compared until there is a difference."""
         return replace(rules, **{name: self._compared(name, getattr(rules, name), server, clock) for name in rules.custom})
 
-    def _compared(self, name: str, rule: Callable[..., Any], server: ServerId, clock: VirtualClock) -> Callable[..., Any]:
+    def _compared(self, name: str, rule: Callable[..., Any], server: ServerId, clock: Clock) -> Callable[..., Any]:
         reference, title = getattr(self._reference, name), rule_title(name, rule)
 
         @rule_wrapper

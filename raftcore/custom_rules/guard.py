@@ -22,9 +22,6 @@ from raftcore.vocabulary.basic_types import LEADER, Address, Index
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.messages import AppendEntries, InstallSnapshot, Message
 
-GUARDED = "is_guarded_rule"
-"""The attribute that marks a rule as wrapped."""
-
 
 def guarded(rules: Rules) -> Rules:
     """The same table with each custom rule wrapped, so that it raises RuleError for invalid results."""
@@ -33,12 +30,9 @@ def guarded(rules: Rules) -> Rules:
 
 
 def _guarded(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
-    if getattr(rule, GUARDED, False):
-        return rule
     given, _ = rule_types(name)
-    checked_rule = _guard_state_rule(name, rule) if given[0] is NodeState else _guard_pure_rule(name, rule)
-    setattr(checked_rule, GUARDED, True)
-    return checked_rule
+    guard = _guard_state_rule if given[0] is NodeState else _guard_pure_rule
+    return guard(name, rule)
 
 
 def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:

@@ -7,8 +7,8 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from typing import Any
 
-from raftcore.cluster.codegen import RuleNames, is_definition_of, is_written_as_rule, resolve_rule, rules_code
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rule_code import RuleNames, is_definition_of, is_written_as_rule, resolve_rule, rules_code
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import COLON, SERVER_CLASS, CustomRule, is_dotted_name

@@ -4,8 +4,6 @@ from collections.abc import Mapping
 from operator import attrgetter
 from typing import Any
 
-import msgspec
-
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState, SnapshotTransfer
@@ -13,7 +11,7 @@ from raftcore.custom_rules.errors import safe_repr
 from raftcore.custom_rules.type_checks import type_check
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import ClientRequest, Entry
-from raftcore.vocabulary.persistent_state import Snapshot, SnapshotData
+from raftcore.vocabulary.persistent_state import Snapshot, is_snapshot_data
 
 READ_ONLY_FIELDS = (
     "clock_rate", "config", "draw", "heartbeat_ms", "id", "lease_ms", "max_timeout_ms", "now_ms", "min_timeout_ms", "timeout_range_ms",
@@ -103,18 +101,6 @@ def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
     if not is_snapshot_data(snapshot.data):
         return f"wrote me.{name}, a snapshot whose data is not from the state machine; use the data that the server or a leader sent"
     return ""
-
-
-def is_snapshot_data(data: bytes) -> bool:
-    """Whether what custom code gives as the data of a snapshot is a SnapshotData as MessagePack."""
-    try:
-        _SNAPSHOTS.decode(data)
-    except (msgspec.MsgspecError, UnicodeError, RecursionError, TypeError):
-        return False
-    return True
-
-
-_SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
 
 
 def _flaw_of_follower(progress: Any) -> str:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from math import ceil
 from types import TracebackType
 
-from raftcore.cluster.clock import VirtualClock
+from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.errors import (
     CorruptLogError,
     CorruptSnapshotError,
@@ -30,7 +30,7 @@ class StepGuard:
     explain: returns the exception to raise for one that interrupts a step.
     """
 
-    def __init__(self, clock: VirtualClock, explain: Callable[[BaseException], BaseException]) -> None:
+    def __init__(self, clock: Clock, explain: Callable[[BaseException], BaseException]) -> None:
         self._clock = clock
         self._explain = explain
         self._is_running = False

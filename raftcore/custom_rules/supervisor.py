@@ -3,7 +3,6 @@
 from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
-from raftcore.cluster.clock import VirtualClock
 from raftcore.custom_rules.errors import hide_wrapper_frames, raised_error, safe_repr, shortened_traceback
 from raftcore.custom_rules.step_guard import is_refusal
 from raftcore.custom_rules.timeout import RuleTimeout
@@ -85,22 +84,23 @@ class RuleSupervisor:
             hide_wrapper_frames(error)
         return blame(self._rules, error) if self._rules and needs_blame(error) else error
 
-    def check_runaway(self, clock: VirtualClock, limit: int, causes: int, heartbeat_ms: float) -> None:
+    def check_runaway(self, now_ms: float, pending: int, limit: int, causes: int, heartbeat_ms: float) -> None:
         """Check after up to `limit` calls of the clock that time still passes. Raises RuleError.
 
-        causes: the run's actions and links. Slow links may hold any number of heartbeats and retries of correct rules, but these arrive at
-        the pace of the timers. In a storm, more arrive within one heartbeat interval than the causes allow.
+        pending: messages in flight and timers. causes: the run's actions and links. Slow links may
+        hold any number of heartbeats and retries of correct rules, but these arrive at the pace of
+        the timers. In a storm, more arrive within one heartbeat interval than the causes allow.
         """
         if not self._rules:
             return
-        in_instant = self._in_instant.add((clock.now_ms, causes), limit)  # without delays, any number of commands fit into one instant
-        in_interval = self._in_interval.add(clock.now_ms // heartbeat_ms, limit)
+        in_instant = self._in_instant.add((now_ms, causes), limit)  # without delays, any number of commands fit into one instant
+        in_interval = self._in_interval.add(now_ms // heartbeat_ms, limit)
         if self._exceeds(in_instant, MAX_PER_INSTANT):
             raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
         if self._exceeds(in_interval, most := MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes):
             raise self._runaway_error(f"{most:,} things happened within one heartbeat interval, and time hardly passes")
         most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
-        if len(clock.queue) > most and in_interval > min(most, PER_INTERVAL_AND_CAUSE * causes):
+        if pending > most and in_interval > min(most, PER_INTERVAL_AND_CAUSE * causes):
             raise self._runaway_error(f"{most:,} messages and timers are pending")
 
     def _exceeds(self, calls: int, most: int) -> bool:

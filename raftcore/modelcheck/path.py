@@ -5,7 +5,8 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from raftcore.checks.violation import Violation
-from raftcore.cluster.codegen import RuleNames, cluster_arguments, import_lines
+from raftcore.cluster.codegen import cluster_arguments, import_lines
+from raftcore.custom_rules.rule_code import RuleNames
 from raftcore.interrupts import Uninterrupted
 from raftcore.modelcheck.bounds import BOUND_NAMES, Bounds
 from raftcore.modelcheck.model import Model

@@ -2,6 +2,7 @@
 
 from typing import TypeAlias, final
 
+import msgspec
 from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
@@ -38,6 +39,18 @@ class SnapshotData(Struct, frozen=True):
 
     kv_store: dict[str, str]
     sessions: dict[Index, Session]
+
+
+def is_snapshot_data(data: bytes) -> bool:
+    """Whether what custom code gives as the data of a snapshot is a SnapshotData as MessagePack."""
+    try:
+        _SNAPSHOTS.decode(data)
+    except (msgspec.MsgspecError, UnicodeError, RecursionError, TypeError):
+        return False
+    return True
+
+
+_SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
 
 
 class Snapshot(Struct, frozen=True, array_like=True):

@@ -150,7 +150,7 @@ def test_run_with_unnamed_rules_needs_them_to_be_repeated() -> None:
         ("raftcore.consensus.nowhere:nobody", "can't be imported here"),
         ("raftcore.consensus.election:nobody", "can't be imported here"),
         ("raftcore.atomic_files:os.getpid", "not a function defined there"),
-        ("raftcore.cluster.codegen:import_module", "not a function defined there"),
+        ("raftcore.custom_rules.rule_code:import_module", "not a function defined there"),
         ("raftcore.vocabulary.scenario:MAX_SERVERS", "not a function defined there"),
     ],
 )

@@ -228,7 +228,7 @@ class Cluster:
         with self._lock:
             if self._recording is None:
                 find_violations = (lambda: self.violations) if self._simulation.checks.is_enabled else None
-                self._recording = Recording(self, find_violations=find_violations, paused=self._simulation.run_lock)
+                self._recording = Recording(self, find_violations=find_violations, paused=self._simulation.lock)
             return self._recording
 
     def as_code(self) -> str:

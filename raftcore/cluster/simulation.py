@@ -11,7 +11,7 @@ from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from functools import partial
 from heapq import heappop, heappush
-from typing import Any, TypeAlias, TypeVar
+from typing import TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -24,7 +24,6 @@ from raftcore.cluster.world import SimWorld
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.custom_rules.step_guard import StepGuard, is_refusal
 from raftcore.custom_rules.supervisor import RuleSupervisor
-from raftcore.custom_rules.thread import call_rules, reentrant_in_rules
 from raftcore.interrupts import Uninterrupted
 from raftcore.server import Server
 from raftcore.trace.trace import Trace
@@ -37,8 +36,6 @@ from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_action
 
-Result = TypeVar("Result")
-
 SLICE = 256
 """How many things happen before another thread may act."""
 
@@ -47,7 +44,7 @@ RunClock: TypeAlias = Callable[[VirtualClock, float, int], bool]
 
 
 def one_by_one(run_one: RunClock) -> RunClock:
-    """The same function, called for each thing that happens, so that its limits apply to each."""
+    """The same function, called for each thing that happens, so that its timeout applies to each."""
 
     def run(clock: VirtualClock, until_ms: float, limit: int) -> bool:
         for _ in range(limit):  # noqa: SIM110  a generator would hide the line that raised StopIteration
@@ -104,15 +101,10 @@ class Simulation:
         self.step_guard = StepGuard(self.world.clock, self._supervisor.explain)
         self._run_clock: RunClock = self.checks.run if rules.server is Server else one_by_one(rules.with_server_limits(self.checks.run))
         self._apply_action: Handler = rules.with_server_limits(apply_action)
-        self.run_lock = RLock()
+        self.lock = RLock()
         self.given: list[GivenAction] = []
         self.scheduled: list[tuple[float, int, GivenAction]] = []
         self._scheduled_count = 0
-
-    @property
-    def lock(self) -> RLock:
-        """Held while something happens, also by the rules that are called then."""
-        return reentrant_in_rules(self.run_lock)
 
     # ---- time
 
@@ -121,7 +113,7 @@ class Simulation:
         while True:
             with self.lock, Uninterrupted(self.world.clock.stop):
                 with self.step_guard:
-                    done = self._execute(self._advance_time, until_ms, SLICE)
+                    done = self._advance_time(until_ms, SLICE)
                 if done or self.checks.is_due:
                     self.checks.check()
                 if done:
@@ -135,12 +127,12 @@ class Simulation:
     def step(self) -> bool:
         """Execute the next thing that leaves an event, or without a trace the next thing; False when nothing is left to happen."""
         with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-            return self._execute(self._step)
+            return self._step()
 
     def step_to(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
         """Step once, or until there is an event of these kinds, but no more than SLICE times; False when nothing happens until then."""
         with Uninterrupted(self.world.clock.stop), self.step_guard:
-            return self._execute(self._step_until, kinds, until_ms)
+            return self._step_until(kinds, until_ms)
 
     def _step_until(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
         trace = self._trace
@@ -170,7 +162,7 @@ class Simulation:
         latest = max((server.node.state.current_term for server in servers.values() if server.node.state.role is LEADER), default=0)
         while leader is None:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                leader = self._execute(self._elect, latest, until_ms)
+                leader = self._elect(latest, until_ms)
                 if leader is None and self._next_ms > until_ms:
                     raise self._not_reached("nobody won an election", limit_ms)
         return leader
@@ -196,7 +188,7 @@ class Simulation:
         """Let time pass until the client knows the outcome, or has given up. ControlError if the run ends before."""
         while operation.answer is None:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                self._execute(self._await_answer, operation)
+                self._await_answer(operation)
         return operation.answer
 
     def _await_answer(self, operation: SubmittedCommand) -> None:
@@ -208,10 +200,6 @@ class Simulation:
             if next_ms == math.inf:
                 raise ControlError(f"the run is at its end, {LONGEST_MS:g} ms, and {operation.command} has no answer yet")
             self._advance_time(next_ms, 1)
-
-    def _execute(self, act: Callable[..., Result], *arguments: Any) -> Result:
-        """Within a step, return `act(*arguments)`, also if a lab's thread does this and a custom rule never returns."""
-        return call_rules(act, *arguments) if self.world.custom_rules else act(*arguments)
 
     def _step(self) -> bool:
         before = len(self._trace) if self._trace is not None else 0
@@ -283,7 +271,7 @@ class Simulation:
 
     def _take(self, action: Action) -> SubmittedCommand | None:
         with Uninterrupted(), self.step_guard:
-            return self._execute(self._act_last, action)
+            return self._act_last(action)
 
     def _act_last(self, action: Action) -> SubmittedCommand | None:
         """Take an action after every event of this instant, as when the run is repeated."""

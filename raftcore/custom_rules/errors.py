@@ -5,7 +5,6 @@ Exceptions and values that a rule created may fail even when they are converted 
 
 from collections import Counter
 from collections.abc import Callable, Iterable
-from dis import get_instructions
 from functools import partial
 from itertools import takewhile
 from traceback import clear_frames
@@ -52,7 +51,7 @@ def error_at(sentence: str, place: str) -> RuleError:
     return failure
 
 
-def running_place(frames: Iterable[FrameType], code: CodeType | None, recurses: bool) -> str:
+def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
     """The line that the rule with this code executes; "" if none is known. frames: those of its thread, innermost first.
 
     While the guard validates what the rule has done, the rule has no frame. Then it is the line of its definition.
@@ -60,9 +59,8 @@ def running_place(frames: Iterable[FrameType], code: CodeType | None, recurses: 
     own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))  # without the code that has called the rule
     rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)] or [frame for frame in own if frame.f_code is code]
     if rule:
-        stack = [(frame.f_code, frame.f_lineno) for frame in reversed(rule)]
-        running, line = (_recursive_line(stack) if recurses else None) or stack[-1]
-        return line_of(running.co_filename, line)
+        running = rule[0].f_code  # the jump at the end of a loop may have no line
+        return line_of(running.co_filename, rule[0].f_lineno or running.co_firstlineno)
     return line_of(code.co_filename, code.co_firstlineno) if code and is_user_code(code.co_filename) else ""
 
 
@@ -95,19 +93,8 @@ def _recursive_call(trace: TracebackType) -> TracebackType:
     """The user's frame where a recursion begins. Where it ends depends on the depth of the caller's stack, so a replay would differ."""
     frames = [frame for frame in frames_of(trace) if is_user_code(frame.tb_frame.f_code.co_filename)]
     lines = [(frame.tb_frame.f_code, frame.tb_lineno) for frame in frames]
-    line = _recursive_line(lines)
+    line = next((line for line, calls in Counter(lines).items() if calls >= RECURSIVE_CALLS), None)
     return frames[lines.index(line)] if line else user_frame(trace)
-
-
-def _recursive_line(stack: list[tuple[CodeType, int]]) -> tuple[CodeType, int] | None:
-    """The first line that calls a function of a recursion, if possible by its name: a decorator's wrapper knows it by another one."""
-    repeated = [line for line, calls in Counter(stack).items() if calls >= RECURSIVE_CALLS]
-    functions = {code.co_name for code, _ in repeated}
-    return min(repeated, key=lambda line: functions.isdisjoint(_names_in_line(*line)), default=None)
-
-
-def _names_in_line(code: CodeType, line: int) -> list[str]:
-    return [it.argval for it in get_instructions(code) if it.positions and it.positions.lineno == line and isinstance(it.argval, str)]
 
 
 def rule_frames(trace: TracebackType | None) -> TracebackType | None:

@@ -11,7 +11,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.errors import rule_title
 from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.names import check_place, import_rule, name_rule, refuse_foreign
-from raftcore.custom_rules.timeout import MOST_BYTES, RULE_TIMEOUT_S, limited, with_timeout
+from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited, with_timeout
 from raftcore.custom_rules.timer_check import with_timer_check
 from raftcore.server import Server
 from raftcore.vocabulary.actions import Action, SwapRules
@@ -136,8 +136,8 @@ class Rulebook(Struct, frozen=True):
         return f"the server class {self.server.__qualname__.rpartition('<locals>.')[2]}"
 
     def with_server_limits(self, act: Callable[..., Any]) -> Callable[..., Any]:
-        """A function that calls servers, with the limits of a rule if their class is custom."""
-        return act if self.server is Server else limited(act, self.timeout_s, self.server_title, MOST_BYTES)
+        """A function that calls servers, with the timeout of a rule if their class is custom."""
+        return act if self.server is Server else limited(act, self.timeout_s, self.server_title)
 
     # ---- rules that are swapped while the cluster runs
 

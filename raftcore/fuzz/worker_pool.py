@@ -20,12 +20,11 @@ from multiprocessing import get_context, parent_process
 from multiprocessing.connection import Connection
 from pkgutil import resolve_name
 from threading import Event, Lock, Thread
-from types import CodeType, FrameType
+from types import CodeType
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 import cloudpickle
 
-from raftcore.custom_rules.timeout import WATCHDOG
 from raftcore.fuzz.user_modules import ModuleState, modules_needed, restore, state_of
 from raftcore.interrupts import Uninterrupted
 from raftcore.vocabulary.errors import ConfigError, RuleError
@@ -278,7 +277,7 @@ class Worker(Generic[Result]):
 
 
 def _serve(packed: bytes, connection: Connection, cells: dict[str, str]) -> None:
-    signal.signal(signal.SIGINT, _interrupt_rule)  # Ctrl-C reaches all processes of a terminal; the parent ends its workers
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C reaches all processes of a terminal; the parent ends its workers
     _let_system_exit_with_parent()
     PARENT_CELLS.update(cells)
     sending, working = Lock(), Event()
@@ -293,10 +292,6 @@ def _serve(packed: bytes, connection: Connection, cells: dict[str, str]) -> None
                 working.clear()
                 with sending:
                     connection.send(outcome)
-
-
-def _interrupt_rule(_signal: int, _frame: FrameType | None) -> None:
-    WATCHDOG.interrupt()
 
 
 def _let_system_exit_with_parent() -> None:

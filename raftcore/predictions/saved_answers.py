@@ -8,7 +8,7 @@ from msgspec import Struct
 
 from raftcore.atomic_files import save_atomically
 from raftcore.cluster.cluster import Cluster
-from raftcore.custom_rules.timeout import MOST_BYTES, limited
+from raftcore.custom_rules.timeout import limited
 from raftcore.predictions.answers import GivenAnswer
 from raftcore.predictions.prediction import Prediction
 from raftcore.predictions.question import QUESTIONS
@@ -56,7 +56,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
             if (prediction.scenario, prediction.at_ms) != (self.scenario, self.at_ms):
                 raise ControlError(f"this was not asked about the run of {self.student}")
         else:
-            repeat = limited(self._repeat_run, REPEAT_LIMIT_S, "the run up to the question", MOST_BYTES)
+            repeat = limited(self._repeat_run, REPEAT_LIMIT_S, "the run up to the question")
             prediction = Prediction(self.question, repeat())
         prediction.commit(self.given)
         return prediction

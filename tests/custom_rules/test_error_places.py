@@ -15,18 +15,6 @@ from raftcore.vocabulary.errors import RuleError
 LIBRARY = "site-packages/rules.py"
 
 
-def counted(function: Callable[..., Any]) -> Callable[..., Any]:
-    """A decorator whose wrapper names itself, but not in the line that is part of a recursion."""
-
-    def wrapper(*arguments: Any) -> Any:
-        wrapper.calls += 1
-        return function(*arguments)
-
-    wrapper.calls, wrapper.function = 0, function
-    return wrapper
-
-
-@counted
 def descend(levels: int, at_bottom: Callable[[], Any]) -> Any:
     if levels == 0:
         return at_bottom()
@@ -46,8 +34,8 @@ def callers() -> list[FrameType]:
     return [frame for frame, _ in walk_stack(currentframe())][1:]
 
 
-def look(code: CodeType | None, recurses: bool) -> str:
-    return running_place(callers(), code, recurses)
+def look(code: CodeType | None) -> str:
+    return running_place(callers(), code)
 
 
 def call(function: Callable[..., Any], *arguments: Any) -> Any:
@@ -68,7 +56,7 @@ def reported(error: Exception, levels: int = 0) -> RuleError:
     return raised_error("the rule", info.value)
 
 
-RECURSIVE_CALL = place(descend.function, 4)
+RECURSIVE_CALL = place(descend, 3)
 
 
 @pytest.mark.parametrize("where, text", [("line 3 of mine.py", "it failed (line 3 of mine.py)"), ("", "it failed")])
@@ -80,7 +68,7 @@ def test_an_error_names_its_place_if_it_has_one(where: str, text: str) -> None:
 # ---- a rule that has raised an exception
 
 
-def test_an_endless_recursion_is_reported_at_the_recursive_call_and_not_in_a_decorator() -> None:
+def test_an_endless_recursion_is_reported_at_the_recursive_call() -> None:
     assert reported(RecursionError(), RECURSIVE_CALLS).place == RECURSIVE_CALL
 
 
@@ -97,28 +85,23 @@ def test_other_errors_are_not_taken_for_a_changed_message(kind: type[Exception],
 # ---- a rule that is still running
 
 
-@pytest.mark.parametrize("levels, recurses", [(RECURSIVE_CALLS, False), (2, True)], ids=["a recursion that has ended", "a few calls"])
-def test_a_running_rule_is_at_its_innermost_line(levels: int, recurses: bool) -> None:
-    assert guard(descend, levels, partial(look, descend.__code__, recurses)) == place(look, 1)
-
-
-def test_a_rule_in_an_endless_recursion_is_at_the_recursive_call() -> None:
-    assert guard(descend, RECURSIVE_CALLS, partial(look, descend.__code__, recurses=True)) == RECURSIVE_CALL
+def test_a_running_rule_is_at_its_innermost_line() -> None:
+    assert guard(descend, RECURSIVE_CALLS, partial(look, descend.__code__)) == place(look, 1)
 
 
 def test_a_rule_that_has_called_a_library_is_at_that_call() -> None:
-    assert guard(call, in_library(look), call.__code__, False) == place(call, 1)
+    assert guard(call, in_library(look), call.__code__) == place(call, 1)
 
 
 def test_a_rule_from_a_library_is_at_its_own_line() -> None:
     rule = in_library(call)
-    assert guard(rule, in_library(look), rule.__code__, False) == place(rule, 1)
+    assert guard(rule, in_library(look), rule.__code__) == place(rule, 1)
 
 
 def test_a_rule_that_has_returned_is_at_its_definition() -> None:
-    assert guard(in_library(look), fail.__code__, False) == place(fail, 0)
+    assert guard(in_library(look), fail.__code__) == place(fail, 0)
 
 
 @pytest.mark.parametrize("code", [None, in_library(call).__code__], ids=["not written in Python", "from a library"])
 def test_a_rule_that_has_returned_has_no_place_unless_the_user_wrote_it(code: CodeType | None) -> None:
-    assert running_place([], code, recurses=False) == ""
+    assert running_place([], code) == ""

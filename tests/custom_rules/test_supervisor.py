@@ -10,7 +10,6 @@ import pytest
 from raftcore import Cluster, Config, Rules
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules import timeout
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, runner, swarm
 from raftcore.fuzz.progress_line import silent
@@ -149,19 +148,6 @@ def test_a_snapshot_that_views_cannot_read_ends_the_run_and_names_the_state_mach
 def test_the_constructor_of_a_server_class_has_a_timeout() -> None:
     with pytest.raises(RuleError, match=r"^the server class Mine has not returned for (?!0 s)"):
         Cluster(rules=Rulebook(server=type("Mine", (Server,), {"start": lambda me: Endless.receive(me, None)}), timeout_s=0.1))
-
-
-def test_a_server_class_has_a_limit_of_memory(monkeypatch: pytest.MonkeyPatch) -> None:
-    taken = [0]
-
-    class Greedy(Server):
-        def receive(self, stimulus: Stimulus) -> None:
-            while True:
-                taken[0] += timeout.MOST_BYTES
-
-    monkeypatch.setattr(timeout, "taken_bytes", lambda: taken[0])
-    with pytest.raises(RuleError, match=r"^the server class Greedy has taken"):
-        Cluster(3, rules=Rulebook(server=Greedy)).run_for(1_000)
 
 
 def test_the_model_checker_names_a_server_class_that_is_not_deterministic() -> None:

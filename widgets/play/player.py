@@ -14,6 +14,7 @@ Rules
 
 Misuse
     - A command that is refused or fails becomes the notice, and the lab continues. So does an error of a view.
+    - A custom rule that a cell executes must not call a lab: it holds the cluster's lock already.
     - A closed player ignores commands and raises ControlError for everything else.
 """
 
@@ -22,7 +23,6 @@ from collections.abc import Callable, Sequence
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.custom_rules.timeout import WATCHDOG
 from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
@@ -134,7 +134,7 @@ class Player:
         self._pacer.wake()
 
     def pause(self) -> None:
-        """Stop time, whichever player lets it pass. When this returns, only a rule that never returns may still be executed."""
+        """Stop time, whichever player lets it pass. This waits for the current slice."""
         for player in (self, *players_showing(self.clusters)):
             player._stop()  # noqa: SLF001  of the same class
 
@@ -287,8 +287,7 @@ class Player:
                 del _players[self._root]
             self.closed = True
         self._pacer.wake()
-        if not WATCHDOG.is_in_rule():  # the pacer may wait for that rule
-            self._pacer.join()
+        self._pacer.join()
         self._known_violations, self._latest, self._forks = KnownViolations(), (), Forks()
         self._playhead = self._root = self._open_question = self._introduction = None
 

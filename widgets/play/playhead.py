@@ -8,7 +8,6 @@ from contextlib import suppress
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.custom_rules.timeout import WATCHDOG
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
@@ -46,15 +45,8 @@ class Playhead:
         self._divergence: Divergence | None = None
         # None follows the end of the selected run. A recording starts at its beginning.
         self._moment_ms: float | None = None if self.main.branch.adapter.can_continue else 0.0
-        self._lock = RLock()
-
-    @property
-    def lock(self) -> RLock:
-        """Held by each method that reads or changes several fields; a player holds it for longer.
-
-        A custom rule gets a free one, since the player may hold this one and wait for the rule, or for the rule's cluster.
-        """
-        return RLock() if WATCHDOG.is_in_rule() else self._lock
+        self.lock = RLock()
+        """Held by each method that reads or changes several fields, and by a player for longer."""
 
     @property
     def panes(self) -> tuple[Pane, Pane]:

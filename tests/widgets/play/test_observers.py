@@ -7,6 +7,7 @@ from helpers.frame_list import FrameList
 from helpers.waiting import wait_until
 
 from raftcore import Cluster, Rules
+from raftcore.custom_rules.rulebook import Rulebook
 from widgets import Lab
 from widgets.play.frame import Frame
 from widgets.play.player import Player
@@ -46,26 +47,23 @@ def test_after_a_lab_has_closed_no_frame_follows_although_a_fork_is_being_made(c
         assert observer.frames[-1] is last
 
 
-def test_a_lab_closes_although_a_rule_does_not_return(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr("raftcore.custom_rules.timeout.WAITING", 1.0)
-    monkeypatch.setattr("raftcore.custom_rules.timeout.STUCK_S", 0.1)
-    called, returns = threading.Event(), threading.Event()
+def test_a_lab_closes_although_a_rule_does_not_return():
+    called = threading.Event()
 
-    def endless(me, request):
+    def endless(_me, _request):
         called.set()
-        returns.wait()
-        return Rules().answer_request_vote(me, request)
+        while True:
+            pass
 
-    lab = Lab(Cluster(3, 2, rules=Rules(answer_request_vote=endless)))
+    rules = Rulebook(everywhere=Rules(answer_request_vote=endless), timeout_s=0.2)
+    lab = Lab(Cluster(3, 2, rules=rules), playing=False)
     lab.speed = 10
-    try:
-        assert called.wait(20)
-        closing = threading.Thread(target=lab.close, daemon=True)
-        closing.start()
-        closing.join(20)
-        assert not closing.is_alive()
-    finally:
-        returns.set()
+    lab.play()
+    assert called.wait(20)
+    closing = threading.Thread(target=lab.close, daemon=True)
+    closing.start()
+    closing.join(20)
+    assert not closing.is_alive()
 
 
 def test_a_filter_that_is_typed_while_a_frame_is_shown_is_applied_after_it(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):

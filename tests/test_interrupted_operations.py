@@ -25,8 +25,6 @@ from raftcore.recording import Recording
 from raftcore.study.run_tables import write_parquet
 from raftcore.vocabulary.actions import Crash
 from widgets import Lab, to_html
-from widgets.play.branch import Branch
-from widgets.play.commands import TakeActions
 from widgets.play.player import Player, _players
 from widgets.play.player_commands import handle_command
 
@@ -52,7 +50,7 @@ class Alarm:
 
     def obey(self, *_: object) -> None:
         self.rang = True
-        raise KeyboardInterrupt
+        interrupt()
 
 
 @contextmanager
@@ -79,27 +77,6 @@ def ignore(_: object) -> None:
 
 
 # ---- actions
-
-
-@pytest.mark.parametrize(
-    "act",
-    [
-        lambda cluster: cluster.cut("S1", "S2"),
-        lambda cluster: cluster.add_server(),
-        lambda cluster: Branch(1, cluster).execute(TakeActions((Crash(0.0, "S1"), Crash(0.0, "S2")), "crash two")),
-    ],
-)
-def test_an_operation_of_two_actions_is_interrupted_before_or_after_both(act: Callable[[Cluster], object]):
-    def begin() -> Cluster:
-        cluster = Cluster(3, 4)
-        cluster.run_for(700)
-        return cluster
-
-    for line in moments(partial(act, begin()), 12):
-        cluster = begin()
-        with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
-            act(cluster)
-        assert len(cluster.scenario.actions) in (0, 2), f"interrupted at line {line}"
 
 
 def test_an_action_for_later_is_scheduled_in_the_run_and_its_forks_or_in_neither():
@@ -156,19 +133,6 @@ def test_a_lab_whose_making_was_interrupted_makes_room_for_the_next_one():
     assert cluster not in _players
 
 
-def test_a_player_whose_making_was_interrupted_leaves_no_thread_without_an_owner():
-    def make() -> None:
-        Player.of(cluster).close()
-
-    cluster = Cluster(3, 4)
-    threads = set(threading.enumerate())
-    for line in moments(make, 30):
-        with suppress(KeyboardInterrupt), at_line(line, interrupt):
-            Player.of(cluster)
-        Player.of(cluster).close()
-        assert set(threading.enumerate()) <= threads
-
-
 @pytest.mark.parametrize(
     "act", [Player.pause, Player.play, Player.close, lambda player: handle_command(player, {"type": "GoToTime", "at_ms": 100})]
 )
@@ -204,20 +168,6 @@ def test_an_exploration_that_was_interrupted_can_be_made_again():
         expected.depth,
         expected.path,
     )
-
-
-@pytest.mark.parametrize("act", [lambda path: path.choose(0), ModelPath.back])
-def test_a_model_path_is_interrupted_before_or_after_a_step(act: Callable[[ModelPath], None]):
-    world = Bounds(size=2, terms=2)
-    act(ModelPath(world, (0, 0)))  # fills the caches, so that each later call has the same lines
-    lines = lines_of(partial(act, ModelPath(world, (0, 0))))
-    for line in range(lines - 50, lines):  # the path changes last
-        model_path = ModelPath(world, (0, 0))
-        with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
-            act(model_path)
-        again = ModelPath(world, model_path.path)
-        assert model_path.path in ((0,), (0, 0), (0, 0, 0))
-        assert (model_path.descriptions, model_path.trace.to_bytes()) == (again.descriptions, again.trace.to_bytes())
 
 
 def test_a_hunt_that_was_interrupted_can_be_made_again():

@@ -3,29 +3,26 @@
 Widgets read views and trace events, and send actions; none ever touches a server's state.
 """
 
-from raftcore.interrupts import IMPORTS_S, Uninterrupted
+from widgets.challenge import Challenge
+from widgets.commit_plot.commit_plot import CommitPlot
+from widgets.lab import Lab
+from widgets.live_plot.live_plot import LivePlot
+from widgets.model_explorer import ModelExplorer
+from widgets.own_rules import try_it
+from widgets.page.html_export import to_html
+from widgets.prediction_widget import predict
+from widgets.replay import Replay
+from widgets.rich_display import register_pictures
+from widgets.timeline_view import Timeline
+from widgets.views.commands.command_bar import CommandBar
+from widgets.views.event_feed.event_feed import EventFeed
+from widgets.views.log.log_grid import LogGrid
+from widgets.views.ring.ring import Ring
+from widgets.views.status.status_line import StatusLine
+from widgets.views.stores.kv_table import KvTable
+from widgets.views.transport.transport_bar import TransportBar
 
-with Uninterrupted(patience_s=IMPORTS_S):  # IPython and ipywidgets
-    from widgets.challenge import Challenge
-    from widgets.commit_plot.commit_plot import CommitPlot
-    from widgets.lab import Lab
-    from widgets.live_plot.live_plot import LivePlot
-    from widgets.model_explorer import ModelExplorer
-    from widgets.own_rules import try_it
-    from widgets.page.html_export import to_html
-    from widgets.prediction_widget import predict
-    from widgets.replay import Replay
-    from widgets.rich_display import register_pictures
-    from widgets.timeline_view import Timeline
-    from widgets.views.commands.command_bar import CommandBar
-    from widgets.views.event_feed.event_feed import EventFeed
-    from widgets.views.log.log_grid import LogGrid
-    from widgets.views.ring.ring import Ring
-    from widgets.views.status.status_line import StatusLine
-    from widgets.views.stores.kv_table import KvTable
-    from widgets.views.transport.transport_bar import TransportBar
-
-    register_pictures()
+register_pictures()
 
 __all__ = [
     "Challenge",

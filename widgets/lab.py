@@ -12,7 +12,6 @@ import ipywidgets
 from IPython.display import display
 
 from raftcore import Cluster
-from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
@@ -72,7 +71,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         self._is_hidden = False  # it was open in a browser, is so no longer, and has not been displayed since
         self._left_cell: str | None = None  # the cell that has another lab by now
         try:
-            with Uninterrupted(), LIFECYCLE_LOCK:
+            with LIFECYCLE_LOCK:
                 _replace_predecessors(self, run)
                 self._player = Player.of(run)
                 self._create_views(run)

@@ -328,7 +328,7 @@ class Cluster:
         self._set_both(one, other, up=True)
 
     def _set_both(self, one: Address, other: Address, up: bool) -> None:
-        with self._lock, Uninterrupted():
+        with self._lock:
             self.link(one, other, up=up)
             self.link(other, one, up=up)
 
@@ -361,7 +361,7 @@ class Cluster:
 
     def add_server(self, server: ServerId | None = None) -> ServerId:
         """Make one more server a voter, and return its name. It is created if it does not exist, and receives the log first."""
-        with self._lock, Uninterrupted():
+        with self._lock:
             now = self._world.configuration
             if isinstance(server, str) and server in now.voters:
                 raise ControlError(f"{server} is a voter already; the voters are {', '.join(now.voters)}")

@@ -9,7 +9,6 @@ from raftcore.checks.violation import Violation
 from raftcore.cluster.clock import VirtualClock
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.comparison import RuleComparison
-from raftcore.interrupts import Uninterrupted
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
@@ -80,16 +79,15 @@ class ClusterChecks:
         """Pass new events to the invariants, and the reported violations after the event that shows each of them."""
         if self._watch is None or self._trace is None:
             return
-        with Uninterrupted():
-            try:
-                for violation in self._reported[self._merged :]:
-                    self._watch.absorb(self._trace[self._watch.position : violation.evidence[-1] + 1])
-                    self._watch.add_violation(violation)
-                    self._merged += 1
-                self._watch.absorb(self._trace[self._watch.position :])
-            except BaseException:  # it has processed half an event, so a new one must start from the beginning
-                self._watch, self._merged = Monitor(self._trace.server_ids, self._config), 0
-                raise
+        try:
+            for violation in self._reported[self._merged :]:
+                self._watch.absorb(self._trace[self._watch.position : violation.evidence[-1] + 1])
+                self._watch.add_violation(violation)
+                self._merged += 1
+            self._watch.absorb(self._trace[self._watch.position :])
+        except BaseException:  # it has processed half an event, so a new one must start from the beginning
+            self._watch, self._merged = Monitor(self._trace.server_ids, self._config), 0
+            raise
 
     def run(self, clock: VirtualClock, until_ms: float, limit: int) -> bool:
         """Run the clock (see VirtualClock.run), and check the state invariants after each call."""

@@ -150,11 +150,11 @@ class Simulation:
     ) -> None:
         """Run until the condition holds for the view. It is checked after events of these kinds, or after every event."""
         until_ms = self.world.now_ms + limit_ms
-        with Uninterrupted(self.world.clock.stop) as held:
-            while not held.run_interruptible(condition, view()):
-                with self.lock:
-                    if not self.step_to(kinds, until_ms):
-                        raise self._not_reached(f"the condition ({getattr(condition, '__name__', 'it')}) did not hold", limit_ms)
+        while not condition(view()):
+            with self.lock:
+                if not self.step_to(kinds, until_ms):
+                    name = getattr(condition, "__name__", "it")
+                    raise self._not_reached(f"the condition ({name}) did not hold", limit_ms)
 
     def run_until_elected(self, limit_ms: float) -> ServerId:
         """Run until a server leads in a later term than all leaders before, and return its name."""

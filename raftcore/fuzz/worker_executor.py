@@ -12,7 +12,6 @@ from threading import Lock
 from typing import Any, ParamSpec, TypeVar
 
 from raftcore.fuzz.worker_pool import Worker, count_cores, pack
-from raftcore.interrupts import Uninterrupted
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -59,12 +58,11 @@ class LocalProcesses(Executor):
         """End the processes: after the calls in progress if `wait` is true and no future is cancelled, and otherwise at once."""
         if wait and not cancel_futures:
             self._threads.shutdown()
-        with Uninterrupted():  # else some would go on
-            with self._lock:
-                self._closed = True
-            self._threads.shutdown(wait=False, cancel_futures=True)
-            for worker in self._workers:
-                worker.terminate()
-            self._threads.shutdown()
-            for worker in self._workers:
-                worker.end()
+        with self._lock:
+            self._closed = True
+        self._threads.shutdown(wait=False, cancel_futures=True)
+        for worker in self._workers:
+            worker.terminate()
+        self._threads.shutdown()
+        for worker in self._workers:
+            worker.end()

@@ -26,7 +26,6 @@ from typing import Any, ClassVar, Generic, TypeVar, cast
 import cloudpickle
 
 from raftcore.fuzz.user_modules import ModuleState, modules_needed, restore, state_of
-from raftcore.interrupts import Uninterrupted
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
@@ -169,8 +168,7 @@ def _map_in_processes(
     waiting: deque[Worker[Result]] = deque()
     for turn, batch in enumerate(_batches(seeds)):
         if turn < cores:
-            with Uninterrupted():  # else the process could be started but not added to the list
-                workers.append(Worker(packed))
+            workers.append(Worker(packed))
         workers[turn % cores].submit(batch)
         waiting.append(workers[turn % cores])
         if len(waiting) == BATCHES_AHEAD * cores:
@@ -180,9 +178,8 @@ def _map_in_processes(
 
 
 def _terminate(workers: "list[Worker[Result]]") -> None:
-    with Uninterrupted():  # else some would go on
-        for worker in workers:
-            worker.end()
+    for worker in workers:
+        worker.end()
 
 
 def _batches(seeds: Iterable[int]) -> Iterator[tuple[int, ...]]:

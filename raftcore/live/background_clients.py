@@ -4,7 +4,6 @@ import asyncio
 from pathlib import Path
 from threading import Thread
 
-from raftcore.interrupts import Uninterrupted
 from raftcore.live.client import Client
 from raftcore.live.wire import ServerAction
 from raftcore.vocabulary.actions import Submit
@@ -35,11 +34,10 @@ class BackgroundClients:
 
     def close(self) -> None:
         """Give up the commands without an answer, and end the thread."""
-        with Uninterrupted():
-            asyncio.run_coroutine_threadsafe(self._close(), self._loop).result()
-            self._loop.call_soon_threadsafe(self._loop.stop)
-            self._thread.join()
-            self._loop.close()
+        asyncio.run_coroutine_threadsafe(self._close(), self._loop).result()
+        self._loop.call_soon_threadsafe(self._loop.stop)
+        self._thread.join()
+        self._loop.close()
 
     def _start(self, action: Submit) -> None:
         if action.client not in self._clients:

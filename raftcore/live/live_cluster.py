@@ -18,7 +18,6 @@ from msgspec import UNSET
 from msgspec.structs import asdict, replace
 
 from raftcore.cluster.world import client_not_found
-from raftcore.interrupts import Uninterrupted
 from raftcore.live.background_clients import BackgroundClients
 from raftcore.live.cluster_file import open_or_create
 from raftcore.live.json_log import last_error
@@ -133,12 +132,11 @@ class LiveCluster(LiveRun):
     def crash(self, *servers: ServerId) -> None:
         """End these servers, by default all, without a warning (SIGKILL)."""
         running = [server for server in servers or self.server_ids if self.is_running(server)]
-        with Uninterrupted():
-            for server in running:
-                self._processes[server].kill()
-            for server in running:
-                self._processes[server].wait()
-                self.record(Crashed(self.now_ms, server, power_loss=False))
+        for server in running:
+            self._processes[server].kill()
+        for server in running:
+            self._processes[server].wait()
+            self.record(Crashed(self.now_ms, server, power_loss=False))
 
     def stop(self, *servers: ServerId) -> None:
         """End these servers, by default all, in good order (SIGTERM)."""
@@ -160,7 +158,7 @@ class LiveCluster(LiveRun):
 
     def pause(self, server: ServerId) -> None:
         """Stop the process for a while (SIGSTOP). The other servers can't tell this from a crash."""
-        with self._starting, Uninterrupted():  # a server that is paused while it starts would never be ready
+        with self._starting:  # a server that is paused while it starts would never be ready
             process = self._running(server)
             if server in self._paused:
                 raise ControlError(f"{server} is paused already; resume it first")
@@ -174,13 +172,12 @@ class LiveCluster(LiveRun):
         process = self._running(server)
         if server not in self._paused:
             raise ControlError(f"{server} is not paused")
-        with Uninterrupted():  # else it could stay paused for ever
-            self._paused.remove(server)
-            try:
-                self.record(Resumed(self.now_ms, server))
-            finally:  # the disk may be full
-                process.send_signal(signal.SIGCONT)
-            self._shape_links(server)
+        self._paused.remove(server)
+        try:
+            self.record(Resumed(self.now_ms, server))
+        finally:  # the disk may be full
+            process.send_signal(signal.SIGCONT)
+        self._shape_links(server)
 
     def act_now(self, action: act.Action) -> None:
         """Take an action, as a lab does. A crash is always a `kill -9`, without the loss of power.
@@ -309,7 +306,7 @@ class LiveCluster(LiveRun):
 
     def _record_ends(self) -> None:
         """Record the end of servers that something else has killed: they can't."""
-        with self._lock, Uninterrupted():
+        with self._lock:
             for server, process in [*self._started.items()]:
                 if process.poll() is not None:
                     del self._started[server]

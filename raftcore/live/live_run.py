@@ -1,6 +1,5 @@
 """What happened in a live cluster, with the interface of a simulated one: views, checks and recordings."""
 
-from math import inf
 from threading import RLock
 from typing import TYPE_CHECKING
 
@@ -69,8 +68,7 @@ class LiveRun:
 
         Raises ControlError if the run is not recorded, and FileError if a trace file is damaged.
         """
-        with Uninterrupted():  # it opens files
-            why_untraced = "" if self._has_ended else self._data.why_untraced
+        why_untraced = "" if self._has_ended else self._data.why_untraced
         if why_untraced:
             raise ControlError(why_untraced)
         self._read_on()
@@ -117,7 +115,7 @@ class LiveRun:
 
     def _read_on(self) -> None:
         """Add what the processes have recorded since the last time."""
-        with self._lock, Uninterrupted(patience_s=inf):  # reading always ends
+        with self._lock, Uninterrupted():  # a step of a live run; else events would be lost
             if not self._has_ended:
                 for event in self._merger.take(self.now_ms):
                     self._trace.emit(event)

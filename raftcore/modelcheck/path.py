@@ -7,7 +7,6 @@ from msgspec.structs import replace
 from raftcore.checks.violation import Violation
 from raftcore.cluster.codegen import cluster_arguments, import_lines
 from raftcore.custom_rules.rule_code import RuleNames
-from raftcore.interrupts import Uninterrupted
 from raftcore.modelcheck.bounds import BOUND_NAMES, Bounds
 from raftcore.modelcheck.model import Model
 from raftcore.modelcheck.path_trace import PathTrace
@@ -71,8 +70,7 @@ class ModelPath:
         place = as_int(index)
         if place is None or not 0 <= place < len(choices):
             raise ConfigError(f"there is no step {short_repr(index)} after {list(self.path)}; choose one of {len(choices)}, counted from 0")
-        with Uninterrupted():
-            self._take(place, choices[place])
+        self._take(place, choices[place])
 
     def _take(self, place: int, choice: Choice) -> None:
         step = self._model.successor(self._state, choice)  # if a rule raises an error here, the path stays as it is
@@ -92,8 +90,7 @@ class ModelPath:
         """Take the latest step back. ControlError if there is none."""
         if not self.path:
             raise ControlError("this path has no step that could be taken back")
-        with Uninterrupted():
-            self._begin(self.path[:-1])
+        self._begin(self.path[:-1])
 
     def _describe_choice(self, choice: Choice) -> str:
         kind, place = choice

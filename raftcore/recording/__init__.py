@@ -4,10 +4,7 @@ The events are stored as typed columns (event_columns.py), from which the *_tabl
 when it is used, since NumPy, pandas and pyarrow take long to load.
 """
 
-from raftcore.interrupts import IMPORTS_S, Uninterrupted
-
-with Uninterrupted(patience_s=IMPORTS_S):  # NumPy, pandas and pyarrow
-    from raftcore.recording.recording import Recording
-    from raftcore.recording.sources import InMemorySource
+from raftcore.recording.recording import Recording
+from raftcore.recording.sources import InMemorySource
 
 __all__ = ["InMemorySource", "Recording"]

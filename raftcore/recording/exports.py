@@ -12,7 +12,6 @@ from msgspec import UNSET, Struct
 
 from raftcore.checks.linearizability.client_history import EARLIER_CLIENTS, ClientHistory, Operation, observed_value
 from raftcore.checks.linearizability.edn_parser import to_edn
-from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import natural_sort_key
@@ -27,9 +26,8 @@ from raftcore.vocabulary.config import Config
 
 def csv_bytes(table: pd.DataFrame) -> bytes:
     """The table as a CSV file without formulas: any text in a recording may come from a stranger."""
-    with Uninterrupted():  # pandas loses an interrupt that arrives while it compares dtypes
-        texts = {str(name): table[name].map(harmless, na_action="ignore") for name in table.select_dtypes(["string", "category"])}
-        table = table.assign(**texts)
+    texts = {str(name): table[name].map(harmless, na_action="ignore") for name in table.select_dtypes(["string", "category"])}
+    table = table.assign(**texts)
     return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)  # RFC 4180; else a \r in a value would end its row
 
 

@@ -5,7 +5,6 @@ from threading import RLock
 
 import pyarrow as pa
 
-from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import CHUNK_EVENTS, SCHEMA, EventEncoder
 from raftcore.recording.sources import Source
 from raftcore.trace.trace import Trace
@@ -57,8 +56,7 @@ class IncrementalColumns:
         if self._finished:
             return
         for events in event_chunks(self._run.trace, self._count):
-            with Uninterrupted():
-                self._convert(events)
+            self._convert(events)
 
     def _convert(self, events: list[Event]) -> None:
         """Convert the next chunk."""

@@ -100,25 +100,14 @@ def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header], is_
 
     The file is padded if a reader would refuse it as too small for its columns.
     """
-    with Uninterrupted() as block:  # pyarrow's writer loses an interrupt, or turns it into a ValueError
-        groups = _interruptible(block, _row_groups(parts))
-        data = _written(groups, lambda: {_HEADER: block.run_interruptible(_encoded, make_header)})
+    with Uninterrupted():  # pyarrow's writer loses an interrupt, or turns it into a ValueError
+        data = _written(_row_groups(parts), lambda: {_HEADER: msgspec.json.encode(make_header())})
         file = pq.ParquetFile(pa.BufferReader(data))
         if _fits(file.metadata, data, is_part):
             return data
-        groups = _interruptible(block, map(file.read_row_group, range(file.num_row_groups)))
+        groups = map(file.read_row_group, range(file.num_row_groups))
         padding = b" " * ceil(max(file.metadata.num_rows / ROWS_PER_BYTE, unpacked_bytes(data) / UNPACKED_PER_BYTE))
         return _written(groups, lambda: {_HEADER: file.metadata.metadata[_HEADER], _PADDING: padding})
-
-
-def _encoded(make_header: Callable[[], Header]) -> bytes:
-    return msgspec.json.encode(make_header())
-
-
-def _interruptible(block: Uninterrupted, tables: Iterator[pa.Table]) -> Iterator[pa.Table]:
-    """These tables. Interrupts take effect while one is made."""
-    while (table := block.run_interruptible(lambda left: next(left, None), tables)) is not None:
-        yield table
 
 
 def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:

@@ -205,7 +205,7 @@ class Recording:
         with self._lock:
             rows = self._all_rows()
             if name not in self._frames:
-                with self.errors_name_file(), Uninterrupted():  # pandas loses an interrupt that arrives while it compares dtypes
+                with self.errors_name_file():
                     made = make(rows)
                     self._frames |= made if isinstance(made, dict) else {name: made}
             return self._frames[name].copy(deep=False)  # pandas copies on write, so the stored table never changes

@@ -99,7 +99,7 @@ def test_timer_interrupts_change_no_run():
 
     def boom(*_: object) -> None:
         rang.append(seed)
-        raise KeyboardInterrupt
+        interrupt()
 
     before = signal.signal(signal.SIGALRM, boom)
     gc.disable()

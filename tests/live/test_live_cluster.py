@@ -9,13 +9,12 @@ import subprocess
 import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from pathlib import Path
 from threading import Timer
 
 import numpy as np
 import pytest
-from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from helpers.interrupt_at_line import interrupt
 from helpers.paths import ROOT
 from helpers.waiting import run_async, wait_until
 
@@ -265,32 +264,6 @@ def test_a_server_is_not_paused_before_it_is_ready(cluster: LiveCluster):
         cluster.pause("S1")
         started.result()
     cluster.resume("S1")
-
-
-def test_an_interrupt_freezes_no_server(cluster: LiveCluster):
-    def pause_and_resume() -> None:
-        cluster.pause("S1")
-        cluster.resume("S1")
-
-    for line in range(1, lines_of(pause_and_resume), 15):
-        with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
-            pause_and_resume()
-        with suppress(ControlError):
-            cluster.resume("S1")
-        cluster.isolate("S1")  # which it must confirm
-    cluster.heal()
-
-
-def test_an_interrupted_end_can_be_repeated(monkeypatch: pytest.MonkeyPatch):
-    cluster = LiveCluster(size=1, trace=False)
-    cluster.act_now(Submit(0.0, "C1", Set("x", "1")))
-    assert cluster._clients
-    end = cluster._clients._thread.join
-    monkeypatch.setattr(cluster._clients._thread, "join", lambda: (end(), interrupt()))
-    with pytest.raises(KeyboardInterrupt):
-        cluster.close()
-    cluster.close()
-    assert not cluster.data.exists()
 
 
 def test_an_interrupted_action_ends_with_the_cluster(capfd: pytest.CaptureFixture[str]):

@@ -5,19 +5,16 @@ ConfigError if the argument is no run. A figure has a bounded size, however long
 `template=TEMPLATE`.
 """
 
-from raftcore.interrupts import IMPORTS_S, Uninterrupted
-
-with Uninterrupted(patience_s=IMPORTS_S):  # NumPy, pandas and plotly
-    from widgets.figures.campaigns import distributions, sweep
-    from widgets.figures.canvas import TEMPLATE
-    from widgets.figures.history import history_figure
-    from widgets.figures.html_renderer import install
-    from widgets.figures.latency import latency
-    from widgets.figures.log_grid import log_grid
-    from widgets.figures.message_matrix import message_matrix
-    from widgets.figures.space_time import hover_space_time, space_time
-    from widgets.figures.throughput import throughput
-    from widgets.figures.timeline import timeline
+from widgets.figures.campaigns import distributions, sweep
+from widgets.figures.canvas import TEMPLATE
+from widgets.figures.history import history_figure
+from widgets.figures.html_renderer import install
+from widgets.figures.latency import latency
+from widgets.figures.log_grid import log_grid
+from widgets.figures.message_matrix import message_matrix
+from widgets.figures.space_time import hover_space_time, space_time
+from widgets.figures.throughput import throughput
+from widgets.figures.timeline import timeline
 
 __all__ = [
     "TEMPLATE",

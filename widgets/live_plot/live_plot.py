@@ -11,7 +11,6 @@ from inspect import signature
 from threading import RLock
 from typing import TYPE_CHECKING, Literal, Self, TypeAlias, get_args
 
-from raftcore.interrupts import IMPORTS_S, Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
@@ -55,9 +54,9 @@ class LivePlot(View):
     def __init__(self, run: Run, what: Part | Measure | None = None) -> None:
         require_run(run)
         _require_subject(what)
-        with Uninterrupted(patience_s=IMPORTS_S):  # plotly and pandas take seconds to load, and a lab does not need them
-            from widgets.figures.html_renderer import packed_plotly  # noqa: PLC0415
-            from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
+        # plotly and pandas take seconds to load, and a lab does not need them
+        from widgets.figures.html_renderer import packed_plotly  # noqa: PLC0415
+        from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
         if "_esm" not in vars(LivePlot):
             LivePlot._esm = f"window.rlPackedPlotly = '{packed_plotly()}';\n{read_assets('js/dist/live_plot.js')}"
         self._live = LiveFigure(what)

@@ -5,7 +5,6 @@ from typing import cast
 from msgspec import Struct
 
 from raftcore import Cluster, diff
-from raftcore.interrupts import Uninterrupted
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
@@ -85,12 +84,11 @@ class Branch:
     def execute(self, command: ClusterCommand) -> None:
         """Act on the cluster now. Raises what Cluster.act raises."""
         first = len(self.adapter.given_actions)
-        with Uninterrupted():
-            try:
-                self.adapter.execute(command)
-            finally:  # of several actions, a later one may be refused
-                count = len(self.adapter.given_actions) - first
-                self._executed.append(ExecutedCommand(first, count, describe_command(command)))
+        try:
+            self.adapter.execute(command)
+        finally:  # of several actions, a later one may be refused
+            count = len(self.adapter.given_actions) - first
+            self._executed.append(ExecutedCommand(first, count, describe_command(command)))
 
     def command_of(self, place: int) -> ExecutedCommand:
         """What the action at this place of `given_actions` belongs to. An action in code is a command of its own."""

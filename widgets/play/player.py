@@ -23,7 +23,6 @@ from collections.abc import Callable, Sequence
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from widgets.play.commands import ClusterCommand, Question
@@ -83,7 +82,7 @@ class Player:
     def of(run: Run) -> "Player":
         """The player of this run, which is started if there is none. Raises ConfigError."""
         require_run(run)
-        with Uninterrupted(), LIFECYCLE_LOCK:  # else its pacer may run without an owner who could stop it
+        with LIFECYCLE_LOCK:
             if run not in _players:
                 _players[run] = Player(run)
             return _players[run]
@@ -293,7 +292,7 @@ class Player:
 
     def _end_views(self, reason: str) -> None:
         """Send the last frame and the reason. No frame follows, also if a fork is being made."""
-        with self._lock, Uninterrupted():
+        with self._lock:
             if (head := self._playhead) is not None:
                 self.guard(self.publish)
                 for pane in head.panes:
@@ -361,7 +360,7 @@ class Player:
 
     def flush(self) -> None:
         """Bring all views and their static pictures up to date now."""
-        with self._lock, Uninterrupted():
+        with self._lock:
             self._publish_if_changed()
             for observer in self.playhead.observers:
                 observer.flush()

@@ -10,7 +10,6 @@ from raftcore.checks.linearizability import KEY_VALUE, Result, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
 from raftcore.checks.violation import Violation
-from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
@@ -160,19 +159,18 @@ class RunChecker:
 
     def _catch_up(self) -> bool:
         """Read the new events; whether invariants are checked in this run."""
-        with Uninterrupted():  # half a batch would be read again
-            events = self.run.trace[self._position :]
-            self._history.absorb(events)
-            self._liveness.absorb(events)
-            self._position += len(events)
-            results = self._adapter.invariant_results()
-            if results is None:
-                return False
-            self._situations = results.situations
-            for violation in map(self._report, results.violations[len(self._violations) :]):
-                self._violations.append(violation)
-                self._first_violations.setdefault(violation.violation.property, violation)
-            return True
+        events = self.run.trace[self._position :]
+        self._history.absorb(events)
+        self._liveness.absorb(events)
+        self._position += len(events)
+        results = self._adapter.invariant_results()
+        if results is None:
+            return False
+        self._situations = results.situations
+        for violation in map(self._report, results.violations[len(self._violations) :]):
+            self._violations.append(violation)
+            self._first_violations.setdefault(violation.violation.property, violation)
+        return True
 
     def _report(self, violation: Violation) -> ViolationReport:
         return ViolationReport(violation, tuple((position, self.run.trace[position]) for position in violation.evidence[-MAX_EVENTS:]))

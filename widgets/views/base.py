@@ -12,7 +12,6 @@ import traitlets
 from IPython.display import display
 from msgspec.structs import replace
 
-from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
@@ -81,7 +80,7 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         if run is not None:
             self._run = _reference(run)
             try:
-                with Uninterrupted(), LIFECYCLE_LOCK:
+                with LIFECYCLE_LOCK:
                     self.follow(self.player_of(run))
                     self._register_output()
             except BaseException:  # nobody has this view, so nobody could close it

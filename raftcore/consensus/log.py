@@ -106,12 +106,6 @@ class Log:
             self._adopt(index, entry.command)
         return index
 
-    def complete_last(self, entry: Entry) -> None:
-        """Replace the last entry, which is not saved yet, by the same one with more fields."""
-        del self.entries[-1:]
-        self.entries.append(entry)
-        self._batch = NO_BATCH
-
     def merge(self, prev_log_index: Index, entries: tuple[Entry, ...]) -> Index:
         """Write a leader's entries after `prev_log_index` and return the index of the last of them (Figure 2, steps 3 and 4).
 

@@ -20,7 +20,6 @@ class Progress(Struct):
     snapshot_ms: when the leader began to send the snapshot, or the latest reply to one of its chunks arrived.
     in_flight: the last index of each unanswered AppendEntries that carries entries, oldest first.
     catching_up: whether the follower has installed a snapshot and may still lack many of the entries after it.
-    offered: what a custom rule without flow control sent last: the heartbeat round, and the indexes before the first and of the last entry.
     """
 
     next_index: Index
@@ -33,7 +32,6 @@ class Progress(Struct):
     offset: int = 0
     offset_round: int = 0
     catching_up: bool = False
-    offered: tuple[int, Index, Index] = (0, 0, 0)
 
     def probe_from(self, next_index: Index) -> None:
         """Find out again where the logs agree, starting at next_index."""

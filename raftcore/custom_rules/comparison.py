@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from raftcore.checks.violation import Violation
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.difference_text import LOWERED, difference_text, value_text
+from raftcore.custom_rules.difference_text import DECREASED, LOWERED, difference_text, value_text
 from raftcore.custom_rules.errors import rule_title, rule_wrapper, safe_repr
 from raftcore.custom_rules.state_copy import copy_state
 from raftcore.trace.trace import Trace
@@ -134,13 +134,27 @@ class _Start(NamedTuple):
     new_index: Index
     entries: int
     refused: tuple[ServerId, Index] | None
+    indexes: dict[str, Index]
 
     @classmethod
     def of(cls, me: NodeState, request: Any) -> "_Start":
         has_entries = isinstance(request, AppendEntries)
         new_index, count = (request.prev_log_index + 1, len(request.entries)) if has_entries else (me.log.last_index + 1, 1)
         refused = _refused_next_index(me, request) if isinstance(request, AppendEntriesReply) else None
-        return cls(len(me.outbox), len(me.events), me.deadline_ms, me.log.changed_from, new_index, count, refused)
+        before = len(me.outbox), len(me.events), me.deadline_ms, me.log.changed_from
+        return cls(*before, new_index, count, refused, monotonic_indexes(me))
+
+
+def monotonic_indexes(me: NodeState) -> dict[str, Index]:
+    """The indexes that "increase monotonically" (Figure 2), by how a rule writes them."""
+    matched = {f"me.progress[{to!r}].match_index": it.match_index for to, it in me.progress.items()}
+    return {"me.commit_index": me.commit_index, **matched}
+
+
+def _first_decrease(before: dict[str, Index], now: dict[str, Index]) -> str:
+    """The first index that has decreased, such as "me.commit_index from 3 to 2"; else ""."""
+    lowered = (name for name, index in now.items() if index < before.get(name, 0))
+    return next((f"{name} from {before[name]} to {now[name]}" for name in lowered), "")
 
 
 def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[ServerId, Index] | None:
@@ -157,6 +171,7 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
     yield ("objected:", bool(answer)) if isinstance(answer, str) else ("returned", answer)
     if me is None or start is None:
         return
+    yield DECREASED, _first_decrease(start.indexes, monotonic_indexes(me))
     for name, value in _state(me):
         yield f"left me.{name} =", value
     if me.role is not LEADER:

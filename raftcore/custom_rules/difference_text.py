@@ -19,6 +19,8 @@ MAX_VALUES = 10
 
 TIMER = "reset the election timer:"
 LOWERED = "lowered nextIndex:"
+DECREASED = "lowered commitIndex or matchIndex:"
+NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
 
 
 def difference_text(request: Any, expected: Effects, actual: Effects, effect: str) -> str:
@@ -30,6 +32,8 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
         return "restarted the election timer; Raft does not" if wrong else "did not restart the election timer; Raft does"
     if effect == LOWERED:
         return "did not lower nextIndex; Raft does"
+    if effect == DECREASED:
+        return f"lowered {wrong}; Raft does not" if wrong else f"did not lower {right}; Raft does"
     if effect == "sent":
         return _sent(right, wrong)
     if effect in READS:
@@ -43,9 +47,9 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
     if isinstance(right, dict) and isinstance(wrong, dict):
         other = [name for name in right if wrong.get(name) != right[name]]
         right, wrong = ({name: it[name] for name in other if name in it} for it in (right, wrong))
-    if effect.startswith("left me.followers"):
-        names = ", ".join(set(right) ^ set(wrong))
-        return f"left the nextIndex of {names} at or below its matchIndex; Raft raises it"
+    if effect == NEXT_ABOVE_MATCH:
+        names = ", ".join(sorted(set(right) ^ set(wrong)))
+        return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
     return f"{effect} {value_text(wrong)}; Raft {'leaves ' * effect.startswith('left')}{value_text(right)}"
 
 

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.completion import complete, complete_requests, is_late_refusal, keep_next
+from raftcore.custom_rules.completion import complete
 from raftcore.custom_rules.errors import raised_error, rule_error, rule_title, rule_wrapper, safe_repr
 from raftcore.custom_rules.inferred_events import emit_inferred_events, emit_lost_votes, reported_state
 from raftcore.custom_rules.state_writes import StateWrites
@@ -59,7 +59,7 @@ def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
 
 def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
     """Wrap a rule that changes the state: validate its result, its writes, its events and its messages."""
-    check_result, handles_reply = _return_type_check(name, rule), name == "handle_append_entries_reply"
+    check_result = _return_type_check(name, rule)
 
     @rule_wrapper
     @wraps(rule)
@@ -67,9 +67,9 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         failure, answer = None, None
         before, applied, emitted, sent, outbox = reported_state(me), me.last_applied, len(me.events), len(me.outbox), me.outbox
         events, votes = me.events, me.votes
-        writes, committed = StateWrites(me), me.commit_index
+        writes = StateWrites(me)
         try:
-            answer = None if handles_reply and is_late_refusal(me, arguments[0]) else rule(me, *arguments)
+            answer = rule(me, *arguments)
         except KeyboardInterrupt:
             raise
         except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit
@@ -79,21 +79,18 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         if failure:
             raise failure
         check_result(answer)
-        if handles_reply:
-            keep_next(me, arguments[0], before)
         known = arguments[0].entries if name == "answer_append_entries" else ()
         flaw = writes.flaw(me, known) or _flaw_of_role_change(me, applied)
         if me.events is not events or len(events) < emitted:
             flaw = flaw or "removed events from me.events; add events with me.emit(event)"
         if flaw:
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
-        answer = complete(me, name, arguments, answer, committed, before)
+        answer = complete(me, name, arguments, answer, before)
         emit_lost_votes(me, before, emitted, votes)
         emit_inferred_events(me, before, emitted)
         sent = sent if me.outbox is outbox else 0
         for flaw in _flaws_emitted(me, emitted, sent):
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
-        complete_requests(me, name, sent)
         return answer
 
     return checked_rule

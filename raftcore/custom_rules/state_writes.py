@@ -107,7 +107,8 @@ def _flaw_of_follower(progress: Any) -> str:
     flaw = _PROGRESS(progress)
     if flaw or (progress.next_index >= 1 and progress.match_index >= 0):
         return flaw
-    return f"its next_index is {progress.next_index} and its match_index {progress.match_index}; the first index of a log is 1"
+    found = f"its next_index is {progress.next_index} and its match_index {progress.match_index}"
+    return f"{found}; next_index stays above match_index, also after a late refusal: use max"
 
 
 _PROGRESS = type_check(Progress)

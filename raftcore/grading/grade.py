@@ -1,5 +1,6 @@
 """Grades a solution: compares it with Raft's own rule in recorded calls, then runs clusters with it."""
 
+import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
@@ -10,7 +11,7 @@ from msgspec.structs import replace
 
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.comparison import REFERENCE_RULE, differences
-from raftcore.custom_rules.difference_text import Effects
+from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH, Effects
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
@@ -130,12 +131,23 @@ class Comparison:
             return IDLE if self.right[criterion] else UNTESTED
         call, actual, effect = self.wrong[criterion]
         if "raised" in actual:
-            return f"{self._solution.own_words(actual['raised'])}."
+            error = self._solution.own_words(actual["raised"])
+            wrote = re.search(r" wrote (?:into )?(me\.\w+)", error)  # the guard has found it later
+            line = deciding_line(self._solution, call, f"left {wrote[1]} =") if wrote else ""
+            return f"{error}. {line}".strip()
         if effect not in actual:  # only a server in the right role has it
             effect = next(it for it in differences(call.expected, actual) if it in actual)
+        if effect in ALWAYS_WRONG:
+            criterion = replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
         line = deciding_line(self._solution, call, effect)
         return f"{explain(criterion, call, actual, effect)} {line}".strip()
 
+
+ALWAYS_WRONG = {
+    DECREASED: "this index never decreases, also if a message arrives late: use max",
+    NEXT_ABOVE_MATCH: "the follower has those entries, also if a reply arrives late: use max",
+}
+"""Why these effects are wrong in any call. The reason of a criterion would not name the mistake."""
 
 IDLE = "This counts as soon as your function also does something useful."
 UNTESTED = "Your function went wrong before this mattered."

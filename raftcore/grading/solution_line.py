@@ -7,11 +7,20 @@ from operator import attrgetter
 from types import FrameType
 from typing import Any
 
+from raftcore.custom_rules.comparison import monotonic_indexes
+from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH
 from raftcore.grading.exercise import RecordedCall
 from raftcore.grading.solution import Solution
 from raftcore.vocabulary.source_lines import code_of
 
 NOTHING = object()
+
+_READERS: dict[str, Callable[[Any], Any]] = {
+    DECREASED: monotonic_indexes,
+    NEXT_ABOVE_MATCH: lambda me: [it.next_index for it in me.progress.values()],
+    "left me.match_index =": lambda me: [it.match_index for it in me.progress.values()],
+}
+"""How to read the effects that name no field of the state."""
 
 
 def deciding_line(solution: Solution, call: RecordedCall, effect: str) -> str:
@@ -46,9 +55,10 @@ def deciding_line(solution: Solution, call: RecordedCall, effect: str) -> str:
 def _reader(effect: str) -> Callable[[FrameType], Any]:
     """Reads the field of the state that an effect such as "left me.voted_for =" names, from a frame of the rule."""
     name = effect.removeprefix("left me.").removesuffix(" =")
-    if name == effect or not name.replace(".", "").isidentifier():
+    is_field = name != effect and name.replace(".", "").isidentifier()
+    read = _READERS.get(effect) or (attrgetter(name) if is_field else None)
+    if read is None:
         return _read_nothing
-    read = attrgetter(name)
 
     def read_field(frame: FrameType) -> Any:
         me = next(iter(frame.f_locals.values()), None)

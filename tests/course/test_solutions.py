@@ -125,3 +125,30 @@ def test_every_criterion_is_tested_by_recorded_calls(number: str) -> None:
         for it in exercise.criteria
     }
     assert min(counts.values()) >= 5, counts
+
+
+@pytest.mark.parametrize(
+    "number, name, criterion, mistake, line",
+    [
+        ("04", "lowers the commit index", "Commit as", "lowered me.commit_index", "= min(request"),
+        ("04", "copies step 5 word for word", "Commit as", "lowered me.commit_index", "= min(req"),
+        ("05", "believes a late reply", "Never lower", ".match_index from", "= reply.match_index"),
+        ("05", "decrements nextIndex without a limit", "After a refusal", "above", "_index -= 1"),
+    ],
+)
+def test_a_lowered_index_is_not_repaired_and_the_student_is_told_the_line_and_to_use_max(
+    number: str,
+    name: str,
+    criterion: str,
+    mistake: str,
+    line: str,
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("raftcore.grading.cluster_runs.RANDOM_RUNS", 1)
+    report = grade(**{EXERCISES[number].rule: dict(solutions(number, "WRONG"))[name]})
+    [result] = [it for it in report.criteria if it.name.startswith(criterion)]
+    said, _, place = report.first_difference.partition(". Line ")
+    assert result.points == 0
+    assert mistake in said
+    assert "use max" in said
+    assert line in place

@@ -247,8 +247,8 @@ def test_a_wrong_type_in_the_log_is_reported() -> None:
         Cluster(size=3, seed=1, rules=Rules(advance_commit_index=mine)).run_for(1_000)
 
 
-def matching(index_of):
-    """A rule that takes what this makes of a successful reply for what the follower's log matches, and how often that was less."""
+def believing_every_reply():
+    """A run whose leader takes matchIndex from each successful reply, and the values that it lost."""
     lowered = []
 
     def mine(me, reply):
@@ -256,7 +256,7 @@ def matching(index_of):
         before = progress.match_index if progress else 0
         handle_append_entries_reply(me, reply)
         if progress and me.leader_state and reply.term == me.current_term and reply.success:
-            progress.match_index = index_of(reply)
+            progress.match_index = reply.match_index
             lowered.extend([before] * (progress.match_index < before))
 
     cluster = Cluster(size=3, seed=1, rules=Rules(handle_append_entries_reply=mine))
@@ -268,14 +268,8 @@ def matching(index_of):
     return cluster, lowered
 
 
-def test_a_late_reply_does_not_lower_match_index_in_a_literal_copy_of_figure_2() -> None:
-    cluster, lowered = matching(lambda reply: reply.match_index)
-    assert lowered
-    assert cluster.violations == ()
-
-
-def test_a_rule_that_lowers_match_index_in_another_way_is_reported() -> None:
-    cluster, lowered = matching(lambda reply: max(0, reply.match_index - 1))
+def test_a_late_reply_lowers_match_index_in_a_literal_copy_of_figure_2_and_is_reported() -> None:
+    cluster, lowered = believing_every_reply()
     assert lowered
     assert cluster.violations[0].property == "Monotonic Match"
 

@@ -16,7 +16,6 @@ from raftcore import Cluster, Rules
 from raftcore.cluster.cluster import AnyRules
 from raftcore.consensus import election, replication
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules import completion
 from raftcore.fuzz.runner import run_seed
 from raftcore.fuzz.workload import RandomRun
 from raftcore.modelcheck import Bounds, explore
@@ -238,22 +237,10 @@ def step_5_word_for_word(me, request):
     return AppendEntriesReply(me.current_term, me.id, True, last_new_index, round=request.round)
 
 
-def step_5_that_lowers(me, request):
-    reply = step_5_word_for_word(me, request)
-    me.commit_index = max(me.commit_index - 1, 0)
-    return reply
-
-
 @pytest.mark.parametrize("seed", [1, 5, 6])
-def test_literal_step_5_of_append_entries_is_accepted(seed, monkeypatch):
+def test_literal_step_5_of_append_entries_lowers_the_commit_index_and_is_found(seed):
     rules = Rules(answer_append_entries=step_5_word_for_word)
-    assert run_seed(seed, rules).failure is None
-    monkeypatch.setattr(completion, "_keep_commit", lambda *_: None)
-    assert run_seed(seed, rules).failure, "no late message would lower the commit index in this run"
-
-
-def test_commit_index_lowered_in_another_way_is_found():
-    assert run_seed(0, Rules(answer_append_entries=step_5_that_lowers), wanted="Monotonic Commit").failure
+    assert run_seed(seed, rules, wanted="Monotonic Commit").failure
 
 
 # ---- membership changes and transfers

@@ -66,7 +66,10 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
         (
             leader,
             lambda me: me.progress.update(S2=Progress(0)),
-            "wrote into me.progress['S2']: its next_index is 0 and its match_index 0; the first index of a log is 1",
+            (
+                "wrote into me.progress['S2']: its next_index is 0 and its match_index 0; "
+                "next_index stays above match_index, also after a late refusal: use max"
+            ),
         ),
         (leader, lambda me: setattr(me.progress["S2"], "match_index", -1), "wrote into me.progress['S2']: its match_index is -1"),
         (leader, put(progress=None), "wrote me.progress = None; it must be a dict of str and Progress"),

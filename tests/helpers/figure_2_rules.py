@@ -61,7 +61,7 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
         )
     last_new_index = me.log.merge(request.prev_log_index, request.entries)
     if request.leader_commit > me.commit_index:
-        me.commit_index = min(request.leader_commit, last_new_index)
+        me.commit_index = max(me.commit_index, min(request.leader_commit, last_new_index))
     return AppendEntriesReply(me.current_term, me.id, True, last_new_index, round=request.round)
 
 

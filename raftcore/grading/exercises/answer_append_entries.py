@@ -1,6 +1,6 @@
 """Exercise 04: a follower stores the leader's entries (§5.3)."""
 
-from raftcore.custom_rules.difference_text import TIMER
+from raftcore.custom_rules.difference_text import DECREASED, TIMER
 from raftcore.grading.exercise import Criterion, Exercise, RecordedCall, always
 
 
@@ -45,6 +45,7 @@ NEW = "the message matches the log of {me.id}, which ends at index {me.log.last_
 EARLIER = "the message is of term {it.term}, and {me.id} is in term {me.current_term}"
 LEADER = "{it.leader_id} leads term {it.term}"
 
+COMMITS = (DECREASED, "left me.commit_index =")
 FOLLOWS = ("left me.role =", "left me.leader_id =", TIMER)
 
 GIVEN = """
@@ -70,7 +71,7 @@ ANSWER_APPEND_ENTRIES = Exercise(
         Criterion("Replace conflicting entries and all that follow", CONFLICT, "§5.3", 2, has_conflict),
         Criterion("Append new entries", NEW, "§5.3", 1, has_new_entries),
         Criterion("Keep entries that the message does not contradict", LATE, "§5.3", 2, always),
-        Criterion("Commit as the leader does, up to the last new entry", COMMIT, "§5.3", 2, always, ("left me.commit_index =",)),
+        Criterion("Commit as the leader does, up to the last new entry", COMMIT, "§5.3", 2, always, COMMITS),
         Criterion("Follow the leader, and restart the election timer", LEADER, "§5.2", 2, is_current, FOLLOWS),
     ),
 )

@@ -9,7 +9,7 @@ def answer_append_entries(me, request):
         return AppendEntriesReply(me.current_term, me.id, False)
     last_new_index = me.log.merge(request.prev_log_index, request.entries)
     if request.leader_commit > me.commit_index:
-        me.commit_index = min(request.leader_commit, last_new_index)
+        me.commit_index = max(me.commit_index, min(request.leader_commit, last_new_index))
     return AppendEntriesReply(me.current_term, me.id, True, last_new_index)
 """
 
@@ -17,7 +17,8 @@ OLD_TERM = "request.term < me.current_term"
 FOLLOW = "    me.role = FOLLOWER\n    me.leader_id = request.leader_id\n    me.reset_election_timer()\n"
 MATCH = "me.log.has(request.prev_log_index, request.prev_log_term)"
 MERGE = "me.log.merge(request.prev_log_index, request.entries)"
-COMMIT = "        me.commit_index = min(request.leader_commit, last_new_index)\n"
+COMMIT = "        me.commit_index = max(me.commit_index, min(request.leader_commit, last_new_index))\n"
+LOWER = "me.commit_index = min(request.leader_commit, last_new_index)\n"
 
 RIGHT = {
     "as in Figure 2": (),
@@ -51,10 +52,7 @@ RIGHT = {
         me.log.replace_from(new[0], request.entries[new[0] - first :])
 """,
     ),
-    "with max for the commit index": (
-        f"    if request.leader_commit > me.commit_index:\n{COMMIT}",
-        "    me.commit_index = max(me.commit_index, min(request.leader_commit, last_new_index))\n",
-    ),
+    "without the condition of step 5": ("    if request.leader_commit > me.commit_index:\n    ", ""),
     "with a helper": """
 def accepts(log, request):
     return log.has(request.prev_log_index, request.prev_log_term)
@@ -105,7 +103,8 @@ WRONG = {
     "returns nothing": ("    return AppendEntriesReply(me.current_term, me.id, True, last_new_index)\n", ""),
     "returns a pair": ("AppendEntriesReply(me.current_term, me.id, True, last_new_index)", "me.current_term, True"),
     "answers with the leader's term": ("AppendEntriesReply(me.current_term", "AppendEntriesReply(request.term"),
-    "lowers the commit index": ("    if request.leader_commit > me.commit_index:\n    ", ""),
+    "lowers the commit index": (f"    if request.leader_commit > me.commit_index:\n{COMMIT}", f"    {LOWER}"),
+    "copies step 5 word for word": (COMMIT, f"        {LOWER}"),
     "takes the entries apart": (MERGE, "me.log.merge(request.prev_log_index, request.entries[:1])"),
     "writes into the list": (MERGE, "request.prev_log_index + len(request.entries)\n    me.log.entries.extend(request.entries)"),
     "appends a no-op": (

@@ -22,11 +22,7 @@ RIGHT = {
         "    follower = me.progress[reply.follower_id]\n"),
     ),
     "as in Figure 2": (),
-    "word for word": (
-        "max(follower.match_index, reply.match_index)", "reply.match_index",
-        "max(follower.next_index, reply.match_index + 1)", "reply.match_index + 1",
-        RETRY, "follower.next_index -= 1",
-    ),
+    "with nextIndex right after matchIndex": (NEXT, "        follower.next_index = follower.match_index + 1\n"),
     "with the method of the follower": (MATCH + NEXT, "        follower.update_match(reply.match_index, me.leader_state.round)\n"),
     "with the role": ("    if follower is None", "    if me.role is not LEADER or follower is None"),
     "with the hint": ("follower.next_index - 1)", "min(follower.next_index - 1, reply.conflict_index))"),
@@ -55,6 +51,8 @@ def handle_append_entries_reply(me, reply):
 }  # fmt: skip
 
 WRONG = {
+    "believes a late reply": (MATCH, "        follower.match_index = reply.match_index\n"),
+    "decrements nextIndex without a limit": (RETRY, "follower.next_index -= 1"),
     "ignores refusals": (RETRY, "pass"),
     "does nothing": "def handle_append_entries_reply(me, reply):\n    pass",
     "ignores the term": (CURRENT, ""),

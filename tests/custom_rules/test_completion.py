@@ -4,23 +4,36 @@ from collections import deque
 from collections.abc import Callable
 
 import pytest
-from helpers.node_states import NOW_MS, THREE, follower, leader, leader_state
+from helpers.node_states import NOW_MS, THREE, follower, leader, leader_state, snapshot
 from msgspec.structs import replace
 
+from raftcore.consensus.leader_state import ConfChange, LeaderTransfer
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.completion import complete
 from raftcore.custom_rules.inferred_events import emit_inferred_events, reported_state
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, PROBE, REPLICATE, SNAPSHOT
-from raftcore.vocabulary.events import Event, LeaderRecognized, ProgressChanged, RoleChanged, SnapshotTaken, VoteCounted, VoteGranted
+from raftcore.vocabulary.commands import Get
+from raftcore.vocabulary.events import (
+    Event,
+    LeaderRecognized,
+    MembershipChangeEnded,
+    ProgressChanged,
+    RoleChanged,
+    SnapshotInstalled,
+    SnapshotTaken,
+    TransferEnded,
+    VoteCounted,
+    VoteGranted,
+)
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
     Entry,
     InstallSnapshot,
     InstallSnapshotReply,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )
@@ -40,18 +53,6 @@ REQUEST = AppendEntries(2, "S2", 1, 1, (Entry(1),), 4, round=7)
 
 
 @pytest.mark.parametrize(
-    "leader_commit, written, kept",
-    [(4, 2, 3), (4, 1, 1), (4, 3, 3), (4, 4, 4), (3, 2, 2)],
-    ids=["step 5 with a late message", "another value", "unchanged", "higher", "the leader has committed no more"],
-)
-def test_only_step_5_may_lower_the_commit_index_without_effect(leader_commit: int, written: int, kept: int) -> None:
-    me = follower()
-    before, me.commit_index = reported_state(me), written
-    complete(me, "answer_append_entries", (replace(REQUEST, leader_commit=leader_commit),), AppendEntriesReply(2, "S1", True), 3, before)
-    assert me.commit_index == kept
-
-
-@pytest.mark.parametrize(
     "leader_id, heard_ms, round_, heard",
     [
         ("S2", NOW_MS - 10, 7, (NOW_MS, 7, set())),
@@ -66,7 +67,7 @@ def test_leader_that_the_rule_recognised_counts_as_heard(
 ) -> None:
     me = follower()
     put(leader_id=leader_id, leader_heard_ms=heard_ms, leader_round=5, pre_votes={"S1"})(me)
-    complete(me, "answer_append_entries", (replace(REQUEST, round=round_),), AppendEntriesReply(2, "S1", True), 2, reported_state(me))
+    complete(me, "answer_append_entries", (replace(REQUEST, round=round_),), AppendEntriesReply(2, "S1", True), reported_state(me))
     assert (me.leader_heard_ms, me.leader_round, me.pre_votes) == heard
 
 
@@ -75,15 +76,25 @@ def test_the_first_round_of_a_new_leader_is_noted() -> None:
     me = follower()
     put(leader_id=None, leader_heard_ms=NOW_MS - 10, first_round=148)(me)
     before, me.leader_id = reported_state(me), "S2"
-    complete(me, "answer_append_entries", (REQUEST,), AppendEntriesReply(2, "S1", True), 2, before)
+    complete(me, "answer_append_entries", (REQUEST,), AppendEntriesReply(2, "S1", True), before)
     assert me.first_round == 7
+
+
+@pytest.mark.parametrize("known_leader, first_round", [("S2", 4), (None, 7)])
+def test_only_a_new_leader_has_a_new_first_round(known_leader: str | None, first_round: int) -> None:
+    me = follower()
+    me.leader_id, me.first_round = known_leader, 4
+    before, me.leader_id = reported_state(me), "S2"
+    heartbeat = AppendEntries(2, "S2", 3, 2, (), 2, round=7)
+    complete(me, "answer_append_entries", (heartbeat,), AppendEntriesReply(2, "S1", True), before)
+    assert me.first_round == first_round
 
 
 def test_a_late_message_of_an_earlier_term_does_not_count_as_heard() -> None:
     """Its sender may lead again, and counts its rounds from 1 in each term."""
     me = follower()
     put(leader_id="S2", leader_heard_ms=NOW_MS - 10, leader_round=5)(me)
-    complete(me, "answer_append_entries", (replace(REQUEST, term=1),), AppendEntriesReply(2, "S1", False), 2, reported_state(me))
+    complete(me, "answer_append_entries", (replace(REQUEST, term=1),), AppendEntriesReply(2, "S1", False), reported_state(me))
     assert (me.leader_heard_ms, me.leader_round) == (NOW_MS - 10, 5)
 
 
@@ -110,32 +121,49 @@ ACCEPTED, REFUSED = AppendEntriesReply(2, "S1", True), AppendEntriesReply(2, "S1
 )
 def test_append_reply_is_completed(request_: AppendEntries, reply: AppendEntriesReply, completed: AppendEntriesReply) -> None:
     me = follower()
-    assert complete(me, "answer_append_entries", (request_,), reply, 2, reported_state(me)) == completed
+    assert complete(me, "answer_append_entries", (request_,), reply, reported_state(me)) == completed
 
 
 @pytest.mark.parametrize("installed, reason", [(False, Reason.STALE_TERM), (True, None)], ids=["refused", "wrongly installed"])
 def test_only_a_refused_snapshot_gets_its_reason(installed: bool, reason: Reason | None) -> None:
     me = follower()
     request, reply = InstallSnapshot(1, "S2", 3, 1, THREE, 0, b"", True, 7), InstallSnapshotReply(2, "S1", 3, 0, installed)
-    assert complete(me, "answer_install_snapshot", (request,), reply, 2, reported_state(me)) == replace(reply, reason=reason)
+    assert complete(me, "answer_install_snapshot", (request,), reply, reported_state(me)) == replace(reply, reason=reason)
+
+
+def test_the_reply_to_a_chunk_names_its_round() -> None:
+    me, request = follower(), InstallSnapshot(2, "S2", 2, 1, THREE, 0, b"data", True, round=3)
+    reply = InstallSnapshotReply(2, "S3", 2, 4, True)
+    completed = complete(me, "answer_install_snapshot", (request,), reply, reported_state(me))
+    assert completed == replace(reply, round=3)
+
+
+def test_a_refused_read_gets_the_reason_that_the_server_has() -> None:
+    def reason(me: NodeState, ok: bool = False) -> Reason | None:
+        request, reply = ClientRequest("C1", 1, Get("x")), ClientReply("C1", 1, "S1", ok)
+        return complete(me, "answer_read", (request,), reply, reported_state(me)).reason
+
+    me = leader()
+    assert reason(follower()) is Reason.NOT_LEADER
+    assert (reason(follower(), ok=True), reason(me)) == (None, None)
+    leader_state(me).transfer = LeaderTransfer("S2", NOW_MS + 300)
+    assert reason(me) is Reason.TRANSFERRING
+
+
+def test_a_rule_without_an_exercise_is_not_completed() -> None:
+    me = follower()
+    request, reply = ClientRequest("C1", 1, Get("x")), ClientReply("C1", 1, "S1", False)
+    assert complete(me, "answer_client_request", (request,), reply, reported_state(me)) is reply
 
 
 # ---- leaders
-
-
-@pytest.mark.parametrize("rule", ["start_leading", "advance_change"])
-def test_new_entry_gets_its_time(rule: str) -> None:
-    me = leader()
-    me.log.append(Entry(2))
-    complete(me, rule, (), None, 2, reported_state(me))
-    assert me.log.entries[-1] == Entry(2, at_ms=NOW_MS)
 
 
 def after_reply(me: NodeState, reply: AppendEntriesReply, write: Write) -> Progress:
     """S2's progress after a rule wrote this while it handled the reply."""
     before = reported_state(me)
     write(me)
-    complete(me, "handle_append_entries_reply", (reply,), None, me.commit_index, before)
+    complete(me, "handle_append_entries_reply", (reply,), None, before)
     return me.progress["S2"]
 
 
@@ -144,24 +172,6 @@ def put_progress(**values: object) -> Write:
 
 
 REPLY = AppendEntriesReply(2, "S2", True, 2, round=3)
-
-
-@pytest.mark.parametrize(
-    "reply, written, kept",
-    [
-        (REPLY, (2, 3), (3, 4)),
-        (REPLY, (2, 4), (3, 4)),
-        (REPLY, (1, 2), (1, 2)),
-        (replace(REPLY, success=False), (2, 3), (2, 3)),
-        (replace(REPLY, match_index=3), (3, 4), (3, 4)),
-    ],
-    ids=["late reply", "next index kept", "another value", "refusal", "no change"],
-)
-def test_only_a_late_reply_may_lower_match_index_without_effect(
-    reply: AppendEntriesReply, written: tuple[int, int], kept: tuple[int, int]
-) -> None:
-    progress = after_reply(leader(), reply, put_progress(match_index=written[0], next_index=written[1]))
-    assert (progress.match_index, progress.next_index) == kept
 
 
 @pytest.mark.parametrize(
@@ -241,7 +251,7 @@ DENIED = RequestVoteReply(2, "S1", vote_granted=False)
 def test_refused_vote_gets_its_reason(voted_for: str | None, request_: RequestVote, reply: RequestVoteReply, reason: Reason | None) -> None:
     me = follower()
     me.voted_for = voted_for
-    assert complete(me, "answer_request_vote", (request_,), reply, 2, reported_state(me)) == replace(reply, reason=reason)
+    assert complete(me, "answer_request_vote", (request_,), reply, reported_state(me)) == replace(reply, reason=reason)
 
 
 def test_new_candidate_follows_no_leader() -> None:
@@ -249,7 +259,7 @@ def test_new_candidate_follows_no_leader() -> None:
         me = follower()
         me.leader_id = "S2"
         before, me.role = reported_state(me), role
-        complete(me, "start_election", (), None, 2, before)
+        complete(me, "start_election", (), None, before)
         assert me.leader_id == leader_id
 
 
@@ -312,16 +322,6 @@ def test_change_of_role_repeats_what_still_applies_except_for_the_vote() -> None
     assert me.events[2:] == [role(CANDIDATE), counted("S1", 3, pre_vote=True), FOLLOWS_S2]
 
 
-# ---- pre-vote
-
-
-@pytest.mark.parametrize("written_ms, sent_ms", [(0.0, 5.0), (3.0, 3.0)])
-def test_a_reply_to_a_pre_vote_gets_the_time_of_its_request_unless_it_has_one(written_ms: float, sent_ms: float) -> None:
-    me, reply = follower(), PreVoteReply(2, 3, "S1", vote_granted=True, asked_ms=written_ms)
-    completed = complete(me, "answer_pre_vote", (PreVote(3, "S2", 0, 0, asked_ms=5.0),), reply, me.commit_index, reported_state(me))
-    assert completed == replace(reply, asked_ms=sent_ms)
-
-
 # ---- snapshots
 
 
@@ -332,3 +332,39 @@ def test_an_assigned_snapshot_is_emitted_once() -> None:
         me.snapshot = me.snapshot or Snapshot(1, 1, me.configuration, b"data")
         emit_inferred_events(me, before, 0)
         assert me.events == expected
+
+
+@pytest.mark.parametrize("index, term, kept", [(2, 1, True), (3, 2, False)])
+def test_an_installed_snapshot_keeps_entries_only_if_some_follow_it(index: int, term: int, kept: bool) -> None:
+    me = follower()
+    before = reported_state(me)
+    me.snapshot = me.installed_snapshot = snapshot(index, term)
+    emit_inferred_events(me, before, 0)
+    assert me.events == [SnapshotInstalled(NOW_MS, "S1", index, term, kept, b"data")]
+
+
+def test_an_earlier_snapshot_is_not_reported_again() -> None:
+    me = follower()
+    me.snapshot = snapshot(2, 1)
+    before, me.voted_for = reported_state(me), "S2"
+    emit_inferred_events(me, before, 0)
+    assert me.events == [VoteGranted(NOW_MS, "S1", "S2", 2)]
+
+
+# ---- membership changes and transfers
+
+
+def test_assigning_none_ends_a_membership_change() -> None:
+    me = leader()
+    leader_state(me).change = ConfChange(THREE, 3, NOW_MS)
+    before, leader_state(me).change = reported_state(me), None
+    emit_inferred_events(me, before, 0)
+    assert me.events == [MembershipChangeEnded(NOW_MS, "S1", "")]
+
+
+def test_assigning_none_ends_a_transfer() -> None:
+    me = leader()
+    leader_state(me).transfer = LeaderTransfer("S2", NOW_MS + 100)
+    before, leader_state(me).transfer = reported_state(me), None
+    emit_inferred_events(me, before, 0)
+    assert me.events == [TransferEnded(NOW_MS, "S1", "S2", done=False)]

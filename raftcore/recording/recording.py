@@ -317,7 +317,7 @@ class Recording:
         for name, table in self._tables().items():
             with Uninterrupted():  # pyarrow's writer loses interrupts
                 data = table.to_parquet(index=False)
-            save_atomically(place / f"{name}.parquet", partial(_write_bytes, data=data))
+                save_atomically(place / f"{name}.parquet", partial(_write_bytes, data=data))
 
     def _tables(self) -> dict[str, pd.DataFrame]:
         """All tables of this moment, since the run may go on."""

@@ -24,24 +24,22 @@ def send_invalid(me: NodeState, target: str) -> None:
     me.send(target, AppendEntries(2, "S1", 2, 1, (INVALID,), 2))
 
 
-@pytest.mark.parametrize(
-    "next_index, match_index, after",
-    [(1, 0, 1), (2, 0, 1), (4, 3, 4), (4, 2, 3)],
-    ids=["at the first index", "at the second index", "right after matchIndex", "further after matchIndex"],
-)
-def test_a_refusal_lowers_next_index_only_to_what_the_follower_may_lack(next_index: int, match_index: int, after: int) -> None:
-    me = leader()
+def refused(next_index: int, match_index: int) -> Progress:
+    """S3's progress after the rule `decrement` has handled a refusal."""
+    me, rules = leader(), guarded(Rules(handle_append_entries_reply=decrement))
     me.progress["S3"] = Progress(next_index, match_index)
-    guarded(Rules(handle_append_entries_reply=decrement)).handle_append_entries_reply(me, AppendEntriesReply(2, "S3", False))
-    assert me.progress["S3"].next_index == after
-
-
-def test_a_refusal_at_the_first_index_does_not_reach_the_rule() -> None:
-    me, replies = leader(), []
-    me.progress["S3"] = Progress(1)
-    rules = guarded(Rules(handle_append_entries_reply=lambda _me, reply: replies.append(reply)))
     rules.handle_append_entries_reply(me, AppendEntriesReply(2, "S3", False))
-    assert replies == []
+    return me.progress["S3"]
+
+
+@pytest.mark.parametrize("next_index, match_index", [(2, 0), (4, 3), (4, 2)])
+def test_next_index_stays_as_the_rule_wrote_it(next_index: int, match_index: int) -> None:
+    assert refused(next_index, match_index).next_index == next_index - 1
+
+
+def test_a_next_index_before_the_first_entry_is_reported() -> None:
+    with pytest.raises(RuleError, match=r"its next_index is 0 .* use max"):
+        refused(1, 0)
 
 
 def test_sent_entries_are_checked() -> None:

@@ -114,9 +114,7 @@ def test_chunk_of_no_snapshot_is_refused(rule: Rule) -> None:
     assert run(rule).endswith(NO_CHUNK)
 
 
-def test_rules_of_others_are_not_checked() -> None:
-    rules = guarded(Rules(start_heartbeat=lambda _me, _follower: None))
-    assert guarded(rules) == rules
+def test_built_in_rules_are_not_checked() -> None:
     assert guarded(Rules()) == Rules()
 
 

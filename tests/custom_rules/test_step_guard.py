@@ -7,7 +7,7 @@ from contextlib import suppress
 from random import Random
 
 import pytest
-from helpers.interrupt_at_line import at_line, fail, interrupt, lines_of
+from helpers.interrupt_at_line import at_line, fail, handler, interrupt, lines_of
 from helpers.replayed import is_repeatable
 
 from raftcore import Cluster, Rules
@@ -63,12 +63,12 @@ def is_begun_by(cluster: Cluster, whole: Cluster) -> bool:
 
 @pytest.mark.parametrize("way", WAYS.values(), ids=WAYS)
 def test_an_interrupted_run_equals_its_scenario(way: Callable[[Cluster], object]):
-    handler = signal.getsignal(signal.SIGINT)
+    before = signal.getsignal(signal.SIGINT)
     for line in moments(way):
         cluster = made()
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
             way(cluster)
-        assert signal.getsignal(signal.SIGINT) is handler
+        assert signal.getsignal(signal.SIGINT) is before
         cluster.run_for(50)
         way(cluster)
         assert is_repeatable(cluster), f"interrupted at line {line}"
@@ -80,7 +80,8 @@ def test_after_an_exception_a_run_refuses_to_continue_or_equals_its_scenario(way
     refused = 0
     for line in moments(way):
         cluster = made()
-        with pytest.raises(MemoryError), at_line(line, fail):
+        restored = handler(signal.SIGINT, signal.default_int_handler)  # any line may fail
+        with restored, pytest.raises(MemoryError), at_line(line, fail):
             way(cluster)
         try:
             cluster.run_for(50)

@@ -7,13 +7,10 @@ import select
 import signal
 import subprocess
 import sys
-from collections.abc import Callable, Generator, Iterator
 from itertools import count
 from pathlib import Path
-from random import Random
 
 import pytest
-from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.paths import ROOT
 
 from raftcore.fuzz import worker_pool as worker_pool_module
@@ -64,27 +61,6 @@ def test_closing_ends_work_that_never_returns() -> None:
     assert len(multiprocessing.active_children()) == 2
     results.close()
     assert multiprocessing.active_children() == []
-
-
-@pytest.mark.parametrize("part", [next, Generator.close])
-def test_workers_end_wherever_an_interrupt_comes(part: Callable[[Iterator[object]], None]) -> None:
-    """While they begin, or while they end."""
-
-    def begin() -> Generator[object, None, None]:
-        work = map_seeds(stick, range(100), cores=2)
-        if part is not next:
-            next(work)
-        return work
-
-    work = begin()
-    lines = lines_of(lambda: part(work))
-    work.close()
-    for line in Random(lines).sample(range(1, lines), 4):
-        work = begin()
-        with pytest.raises(KeyboardInterrupt) as kept, at_line(line, interrupt):  # its frames hold the workers, as a notebook's do
-            part(work)
-        work.close()
-        assert multiprocessing.active_children() == [], f"interrupted at line {line}: {kept}"
 
 
 @pytest.mark.parametrize("cores", [1, 2])

@@ -119,10 +119,10 @@ def test_an_interrupted_look_at_a_run_loses_no_event(tmp_path: Path):
     # These times have passed when the test looks at the run.
     sending = [Committed(0.01, "S1", 1), sent(0.02, 1), sent(0.02, 2)]
     events = merge(data.path, S1=sending, S2=[delivered(0.03, 2), Committed(0.04, "S2", 1)])
-    for line in range(1, lines_of(lambda: LiveRun(data).trace), 5):
+    for line in range(1, lines_of(LiveRun(data)._read_on), 5):
         run = LiveRun(data)
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
-            _ = run.trace
+            run._read_on()
         assert [*run.trace] == events
 
 

@@ -57,6 +57,7 @@ class LivePlot(View):
         # plotly and pandas take seconds to load, and a lab does not need them
         from widgets.figures.html_renderer import packed_plotly  # noqa: PLC0415
         from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
+
         if "_esm" not in vars(LivePlot):
             LivePlot._esm = f"window.rlPackedPlotly = '{packed_plotly()}';\n{read_assets('js/dist/live_plot.js')}"
         self._live = LiveFigure(what)

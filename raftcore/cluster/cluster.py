@@ -18,11 +18,11 @@ from raftcore.cluster.client_api import Client
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import GivenAction, Simulation
 from raftcore.cluster.world import Totals
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.interrupts import Uninterrupted
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.trace import Trace
@@ -223,7 +223,7 @@ class Cluster(ActionMethods):
         with self._lock:
             if self._recording is None:
                 find_violations = (lambda: self.violations) if self._simulation.checks.is_enabled else None
-                self._recording = Recording(self, find_violations=find_violations, paused=self._simulation.run_lock)
+                self._recording = Recording(self, find_violations=find_violations, paused=self._simulation.lock)
             return self._recording
 
     def as_code(self) -> str:
@@ -301,7 +301,7 @@ class Cluster(ActionMethods):
         self._set_both(one, other, up=True)
 
     def _set_both(self, one: Address, other: Address, up: bool) -> None:
-        with self._lock, Uninterrupted():
+        with self._lock:
             self.set_link(one, other, up=up)
             self.set_link(other, one, up=up)
 
@@ -334,7 +334,7 @@ class Cluster(ActionMethods):
 
     def add_server(self, server: ServerId | None = None) -> ServerId:
         """Make one more server a voter, and return its name. It is created if it does not exist, and receives the log first."""
-        with self._lock, Uninterrupted():
+        with self._lock:
             now = self._world.configuration
             if isinstance(server, str) and server in now.voters:
                 raise ControlError(f"{server} is a voter already; the voters are {', '.join(now.voters)}")

@@ -9,7 +9,6 @@
 from collections.abc import Callable, Iterable
 from typing import assert_never
 
-from raftcore.consensus.custom_rules.guard import guarded
 from raftcore.consensus.election import deny_vote
 from raftcore.consensus.extensions.membership import start_change
 from raftcore.consensus.extensions.pre_vote import deny_pre_vote
@@ -76,7 +75,7 @@ class RaftNode:
         snapshot: Snapshot | None = None,
         entries: Iterable[Entry] = (),
     ) -> None:
-        self.rules = guarded(rules)
+        self.rules = rules
         self.state = NodeState(server_id, bootstrap, config, draw, saved, snapshot, entries)
         self._saved_term = saved.current_term
         self._saved_vote = saved.voted_for

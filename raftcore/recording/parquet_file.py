@@ -85,19 +85,8 @@ def versions() -> dict[str, str]:
 
 def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header]) -> bytes:
     """The bytes of a file. make_header: called after the last part."""
-    with Uninterrupted() as block:  # pyarrow's writer loses an interrupt, or turns it into a ValueError
-        groups = _interruptible(block, _row_groups(parts))
-        return _written(groups, lambda: block.run_interruptible(_encoded, make_header))
-
-
-def _encoded(make_header: Callable[[], Header]) -> bytes:
-    return msgspec.json.encode(make_header())
-
-
-def _interruptible(block: Uninterrupted, tables: Iterator[pa.Table]) -> Iterator[pa.Table]:
-    """These tables. Interrupts take effect while one is made."""
-    while (table := block.run_interruptible(lambda left: next(left, None), tables)) is not None:
-        yield table
+    with Uninterrupted():  # pyarrow's writer loses an interrupt, or turns it into a ValueError
+        return _written(_row_groups(parts), lambda: msgspec.json.encode(make_header()))
 
 
 def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:

@@ -202,7 +202,7 @@ class Recording:
         with self._lock:
             rows = self._all_rows()
             if name not in self._frames:
-                with self.errors_name_file(), Uninterrupted():  # pandas loses an interrupt that arrives while it compares dtypes
+                with self.errors_name_file():
                     made = make(rows)
                     self._frames |= made if isinstance(made, dict) else {name: made}
             return self._frames[name].copy(deep=False)  # pandas copies on write, so the stored table never changes
@@ -283,7 +283,7 @@ class Recording:
         for name, table in self._tables().items():
             with Uninterrupted():  # pyarrow's writer loses interrupts
                 data = table.to_parquet(index=False)
-            save_atomically(place / f"{name}.parquet", partial(_write_bytes, data=data))
+                save_atomically(place / f"{name}.parquet", partial(_write_bytes, data=data))
 
     def _tables(self) -> dict[str, pd.DataFrame]:
         """All tables of this moment, since the run may go on."""

@@ -11,10 +11,10 @@ from helpers.interrupt_at_line import at_line
 
 from raftcore import Cluster, Config, Rules, Scenario, diff
 from raftcore.cluster.internals import begin_fork
-from raftcore.cluster.rulebook import Rulebook
 from raftcore.consensus import election
 from raftcore.consensus.extensions import stickiness, transfer
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.recording import Recording
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.custom_rule import CustomRule

@@ -14,6 +14,7 @@ Rules
 
 Misuse
     - A command that is refused or fails becomes the notice, and the lab continues. So does an error of a view.
+    - A custom rule that a cell executes must not call a lab: it holds the cluster's lock already.
     - A closed player ignores commands and raises ControlError for everything else.
 """
 
@@ -22,8 +23,6 @@ from collections.abc import Callable, Sequence
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.cluster.rule_timeout import WATCHDOG
-from raftcore.interrupts import Uninterrupted
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from widgets.play.commands import ClusterCommand, Question
@@ -83,7 +82,7 @@ class Player:
     def of(run: Run) -> "Player":
         """The player of this run, which is started if there is none. Raises ConfigError."""
         require_run(run)
-        with Uninterrupted(), LIFECYCLE_LOCK:  # else its pacer may run without an owner who could stop it
+        with LIFECYCLE_LOCK:
             if run not in _players:
                 _players[run] = Player(run)
             return _players[run]
@@ -134,7 +133,7 @@ class Player:
         self._pacer.wake()
 
     def pause(self) -> None:
-        """Stop time, whichever player lets it pass. When this returns, only a rule that never returns may still be executed."""
+        """Stop time, whichever player lets it pass. This waits for the current slice."""
         for player in (self, *players_showing(self.clusters)):
             player._stop()  # noqa: SLF001  of the same class
 
@@ -287,14 +286,13 @@ class Player:
                 del _players[self._root]
             self.closed = True
         self._pacer.wake()
-        if not WATCHDOG.is_in_rule():  # the pacer may wait for that rule
-            self._pacer.join()
+        self._pacer.join()
         self._known_violations, self._latest, self._forks = KnownViolations(), (), Forks()
         self._playhead = self._root = self._open_question = self._introduction = None
 
     def _end_views(self, reason: str) -> None:
         """Send the last frame and the reason. No frame follows, also if a fork is being made."""
-        with self._lock, Uninterrupted():
+        with self._lock:
             if (head := self._playhead) is not None:
                 self.guard(self.publish)
                 for pane in head.panes:
@@ -362,7 +360,7 @@ class Player:
 
     def flush(self) -> None:
         """Bring all views and their static pictures up to date now."""
-        with self._lock, Uninterrupted():
+        with self._lock:
             self._publish_if_changed()
             for observer in self.playhead.observers:
                 observer.flush()

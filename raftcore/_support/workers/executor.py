@@ -12,7 +12,6 @@ from threading import Lock
 from typing import ParamSpec, TypeVar
 
 from raftcore._support.workers.process import Worker
-from raftcore.interrupts import Uninterrupted
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
@@ -69,12 +68,11 @@ class LocalProcesses(Executor):
         """End the processes: after the calls in progress if `wait` is true and no future is cancelled, and otherwise at once."""
         if wait and not cancel_futures:
             self._threads.shutdown()
-        with Uninterrupted():  # else some would go on
-            with self._lock:
-                self._closed = True
-            self._threads.shutdown(wait=False, cancel_futures=True)
-            for worker in self._workers:
-                worker.terminate()
-            self._threads.shutdown()
-            for worker in self._workers:
-                worker.close()
+        with self._lock:
+            self._closed = True
+        self._threads.shutdown(wait=False, cancel_futures=True)
+        for worker in self._workers:
+            worker.terminate()
+        self._threads.shutdown()
+        for worker in self._workers:
+            worker.close()

@@ -1,1 +1,0 @@
-"""Validation of custom rules. Raft's own rules do not pass through this package."""

@@ -1,0 +1,129 @@
+"""Fills in the fields that Figure 2 does not have, for the rules of the nine exercises.
+
+- Replies also say which request and heartbeat round they answer, and why they refuse.
+- A follower notes when it has heard its leader, and a candidate forgets that leader.
+- A leader pipelines, so it counts which entries and heartbeats are answered.
+
+No field of Figure 2 is ever changed here. Every other rule must do all that Raft's own does.
+"""
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.inferred_events import ReportedState
+from raftcore.vocabulary.basic_types import CANDIDATE, PROBE, REPLICATE, ServerId
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    InstallSnapshot,
+    InstallSnapshotReply,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.reasons import STALE_TERM, Reason
+
+
+def complete(
+    me: NodeState,
+    name: str,
+    about: tuple[Any, ...],
+    answer: Any,
+    before: ReportedState,
+) -> Any:
+    """Complete the state after a rule, and return its completed answer. about: its arguments."""
+    match name:
+        case "start_election" if me.role is CANDIDATE:
+            me.leader_id = None
+            me.pre_votes = set()  # else a late pre-vote would start the next election
+        case "answer_request_vote":
+            return _complete_vote(me, about[0], answer, before.voted_for)
+        case "answer_append_entries":
+            _hear_leader(me, about[0], before.leader_id)
+            return _complete_append_reply(me, about[0], answer)
+        case "handle_append_entries_reply":
+            _count_answer(me, about[0], before)
+        case "answer_read":
+            return _complete_refusal(me, answer)
+        case "answer_install_snapshot":
+            return _complete_snapshot_reply(me, about[0], answer)
+    return answer
+
+
+def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedState) -> None:
+    """Count what is no longer in flight, and the heartbeat round that the follower has answered."""
+    progress, leader_state = me.progress.get(reply.follower_id), me.leader_state
+    if progress is None or leader_state is None or reply.term != me.current_term:
+        return
+    if reply.reason is not STALE_TERM:  # else it answers a request of an earlier term
+        answered = leader_state.answered
+        answered[reply.follower_id] = max(reply.round, answered.get(reply.follower_id, 0))
+    next_before = {follower: next_index for follower, next_index, *_ in before.progress}
+    if progress.next_index < next_before.get(reply.follower_id, 1):
+        progress.in_flight.clear()
+        progress.state = PROBE if progress.state is REPLICATE else progress.state
+    progress.forget_arrived()
+    if reply.success and progress.state is PROBE and progress.match_index == reply.match_index:
+        progress.state = REPLICATE
+        progress.in_flight.clear()  # if it was lost, nothing else would tell
+
+
+def _hear_leader(me: NodeState, request: AppendEntries, known_leader: ServerId | None) -> None:
+    """Note when the leader was heard, and in which of its heartbeat rounds. known_leader: the one that was followed before."""
+    is_current = request.term == me.current_term and request.leader_id == me.leader_id
+    if is_current and me.leader_heard_ms != me.now_ms:
+        me.leader_heard_ms = me.now_ms
+        me.leader_round = max(me.leader_round, request.round)
+        if request.leader_id != known_leader:
+            me.first_round = request.round
+        me.pre_votes = set()
+
+
+def _complete_append_reply(me: NodeState, request: AppendEntries, reply: AppendEntriesReply) -> AppendEntriesReply:
+    """Results: "term" and "success"."""
+    if request.term < me.current_term:
+        return reply if reply.success or reply.reason else replace(reply, reason=STALE_TERM)
+    answered = reply.round or request.round
+    tried = request.prev_log_index
+    if reply.success:
+        return replace(reply, match_index=reply.match_index or tried + len(request.entries), round=answered)
+    reason = reply.reason or (Reason.LOG_GAP if tried > me.log.last_index else Reason.LOG_CONFLICT)
+    return replace(
+        reply,
+        prev_log_index=reply.prev_log_index or tried,
+        conflict_index=reply.conflict_index or tried,
+        reason=reason,
+        round=answered,
+    )
+
+
+def _complete_snapshot_reply(me: NodeState, request: InstallSnapshot, reply: InstallSnapshotReply) -> InstallSnapshotReply:
+    """Results: "term" (Figure 13)."""
+    if request.term < me.current_term:
+        return reply if reply.installed or reply.reason else replace(reply, reason=STALE_TERM)
+    return replace(reply, round=reply.round or request.round)
+
+
+def _complete_refusal(me: NodeState, reply: ClientReply | None) -> ClientReply | None:
+    """A server that is not the leader rejects a request (§8), and so does a leader during a transfer (thesis 3.10).
+
+    A reply without a reason is the result of the command. From any other leader it stays one, and the checks report it.
+    """
+    if reply is None or reply.ok or reply.reason:
+        return reply
+    if me.leader_state is None:
+        return replace(reply, reason=Reason.NOT_LEADER)
+    return replace(reply, reason=Reason.TRANSFERRING) if me.leader_state.transfer else reply
+
+
+def _complete_vote(me: NodeState, request: RequestVote, reply: RequestVoteReply, voted_for: ServerId | None) -> RequestVoteReply:
+    """Results: "term" and "voteGranted". The reason of a refusal is for those who watch."""
+    if reply.vote_granted or reply.reason:
+        return reply
+    if request.term < me.current_term:
+        return replace(reply, reason=STALE_TERM)
+    if voted_for not in (None, request.candidate_id):
+        return replace(reply, reason=Reason.ALREADY_VOTED)
+    return replace(reply, reason=Reason.LOG_BEHIND) if me.log.is_ahead_of(request.last_log_index, request.last_log_term) else reply

@@ -4,7 +4,7 @@ import os
 
 from bench.measurement import Measurement, best_of, processor_s, timed
 from raftcore import Cluster
-from raftcore.stopwatch import Stopwatch
+from raftcore._support.stopwatch import Stopwatch
 from raftcore.study import LocalProcesses, campaign
 from raftcore.study.failover import crash_leader, downtime
 

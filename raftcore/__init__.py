@@ -9,7 +9,7 @@ cluster.crash(cluster.leader)
 
 from typing import TYPE_CHECKING
 
-from raftcore.lazy_names import lazy_names
+from raftcore._support.lazy_names import lazy_names
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import BASIC, FIGURE_2, Config

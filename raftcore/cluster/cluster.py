@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from msgspec.structs import replace
 
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
 from raftcore.cluster.client_api import Client
@@ -23,7 +24,6 @@ from raftcore.cluster.simulation import GivenAction, Simulation
 from raftcore.cluster.world import Totals
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.interrupts import Uninterrupted
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView

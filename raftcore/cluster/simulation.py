@@ -16,6 +16,7 @@ from typing import TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.cluster.apply_action import Handler, apply_action
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
@@ -24,7 +25,6 @@ from raftcore.cluster.world import SimWorld
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.custom_rules.step_guard import StepGuard, is_refusal
 from raftcore.custom_rules.supervisor import RuleSupervisor
-from raftcore.interrupts import Uninterrupted
 from raftcore.server import Server
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView

@@ -3,7 +3,6 @@
 import argparse
 import sys
 
-from raftcore._support.workers import count_cores
 from raftcore.custom_rules.rulebook import CORRECT
 from raftcore.fuzz import swarm
 from raftcore.fuzz.failure import Failure
@@ -11,6 +10,7 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.progress_line import ProgressLine
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import run_seed
+from raftcore.workers import count_cores
 
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:

@@ -8,7 +8,6 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore._support.workers import count_cores
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
@@ -29,6 +28,7 @@ from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_seeds
+from raftcore.workers import count_cores
 
 
 class Counterexample(Struct, frozen=True):

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TextIO
 
-from raftcore.stopwatch import Stopwatch
+from raftcore._support.stopwatch import Stopwatch
 
 INTERACTIVE_INTERVAL_S = 0.1
 LOG_INTERVAL_S = 10.0

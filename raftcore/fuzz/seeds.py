@@ -6,7 +6,7 @@ from concurrent.futures import Executor, Future
 from itertools import islice
 from typing import Any, TypeVar
 
-from raftcore._support.workers import LocalProcesses, WorkerLostError, pack, unpack
+from raftcore.workers import LocalProcesses, WorkerLostError, pack, unpack
 
 Result = TypeVar("Result")
 

@@ -6,7 +6,7 @@ from functools import partial
 
 from msgspec import Struct
 
-from raftcore._support.workers import count_cores
+from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules
 from raftcore.custom_rules.errors import hide_wrapper_frames
@@ -15,11 +15,11 @@ from raftcore.fuzz.progress_line import progress_callback, silent
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed, with_long_timeout
 from raftcore.fuzz.seeds import map_seeds, single_core_note
-from raftcore.stopwatch import Stopwatch
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import check_seeds
+from raftcore.workers import count_cores
 
 NAME_WIDTH = 40
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 from types import ModuleType
 from typing import Any, TypeVar
 
+from raftcore._support.stopwatch import processor_seconds
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.comparison import RuleCall, differences
 from raftcore.custom_rules.difference_text import Effects
@@ -14,7 +15,6 @@ from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.custom_rules.timeout import NEVER_RETURNS, with_timeout
 from raftcore.grading.exercise import Exercise, RecordedCall
-from raftcore.stopwatch import processor_seconds
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import global_names_across_modules
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 if os.name != "posix":
     raise ImportError("raftcore.live needs Linux or macOS; on Windows, use it in WSL")
 
-from raftcore.lazy_names import lazy_names
+from raftcore._support.lazy_names import lazy_names
 
 if TYPE_CHECKING:
     from raftcore.live.client import Client

@@ -15,7 +15,7 @@ from typing import Any
 import msgspec
 from msgspec import Struct
 
-from raftcore.atomic_files import save_atomically, sync_directory
+from raftcore._support.atomic_files import save_atomically, sync_directory
 from raftcore.live.addresses import CLIENT, ServerAddress, TlsAddress, UnixAddress, parse_address
 from raftcore.live.link_faults import with_real_links
 from raftcore.live.real_clock import CLOCK, RealClock

@@ -5,9 +5,9 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster_checks import ClusterChecks
-from raftcore.interrupts import Uninterrupted
 from raftcore.live.cluster_file import DataDirectory, start_clock, trace_file
 from raftcore.live.link_faults import with_real_links
 from raftcore.live.trace_merger import TraceMerger

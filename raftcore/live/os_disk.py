@@ -8,7 +8,7 @@ from contextlib import suppress
 from errno import EDQUOT, EFBIG, ENOSPC
 from pathlib import Path
 
-from raftcore.atomic_files import sync_directory
+from raftcore._support.atomic_files import sync_directory
 from raftcore.vocabulary.errors import ControlError, DiskFullError, DiskReadError
 
 _FULL = {ENOSPC, EDQUOT, EFBIG}

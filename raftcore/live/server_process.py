@@ -14,7 +14,7 @@ from pathlib import Path
 from random import SystemRandom
 from typing import Any
 
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
 from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS, why_no_change
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.extensions.transfer import why_no_transfer

@@ -8,7 +8,7 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from raftcore.atomic_files import LEFT_AFTER_S
+from raftcore._support.atomic_files import LEFT_AFTER_S
 
 PREFIX = "raft-live-"
 

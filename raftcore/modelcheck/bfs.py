@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterminism_message
 from raftcore.custom_rules.errors import hide_wrapper_frames
@@ -20,7 +21,6 @@ from raftcore.modelcheck.path import ModelPath
 from raftcore.modelcheck.state import State
 from raftcore.modelcheck.symmetry import SymmetricTransitions, Symmetry, SymmetryBroken
 from raftcore.modelcheck.transitions import NondeterministicRule, TransitionTable
-from raftcore.stopwatch import Stopwatch
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import as_int

@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec import Struct
 
+from raftcore._support.hidden_files import is_hidden
+from raftcore._support.spreadsheet import write_csv
 from raftcore.challenges import CHALLENGES, verify
-from raftcore.hidden_files import is_hidden
 from raftcore.predictions.saved_answers import FORMAT, JudgedAnswer, SavedAnswer, judge_answers, load_answers
-from raftcore.spreadsheet import write_csv
 from raftcore.vocabulary.errors import UNREADABLE, FileError, RaftLabError
 from raftcore.vocabulary.student_seed import student_seed
 

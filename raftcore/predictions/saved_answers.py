@@ -6,13 +6,13 @@ from pathlib import Path
 import msgspec
 from msgspec import Struct
 
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
+from raftcore._support.stopwatch import Stopwatch
 from raftcore.cluster.cluster import Cluster
 from raftcore.custom_rules.timeout import limited
 from raftcore.predictions.answers import GivenAnswer
 from raftcore.predictions.prediction import Prediction
 from raftcore.predictions.question import QUESTIONS
-from raftcore.stopwatch import Stopwatch
 from raftcore.vocabulary.errors import UNREADABLE, ControlError, FileError, RaftLabError
 from raftcore.vocabulary.keywords import shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario

@@ -10,12 +10,12 @@ import pandas as pd
 import pyarrow as pa
 from msgspec import UNSET, Struct
 
+from raftcore._support.spreadsheet import ENCODING, escape_formula
 from raftcore.checks.linearizability.client_history import EARLIER_CLIENTS, ClientHistory, Operation, observed_value
 from raftcore.checks.linearizability.edn_parser import to_edn
 from raftcore.recording.event_columns import column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import natural_sort_key
-from raftcore.spreadsheet import ENCODING, escape_formula
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set

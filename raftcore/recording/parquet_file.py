@@ -19,8 +19,8 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 from msgspec import Struct
 
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.violation import Violation
-from raftcore.interrupts import Uninterrupted
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.validation import check_columns, scenario_of_events
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError

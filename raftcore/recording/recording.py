@@ -13,10 +13,10 @@ import pandas as pd
 import pyarrow as pa
 from msgspec.structs import asdict, replace
 
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
-from raftcore.interrupts import Uninterrupted
 from raftcore.recording.election_tables import elections_frame, leaderships_frame, pre_votes_frame
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.exports import csv_bytes, edn_lines, shiviz_lines

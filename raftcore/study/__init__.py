@@ -4,8 +4,8 @@
 DataFrame with one row for each run. `grid` and `draws` vary its parameters.
 """
 
-from raftcore._support.workers import LocalProcesses
 from raftcore.study.campaign import campaign
 from raftcore.study.parameters import draws, grid
+from raftcore.workers import LocalProcesses
 
 __all__ = ["LocalProcesses", "campaign", "draws", "grid"]

@@ -11,9 +11,9 @@ from secrets import token_hex
 
 from msgspec import Struct
 
-from raftcore._support.workers import LocalProcesses
 from raftcore.study.trial import BatchResult, Job, Row, run_batch
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.workers import LocalProcesses
 
 BATCH_S = 0.25
 MAX_BATCH = 1_024

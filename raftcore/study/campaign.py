@@ -7,7 +7,6 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from raftcore._support.workers import LocalProcesses, pack
 from raftcore.study.batches import JobQueue
 from raftcore.study.parameters import Point, Value, labels
 from raftcore.study.progress import Progress
@@ -17,6 +16,7 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.validation import as_list, check_path, check_seeds
+from raftcore.workers import LocalProcesses, pack
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -12,8 +12,8 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
-from raftcore.interrupts import Uninterrupted
-from raftcore.stopwatch import Stopwatch
+from raftcore._support.interrupts import Uninterrupted
+from raftcore._support.stopwatch import Stopwatch
 from raftcore.study.parameters import Value
 from raftcore.study.run_tables import FOLDER, concatenated, read_parquet, save_tables, write_parquet
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row

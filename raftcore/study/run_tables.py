@@ -8,8 +8,8 @@ import pandas as pd
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from raftcore.atomic_files import save_atomically
-from raftcore.interrupts import Uninterrupted
+from raftcore._support.atomic_files import save_atomically
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.recording.table_schemas import TABLES, rows_to_frame
 from raftcore.study.trial import SEED, Row
 from raftcore.vocabulary.errors import ConfigError, FileError

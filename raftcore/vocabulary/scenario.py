@@ -7,7 +7,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import force_setattr, replace
 
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
 from raftcore.vocabulary.actions import Action, CreateServer, SetConfig
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
 from raftcore.vocabulary.config import Config

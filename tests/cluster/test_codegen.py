@@ -196,7 +196,8 @@ def test_generated_code_renames_rules_whose_names_it_uses_itself(tmp_path: Path,
 
 
 @pytest.mark.parametrize(
-    "function", ["raftcore.atomic_files:os.system", "raftcore.atomic_files:Path", "raftcore.custom_rules.errors:safe_repr"]
+    "function",
+    ["raftcore._support.atomic_files:os.system", "raftcore._support.atomic_files:Path", "raftcore.custom_rules.errors:safe_repr"],
 )
 def test_a_name_that_leads_out_of_the_package_is_neither_pasted_nor_imported(function: str) -> None:
     scenario = replace(Cluster(3).scenario, rules=(CustomRule(None, "start_election", function, importable=True),))

@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from helpers.paths import ROOT
 
-from raftcore._support.workers import process
 from raftcore.fuzz.seeds import map_seeds
+from raftcore.workers import process
 
 
 def square(seed: int) -> int:

@@ -12,7 +12,7 @@ import pytest
 from helpers.interrupt_at_line import at_call, fail, interrupt
 
 from raftcore import Cluster
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
 from raftcore.study import batches, campaign, grid, result_table
 from raftcore.study.run_tables import read_table
 from raftcore.vocabulary.errors import ConfigError, FileError

@@ -15,7 +15,7 @@ from helpers.paths import ROOT
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules, Scenario
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
 from raftcore.cluster.codegen import as_code
 from raftcore.consensus.extensions import transfer
 from raftcore.consensus.state import NodeState
@@ -149,7 +149,7 @@ def test_run_with_unnamed_rules_needs_them_to_be_repeated() -> None:
         ("raftcore", "Only rules of raftcore are imported .*=my_answer_pre_vote"),
         ("raftcore.consensus.nowhere:nobody", "can't be imported here"),
         ("raftcore.consensus.election:nobody", "can't be imported here"),
-        ("raftcore.atomic_files:os.getpid", "not a function defined there"),
+        ("raftcore._support.atomic_files:os.getpid", "not a function defined there"),
         ("raftcore.custom_rules.rule_code:import_module", "not a function defined there"),
         ("raftcore.vocabulary.scenario:MAX_SERVERS", "not a function defined there"),
     ],

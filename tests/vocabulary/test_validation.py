@@ -11,7 +11,6 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, ReadMode, Scenario
-from raftcore._support.workers import count_cores
 from raftcore.checks.linearizability import KEY_VALUE, check
 from raftcore.checks.linearizability.client_history import history
 from raftcore.fuzz import FaultMix
@@ -25,6 +24,7 @@ from raftcore.vocabulary.errors import CommandError, ConfigError, RaftLabError, 
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int
 from raftcore.vocabulary.validation import ACTION_TYPES, check_seeds
+from raftcore.workers import count_cores
 
 SOUND: tuple[act.Action, ...] = (
     act.Crash(0.0, "S1"),

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from msgspec.structs import asdict
 
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.vacuity import exercised
 from raftcore.checks.violation import Violation

@@ -5,7 +5,6 @@ import json
 import sys
 from pathlib import Path
 
-from raftcore._support.workers import count_cores
 from raftcore.fuzz.progress_line import ProgressLine
 from raftcore.grading.assignment_notebooks import NOTEBOOKS
 from raftcore.grading.exercises import EXERCISES
@@ -14,6 +13,7 @@ from raftcore.grading.submissions.grading_process import Task, grade_all, prepar
 from raftcore.grading.submissions.isolation import missing_isolation
 from raftcore.grading.submissions.results import Results, find_files, find_submissions, other_files
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.workers import count_cores
 
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:

@@ -15,6 +15,7 @@ from threading import main_thread
 import msgspec
 from msgspec import Struct
 
+from raftcore._support.stopwatch import Stopwatch
 from raftcore.grading.exercise import Exercise
 from raftcore.grading.exercises import EXERCISES
 from raftcore.grading.grade import grade, no_points
@@ -24,7 +25,6 @@ from raftcore.grading.submissions.definitions import NotFound, find_function
 from raftcore.grading.submissions.isolation import PROCESSOR_S, isolate, limit_resources
 from raftcore.grading.submissions.scratch_folder import SCRATCH, remove_folder, work_in
 from raftcore.grading.submissions.source_text import read_submission
-from raftcore.stopwatch import Stopwatch
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, ControlError, RuleError
 from raftcore.vocabulary.keywords import shortened
 

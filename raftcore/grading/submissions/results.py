@@ -11,11 +11,11 @@ from urllib.parse import quote
 import msgspec
 from msgspec import Struct
 
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
+from raftcore._support.hidden_files import is_hidden
+from raftcore._support.spreadsheet import WITHOUT_ENCODING, write_csv
 from raftcore.grading.report import Grade
 from raftcore.grading.submissions.grading_process import Outcome, Task
-from raftcore.hidden_files import is_hidden
-from raftcore.spreadsheet import WITHOUT_ENCODING, write_csv
 from raftcore.vocabulary.errors import UNREADABLE
 
 FILE_TYPES = (".ipynb", ".py")

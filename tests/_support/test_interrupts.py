@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
 
-from raftcore.interrupts import Uninterrupted
+from raftcore._support.interrupts import Uninterrupted
 
 
 def test_interrupt_takes_effect_at_the_end_of_the_block():

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
 
-from raftcore.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically
 
 
 def save(path: Path, text: str = "new") -> None:
@@ -116,7 +116,9 @@ def test_left_over_temporary_files_are_removed(tmp_path: Path):
 
 
 def test_killed_save_leaves_a_temporary_file(tmp_path: Path):
-    program = "import os, sys; from raftcore.atomic_files import save_atomically; save_atomically(sys.argv[1], lambda file: os._exit(9))"
+    program = (
+        "import os, sys; from raftcore._support.atomic_files import save_atomically; save_atomically(sys.argv[1], lambda file: os._exit(9))"
+    )
     subprocess.run([sys.executable, "-c", program, tmp_path / "run.json"], check=False)
     (left,) = tmp_path.iterdir()
     os.utime(left, (0, 0))

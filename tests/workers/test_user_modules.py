@@ -10,10 +10,10 @@ from typing import Any
 import cloudpickle
 import pytest
 
-from raftcore._support.workers import pack
 from raftcore.fuzz.seeds import map_seeds
 from raftcore.study import LocalProcesses, campaign
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.workers import pack
 
 SETTINGS = """
 import enum

@@ -5,8 +5,8 @@ from textwrap import dedent
 
 import pytest
 
-from raftcore._support.workers import pack
 from raftcore.fuzz.seeds import map_seeds
+from raftcore.workers import pack
 
 
 def work_of(cell: str) -> object:

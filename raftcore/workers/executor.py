@@ -11,10 +11,10 @@ from functools import partial
 from threading import Lock
 from typing import ParamSpec, TypeVar
 
-from raftcore._support.workers.process import Worker
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
+from raftcore.workers.process import Worker
 
 P = ParamSpec("P")
 T = TypeVar("T")

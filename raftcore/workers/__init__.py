@@ -4,8 +4,8 @@
 of a notebook there.
 """
 
-from raftcore._support.workers.executor import LocalProcesses, count_cores
-from raftcore._support.workers.packing import pack, unpack
-from raftcore._support.workers.process import WorkerLostError
+from raftcore.workers.executor import LocalProcesses, count_cores
+from raftcore.workers.packing import pack, unpack
+from raftcore.workers.process import WorkerLostError
 
 __all__ = ["LocalProcesses", "WorkerLostError", "count_cores", "pack", "unpack"]

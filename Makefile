@@ -120,7 +120,7 @@ build/course/.ready: $(READY)
 	@touch $@
 
 course-check: $(TOOLS) build/course/.ready
-	@COURSE_TOOLS='$(CURDIR)/build/course/bin' PREDICTION_SEEDS=50 $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 labs/exercises tests/course tests/predictions
+	@COURSE_TOOLS='$(CURDIR)/build/course/bin' PREDICTION_SEEDS=50 $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 labs/exercises tests/course
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -m raftcore swarm --seeds $(RUNS)

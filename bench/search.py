@@ -6,7 +6,7 @@ from pathlib import Path
 from bench.measurement import Measurement, processor_s, timed
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS
-from raftcore.grading import grade
+from raftcore.course.grading import grade
 
 sys.path.append(str(Path(__file__).parents[1] / "tests"))
 

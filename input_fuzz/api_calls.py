@@ -11,9 +11,9 @@ from raftcore import Cluster, Config, Rules, Scenario, diff
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.checks.linearizability import KEY_VALUE, check, history
 from raftcore.checks.linearizability.history_files import read_edn, read_jepsen, read_kv
+from raftcore.course.predictions import QUESTIONS, Prediction, score
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.modelcheck import Bounds, ModelPath, explore
-from raftcore.predictions import QUESTIONS, Prediction, score
 from raftcore.recording import Recording
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.vocabulary import actions as act

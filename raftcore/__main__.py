@@ -15,8 +15,8 @@ LIVE = "raftcore.live.command_line"
 COMMANDS = {
     LIVE: ("serve", "create", "server", "status", "set", "get", "delete", "append", "cas", "watch", "bench", "members"),
     "raftcore.fuzz.command_line": ("swarm",),
-    "raftcore.grading.submissions.commands": ("grade", "assignment"),
-    "raftcore.predictions.class_scores": ("score",),
+    "raftcore.course.grading.submissions.commands": ("grade", "assignment"),
+    "raftcore.course.predictions.class_scores": ("score",),
 }
 """The commands of each module. Only the module of the wanted one is imported, since servers and clients must start quickly."""
 

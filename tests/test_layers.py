@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from helpers.paths import ROOT
 
-CONSENSUS = sorted((ROOT / "raftcore" / "consensus").glob("*.py"))
+CONSENSUS = sorted((ROOT / "raftcore" / "consensus").rglob("*.py"))
 
 
 def imported_by(path: Path) -> Iterator[str]:
@@ -70,4 +70,4 @@ def test_live_processes_load_only_what_they_need(command: str, module: str, need
     )
     loaded = subprocess.run([sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True).stderr.split()
     assert f"raftcore.live.{module}" in loaded
-    assert [name for name in loaded if re.match(rf"raftcore\.({needless}|fuzz|grading)(\.|$)", name)] == []
+    assert [name for name in loaded if re.match(rf"raftcore\.({needless}|fuzz|course)(\.|$)", name)] == []

@@ -4,7 +4,7 @@ import re
 
 from helpers.paths import ROOT
 
-from raftcore.challenges import CHALLENGES, cluster_with_leader, verify
+from raftcore.course.challenges import CHALLENGES, cluster_with_leader, verify
 from raftcore.recording.exports import SHIVIZ_PARSER
 from raftcore.study import LocalProcesses
 

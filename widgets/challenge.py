@@ -1,7 +1,7 @@
 """The lab of a challenge."""
 
-from raftcore.challenges import find_challenge
-from raftcore.challenges.challenge import Start
+from raftcore.course.challenges import find_challenge
+from raftcore.course.challenges.challenge import Start
 from raftcore.trace.run import Run
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.student_seed import student_seed

@@ -7,9 +7,9 @@ from typing import Any
 from IPython.display import display
 
 from raftcore import FIGURE_2, Cluster, Rules
-from raftcore.grading import EXERCISES
-from raftcore.grading.first_difference import run_before_difference
-from raftcore.grading.solution import Discarded
+from raftcore.course.grading import EXERCISES
+from raftcore.course.grading.first_difference import run_before_difference
+from raftcore.course.grading.solution import Discarded
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, RuleError

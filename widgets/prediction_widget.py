@@ -6,8 +6,8 @@ import ipywidgets
 from IPython.display import display
 
 from raftcore import Cluster
-from raftcore.predictions import Prediction, Score, score
-from raftcore.predictions.saved_answers import FILE_NAME, load_answers, save_answer
+from raftcore.course.predictions import Prediction, Score, score
+from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.keywords import checks_keywords
 from widgets import cell_outputs

@@ -8,7 +8,7 @@ import pytest
 from helpers.notebooks import code_cells
 from helpers.solutions import compiled
 
-from raftcore.grading import EXERCISES
+from raftcore.course.grading import EXERCISES
 
 NUMBERS = list(EXERCISES) if "COURSE_TOOLS" in os.environ else ["01"]
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from helpers.solutions import solutions
 
-from raftcore.grading import EXERCISES, grade, recorded_calls
+from raftcore.course.grading import EXERCISES, grade, recorded_calls
 
 ALL = "COURSE_TOOLS" in os.environ
 FEW_RUNS = 5, 5
@@ -79,7 +79,7 @@ def wrong_ones() -> Iterator[Any]:
 @pytest.mark.parametrize("rule, function, seed", list(right_ones()))
 def test_a_right_solution_gets_all_points(rule: str, function: Callable[..., Any], seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     if not ALL:
-        monkeypatch.setattr("raftcore.grading.cluster_runs.RANDOM_RUNS", 2)
+        monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", 2)
     report = grade(seed, **{rule: function})
     if ALL:
         assert report.points == report.max_points, report
@@ -91,8 +91,8 @@ def test_a_wrong_solution_loses_points_and_is_told_why(
     rule: str, function: Callable[..., Any], sentence: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if not ALL:
-        monkeypatch.setattr("raftcore.grading.solution.TIMEOUT_S", 0.5)
-    monkeypatch.setattr("raftcore.grading.cluster_runs.RANDOM_RUNS", 1)  # what is compared must be enough
+        monkeypatch.setattr("raftcore.course.grading.solution.TIMEOUT_S", 0.5)
+    monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", 1)  # what is compared must be enough
     report = grade(**{rule: function})
     assert report.points < report.max_points
     assert re.sub(r"^On S\d+, your", "Your", report.first_difference).startswith(sentence or "Your function ")
@@ -144,7 +144,7 @@ def test_a_lowered_index_is_not_repaired_and_the_student_is_told_the_line_and_to
     line: str,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("raftcore.grading.cluster_runs.RANDOM_RUNS", 1)
+    monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", 1)
     report = grade(**{EXERCISES[number].rule: dict(solutions(number, "WRONG"))[name]})
     [result] = [it for it in report.criteria if it.name.startswith(criterion)]
     said, _, place = report.first_difference.partition(". Line ")

@@ -3,8 +3,8 @@
 from helpers.notebooks import cluster_of
 
 from raftcore import FIGURE_2, Cluster, Role
-from raftcore.challenges import CHALLENGES
-from raftcore.predictions import Prediction
+from raftcore.course.challenges import CHALLENGES
+from raftcore.course.predictions import Prediction
 from raftcore.vocabulary.events import AppendRefused, RoleChanged
 
 LAB = "01_elections.ipynb"

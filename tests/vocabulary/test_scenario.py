@@ -232,14 +232,14 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
 
 
 @pytest.mark.parametrize(
-    "function", ["raftcore.grading.submissions.grading_process:_work", "raftcore.grading.submissions.isolation:isolate"]
+    "function", ["raftcore.course.grading.submissions.grading_process:_work", "raftcore.course.grading.submissions.isolation:isolate"]
 )
 def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(function: str) -> None:
     """These would close the standard streams of the process, limit its processor time, and fork it."""
     scenario = sent(function)
     with pytest.raises(UnknownRulesError, match="which is not such a rule"):
         Cluster.from_scenario(scenario)
-    assert "from raftcore.grading" not in as_code(scenario, 0.0)
+    assert "from raftcore.course.grading" not in as_code(scenario, 0.0)
 
 
 @pytest.mark.parametrize(
@@ -247,8 +247,8 @@ def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(fun
     [
         ("raftcore.vocabulary.keywords:KeywordsOnly", "is_quorum"),  # inspect.signature raises TypeError for it
         ("raftcore.consensus.leader_state:ConfChange", "is_quorum"),
-        ("raftcore.grading.submissions.isolation:isolate", "server"),
-        ("raftcore.grading.submissions.isolation:isolate", "no_such_rule"),
+        ("raftcore.course.grading.submissions.isolation:isolate", "server"),
+        ("raftcore.course.grading.submissions.isolation:isolate", "no_such_rule"),
     ],
 )
 def test_copied_code_does_not_import_what_a_cluster_refuses(function: str, rule: str) -> None:

@@ -1,4 +1,4 @@
-from raftcore.grading import student_seed
+from raftcore.course.grading import student_seed
 
 
 def test_each_student_and_assignment_has_a_seed_of_its_own() -> None:

@@ -8,10 +8,10 @@ from helpers.solutions import solutions
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.consensus.state import NodeState
-from raftcore.grading import EXERCISES, Grade, Report
-from raftcore.grading.cluster_runs import run_that_stops
-from raftcore.grading.first_difference import run_before_difference
-from raftcore.grading.solution import Solution
+from raftcore.course.grading import EXERCISES, Grade, Report
+from raftcore.course.grading.cluster_runs import run_that_stops
+from raftcore.course.grading.first_difference import run_before_difference
+from raftcore.course.grading.solution import Solution
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply

@@ -132,13 +132,13 @@ class SelectRun(Struct, frozen=True, tag=True):
 
 
 class OpenRecipe(Struct, frozen=True, tag=True):
-    """Show the run of this recipe (raftcore/recipes.py), paused at the moment at which to start watching."""
+    """Show the run of this recipe (raftcore/course/recipes.py), paused at the moment at which to start watching."""
 
     name: str
 
 
 class OpenChallenge(Struct, frozen=True, tag=True):
-    """Start this challenge (raftcore/challenges) again. seed: in decimal digits, since JavaScript has no large whole numbers."""
+    """Start this challenge (raftcore/course/challenges) again. seed: in decimal digits, since JavaScript has no large whole numbers."""
 
     name: str
     seed: Annotated[str, Meta(pattern="^-?[0-9]{1,100}$")]

@@ -11,7 +11,7 @@ from typing import Any, TypeAlias
 
 from raftcore.consensus import state
 from raftcore.consensus.extensions import reads, snapshots
-from raftcore.grading import EXERCISES
+from raftcore.course.grading import EXERCISES
 from raftcore.vocabulary import basic_types, commands, messages, persistent_state, quorum, reasons
 
 Change: TypeAlias = str | tuple[str, ...]

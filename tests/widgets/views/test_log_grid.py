@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
-from raftcore.recipes import by_hand
+from raftcore.course.recipes import by_hand
 from raftcore.trace.view import ClusterView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import FollowerState, Role
 from raftcore.vocabulary.commands import OpenSession, Set

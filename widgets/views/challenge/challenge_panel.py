@@ -1,7 +1,7 @@
 """The panel of a challenge: the goal, how the run that is shown does, and hints."""
 
-from raftcore.challenges.attempt import Attempt, Judgement
-from raftcore.challenges.challenge import MAX_POINTS, Start
+from raftcore.course.challenges.attempt import Attempt, Judgement
+from raftcore.course.challenges.challenge import MAX_POINTS, Start
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame

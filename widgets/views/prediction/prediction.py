@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping
 
-from raftcore.predictions import Prediction
-from raftcore.predictions.answers import Answer, Choice, Number, Order, Several
+from raftcore.course.predictions import Prediction
+from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame

@@ -6,7 +6,7 @@ from weakref import ref
 
 import traitlets
 
-from raftcore.recipes import RECIPES, Recipe
+from raftcore.course.recipes import RECIPES, Recipe
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView

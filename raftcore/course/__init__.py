@@ -1,0 +1,1 @@
+"""The course: recipes, challenges, predictions, and exercises with their points."""

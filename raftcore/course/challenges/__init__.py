@@ -1,0 +1,17 @@
+"""Challenges: situations with a goal that a student reaches by few actions, judged from the trace.
+
+from raftcore.course.challenges import CHALLENGES, verify
+
+challenge = CHALLENGES["Three split votes"]
+cluster = challenge.start(seed=1)
+challenge.solution(cluster)
+verify(cluster, challenge.name).points
+"""
+
+from raftcore.course.challenges.attempt import Judgement
+from raftcore.course.challenges.catalogue import CHALLENGES, find_challenge
+from raftcore.course.challenges.challenge import Challenge, GoalMissed
+from raftcore.course.challenges.starts import cluster_with_leader, with_logs
+from raftcore.course.challenges.verify import verify
+
+__all__ = ["CHALLENGES", "Challenge", "GoalMissed", "Judgement", "cluster_with_leader", "find_challenge", "verify", "with_logs"]

@@ -1,0 +1,121 @@
+"""Judges one run: whether it solves a challenge, and how well."""
+
+from bisect import bisect_right
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore.course.challenges.challenge import LIMIT_MS, MAX_POINTS, GoalMissed, Start, name_action
+from raftcore.trace.fold import apply_event
+from raftcore.trace.run import Run
+from raftcore.vocabulary.actions import Action, SetLink
+from raftcore.vocabulary.events import Acted, Event
+from raftcore.vocabulary.scenario import Scenario
+
+
+class Judgement(Struct, frozen=True):
+    """The state of an attempt. text: the status in words, or why the attempt does not count. actions: how many were used."""
+
+    text: str
+    solved: bool = False
+    points: int = 0
+    actions: int = 0
+    over: bool = False
+    """Whether this run can't solve the challenge any more."""
+
+    @property
+    def max_points(self) -> int:
+        return MAX_POINTS
+
+
+class Attempt:
+    """Judges a run of a challenge as it grows. Each event is read once."""
+
+    def __init__(self, start: Start, run: Run) -> None:
+        self._challenge, self._start, self._run = start.challenge, start, run
+        self._judge = start.challenge.judge(start.view)
+        self._view, self._position = start.view, start.position
+        self._latest_action: Action | None = None
+        self._judgements = [(0, Judgement(next(self._judge)))]  # each with the position from which it holds
+
+    def judgement_at(self, position: int) -> Judgement:
+        """The judgement on the first so many events."""
+        if position > self._position and not self._is_over:
+            self._read(position)
+        place = bisect_right(self._judgements, position, key=lambda judged: judged[0])
+        return self._judgements[place - 1][1]
+
+    @property
+    def _is_over(self) -> bool:
+        latest = self._judgements[-1][1]
+        return latest.solved or latest.over
+
+    def _read(self, until: int) -> None:
+        """Judge the events up to there, or until the attempt is over."""
+        if self._position == self._start.position and (why := why_other_start(self._start, self._run.scenario)):
+            self._judgements.append((self._position + 1, Judgement(why, over=True)))
+            return
+        for event in self._run.trace[self._position : until]:
+            self._view = apply_event(self._view, event)
+            self._position += 1
+            latest, judged = self._judgements[-1][1], self._judge_next(event)
+            if judged != latest:
+                self._judgements.append((self._position, judged))
+            if judged.solved or judged.over:
+                return
+
+    def _judge_next(self, event: Event) -> Judgement:
+        judged = self._judgements[-1][1]
+        if event.at_ms > self._start.at_ms + LIMIT_MS:
+            return replace(judged, text=f"{LIMIT_MS / 1000:g} simulated seconds are over. Start again.", over=True)
+        if isinstance(event, Acted):
+            judged = self._count(judged, event.action)
+        if judged.over:
+            return judged
+        try:
+            return replace(judged, text=self._judge.send((event, self._view)))
+        except StopIteration as end:
+            return replace(judged, text=end.value, solved=True, points=self._challenge.points(judged.actions))
+        except GoalMissed as missed:
+            return replace(judged, text=f"{missed} Undo that, or start again.", over=True)
+
+    def _count(self, judged: Judgement, action: Action) -> Judgement:
+        """The judgement after one more action, which may end the attempt."""
+        challenge = self._challenge
+        if not isinstance(action, challenge.allowed):
+            return refuse(action, judged)
+        is_same = self._latest_action is not None and is_other_direction(self._latest_action, action)
+        self._latest_action = None if is_same else action
+        used = judged.actions + (not is_same)
+        if used > challenge.budget:
+            text = f"That was action {used}, and {challenge.budget} are allowed. Undo it, or start again."
+            return replace(judged, text=text, actions=used, over=True)
+        return replace(judged, actions=used)
+
+
+def refuse(action: Action, judged: Judgement) -> Judgement:
+    """The end of an attempt by an action that is not allowed in it."""
+    text = f"Not allowed here: {name_action(type(action))}. Undo it, or start again."
+    return replace(judged, text=text, over=True)
+
+
+def is_other_direction(one: Action, other: Action) -> bool:
+    """Whether these actions, one right after the other, change both directions of a link alike. That counts as one action."""
+    return (
+        isinstance(one, SetLink)
+        and isinstance(other, SetLink)
+        and other == replace(one, at_ms=other.at_ms, source=one.target, target=one.source)
+    )
+
+
+def why_other_start(start: Start, scenario: Scenario) -> str:
+    """Why a run with this scenario did not begin as the challenge does; "" if it did."""
+    begun = start.scenario
+    for field in ("size", "seed", "config", "rules", "logs", "term"):
+        if getattr(begun, field) != getattr(scenario, field):
+            return f"This run began with another {field} than the challenge. Start again."
+    count = len(begun.actions)
+    later = scenario.actions[count : count + 1]
+    if scenario.actions[:count] != begun.actions or any(action.at_ms < start.at_ms for action in later):
+        return f"This run differs from the challenge before its start at {start.at_ms:,.0f} ms. Start again."
+    return ""

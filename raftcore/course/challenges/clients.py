@@ -1,0 +1,180 @@
+"""Challenges about what clients see (§8, thesis ch. 6)."""
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import DropMessage, DuplicateMessage, Heal, Isolate, Partition, SetClockRate, SetLink, Submit
+from raftcore.vocabulary.basic_types import ClientId, Index
+from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.events import Applied, Completed, Invoked
+
+# ---- an old value
+
+LEASES = Config(reads=ReadMode.LEASE, election_timeout_ms=(800.0, 850.0))
+"""The narrow range leaves time for a write between the election of a new leader and the end of the old one's lease."""
+
+
+def judge_old_value(start: ClusterView) -> Judge:
+    written: Index = 0  # the latest write that a client knows of
+    known: dict[ClientId, Index] = {}  # the same when each read began
+    while True:
+        event, _ = yield "All reads so far were up to date" if known else "No client has read yet"
+        if isinstance(event, Invoked) and isinstance(event.command, Get):
+            known[event.client] = written
+        if isinstance(event, Completed) and event.ok:
+            if not isinstance(event.command, Get):
+                written = max(written, event.index)
+            elif event.command.mode is not ReadMode.STALE and event.index < known.get(event.client, 0):
+                return f"{event.client} read {event.command.key} = {event.value}, although a later write was complete before"
+
+
+def solve_old_value(cluster: Cluster) -> None:
+    leader, *_ = in_ring_order(cluster.view)
+    cluster.set_clock_rate(leader, 0.5)
+    cluster.isolate(leader)
+    cluster.run_until(lambda view: view.leader not in (leader, None))
+    cluster.submit("C2", "SET x 1", through=cluster.view.leader)
+    cluster.run_until(lambda view: any(done.client == "C2" and done.command == Set("x", "1") for done in view.completed))
+    cluster.submit("C1", "GET x", through=leader)
+    cluster.run_for(100)
+
+
+# ---- one command twice in the log
+
+
+def judge_repeated(start: ClusterView) -> Judge:
+    while True:
+        event, _ = yield "Every command is in the log once"
+        if isinstance(event, Applied) and event.repeated:
+            return f"Entry {event.index} repeats a command, and {event.server} has not applied it again"
+
+
+def lose_answer(cluster: Cluster) -> None:
+    """Drop the next message to C1."""
+    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
+    cluster.drop_message(next(number for number, sent in cluster.view.messages.items() if sent.target == "C1"))
+
+
+def solve_repeated(cluster: Cluster) -> None:
+    cluster.submit("C1", "SET x 1")
+    lose_answer(cluster)
+    cluster.run_for(1_000)
+
+
+# ---- one command applied twice
+
+
+def judge_applied_twice(start: ClusterView) -> Judge:
+    applied: dict[tuple[ClientId, int], Index] = {}
+    while True:
+        event, view = yield "Each command was applied once"
+        if not isinstance(event, Applied):
+            continue
+        entry = view.servers[event.server].log[event.index]
+        if isinstance(entry.command, Append):
+            first = applied.setdefault((entry.client_id, entry.sequence_num), event.index)
+            if first != event.index:
+                return (
+                    f"{event.server} has appended {entry.command.value} to {entry.command.key} twice, for entries {first} and {event.index}"
+                )
+
+
+def solve_applied_twice(cluster: Cluster) -> None:
+    cluster.submit("C1", "APPEND x 1")
+    request = next(number for number, sent in cluster.view.messages.items() if sent.source == "C1")
+    cluster.duplicate_message(request)
+    cluster.run_for(500)
+
+
+# ---- an unknown outcome
+
+
+def judge_unknown(start: ClusterView) -> Judge:
+    applied: set[tuple[ClientId, int]] = set()
+    while True:
+        event, view = yield "No client has given up"
+        if isinstance(event, Applied):
+            entry = view.servers[event.server].log[event.index]
+            applied.add((entry.client_id, entry.sequence_num))
+        if isinstance(event, Completed) and event.ok is None and (event.client, event.sequence_num) in applied:
+            return f"{event.client} has given up, although its command took effect"
+
+
+def solve_unknown(cluster: Cluster) -> None:
+    cluster.submit("C1", "SET x 1")
+    lose_answer(cluster)
+    cluster.run_for(3_000)
+
+
+CLIENTS = (
+    Challenge(
+        name="Old value",
+        goal="These leaders answer reads under a lease. Let C1 read an old value of x, after C2's write was complete.",
+        start=lambda seed: cluster_with_leader(seed, size=3, config=LEASES, clients=2),
+        allowed=(SetClockRate, Submit, Partition, Isolate, SetLink, Heal),
+        budget=7,
+        par=4,
+        judge=judge_old_value,
+        hints=(
+            "A lease is safe as long as clocks run equally fast. Slow down the clock of {leader}: click it, More … and ½×.",
+            "Isolate {leader}. When the others have a new leader, pause, and let C2 set x to 1 via that one. Then go on.",
+            "As soon as C2 has its answer, pause again, and let C1 get x via {leader}, which still trusts its lease.",
+        ),
+        solution=solve_old_value,
+        section="thesis 6.4.1",
+        teaches="Leases trade a promise about clocks for faster reads. ReadIndex needs no such promise.",
+    ),
+    Challenge(
+        name="Sent twice, applied once",
+        goal="Bring one command of C1 into the log twice. The state machine must notice it.",
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
+        allowed=(Submit, DropMessage, DuplicateMessage, SetLink, Heal),
+        budget=4,
+        par=2,
+        judge=judge_repeated,
+        hints=(
+            "A client that gets no answer sends its command again.",
+            "Set 1 s here = to 10 ms. Let C1 send a command, click Play, and pause when the answer is on its way.",
+            "Click the answer, then Drop. Wait until C1 tries again.",
+        ),
+        solution=solve_repeated,
+        section="§8",
+        teaches="Each command has a number, so that servers recognise it when it comes again.",
+    ),
+    Challenge(
+        name="Applied twice",
+        goal="These servers keep no client sessions. Let C1 append 1 to x once, and have it appended twice.",
+        start=lambda seed: cluster_with_leader(seed, size=3, config=Config(client_sessions=False, client_retry_ms=100.0), clients=1),
+        allowed=(Submit, DropMessage, DuplicateMessage, SetLink, Heal),
+        budget=4,
+        par=2,
+        judge=judge_applied_twice,
+        hints=(
+            "Without sessions, nobody can tell a command that comes twice from two commands.",
+            "Let C1 send: append 1 to x.",
+            "Click this message, then Duplicate. Or drop the answer, so that C1 sends it again.",
+        ),
+        solution=solve_applied_twice,
+        section="§8",
+        teaches="Without sessions, a command can take effect as often as it arrives.",
+    ),
+    Challenge(
+        name="Done, but nobody knows",
+        goal="Let C1 give up on a command that has taken effect. Here clients ask once, and give up after a second.",
+        start=lambda seed: cluster_with_leader(seed, size=3, config=Config(client_retry_ms=2_000.0, client_limit_ms=1_000.0), clients=1),
+        allowed=(Submit, SetLink, DropMessage, Partition, Isolate, Heal),
+        budget=5,
+        par=2,
+        judge=judge_unknown,
+        hints=(
+            "The command must reach {leader}, but no answer may reach C1.",
+            "Set 1 s here = to 10 ms. Let C1 send a command, click Play, and pause when the answer is on its way.",
+            "Click the answer, then Drop. Let a second pass.",
+        ),
+        solution=solve_unknown,
+        section="§8",
+        teaches="A timeout says nothing about the outcome: a command may have failed, or be done.",
+    ),
+)

@@ -1,0 +1,154 @@
+"""Challenges about elections (§5.2)."""
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import Crash, Heal, Isolate, Partition, Restart, SetLink, SetTimers, TimeOut
+from raftcore.vocabulary.basic_types import LEADER, ServerId
+from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.events import RoleChanged, VoteGranted
+from raftcore.vocabulary.quorum import is_quorum
+
+# ---- a chosen leader
+
+
+def judge_chosen_leader(start: ClusterView) -> Judge:
+    _, wanted, *_ = in_ring_order(start)
+    status = f"{wanted} does not lead yet"
+    while True:
+        _, view = yield status
+        if view.leader == wanted:
+            return f"{wanted} leads term {view.servers[wanted].current_term}"
+        status = f"{view.leader} leads" if view.leader else "Nobody leads"
+
+
+def start_chosen_leader(seed: int) -> Cluster:
+    cluster = cluster_with_leader(seed)
+    _, wanted, *_ = in_ring_order(cluster.view)
+    cluster.set_clock_rate(wanted, 0.5)  # so that luck does not help
+    return cluster
+
+
+def solve_chosen_leader(cluster: Cluster) -> None:
+    leader, wanted, *_ = in_ring_order(cluster.view)
+    cluster.crash(leader)
+
+    def wait_and_time_out(run: Cluster, wait_ms: int) -> Cluster:
+        run.run_for(wait_ms)
+        run.time_out(wanted)
+        run.run_for(300)
+        return run
+
+    # rarely, another timer runs out at the same time
+    wait_and_time_out(cluster, next(ms for ms in (140, *range(130, 160)) if wait_and_time_out(cluster.fork(), ms).leader == wanted))
+
+
+# ---- split votes
+
+
+def judge_split_votes(start: ClusterView) -> Judge:
+    splits = 0
+    votes: dict[ServerId, ServerId] = {}  # of the latest term: by voter, for whom
+    term = 0
+    while splits < 3:
+        event, view = yield f"{splits} of 3 split votes"
+        if isinstance(event, RoleChanged) and event.role is LEADER:
+            splits = 0
+        if not isinstance(event, VoteGranted):
+            continue
+        if event.term > term:
+            term, votes = event.term, {}
+        votes[event.server] = event.candidate
+        running = {server.id for server in view.servers.values() if server.alive}
+        shares = [{voter for voter in votes if votes[voter] == candidate} for candidate in set(votes.values())]
+        is_split = running <= votes.keys() and not any(is_quorum(view.configuration, share) for share in shares)
+        splits += is_split
+    return "Three terms in a row had no winner, though all servers voted"
+
+
+def start_split_votes(seed: int) -> Cluster:
+    cluster = cluster_with_leader(seed, config=FIGURE_2)
+    leader, *_ = in_ring_order(cluster.view)
+    cluster.crash(leader)
+    cluster.run_for(140)
+    return cluster
+
+
+def solve_split_votes(cluster: Cluster) -> None:
+    running = [server.id for server in cluster.view.servers.values() if server.alive]
+    for _ in range(3):
+        cluster.set_timers(dict.fromkeys(running, cluster.view.config.election_timeout_ms[0]))
+        cluster.run_for(200)
+
+
+# ---- two leaders
+
+
+def judge_two_leaders(start: ClusterView) -> Judge:
+    while True:
+        _, view = yield "No more than one leader so far"
+        if len(view.leaders) > 1:
+            one, other = sorted(view.leaders, key=lambda server: server.current_term)[-2:]
+            return f"{one.id} leads term {one.current_term}, and {other.id} leads term {other.current_term}"
+
+
+def solve_two_leaders(cluster: Cluster) -> None:
+    leader, *_ = in_ring_order(cluster.view)
+    cluster.isolate(leader)
+    cluster.run_for(1_000)
+
+
+ELECTIONS = (
+    Challenge(
+        name="Chosen leader",
+        goal="Make {other} the leader. Its clock is slow, so its election timer always runs out last.",
+        start=start_chosen_leader,
+        allowed=(Crash, Restart, Isolate, Heal, TimeOut, SetTimers),
+        budget=3,
+        par=2,
+        judge=judge_chosen_leader,
+        hints=(
+            "As long as servers hear from a leader, they vote for nobody else (§6).",
+            "Crash {leader}. For 150 ms after the last heartbeat, nobody votes.",
+            "Pause about 140 ms after the crash. Click {other}, then Time out: it asks first, and gets the votes.",
+        ),
+        solution=solve_chosen_leader,
+        section="§5.2",
+        teaches="The first server that misses the leader usually replaces it.",
+    ),
+    Challenge(
+        name="Three split votes",
+        goal="Cause three split votes in a row: all running servers vote, and nobody wins.",
+        start=start_split_votes,
+        allowed=(TimeOut, SetTimers),
+        budget=6,
+        par=3,
+        judge=judge_split_votes,
+        hints=(
+            "The leader has crashed. A candidate needs three votes, and four servers are left.",
+            "Each server has one vote in a term, and a candidate votes for itself.",
+            "Click a running server, More … and Align: all four timers now end together. Pause after each split vote, and repeat it.",
+        ),
+        solution=solve_split_votes,
+        section="§5.2",
+        teaches="Election timeouts are random so that servers rarely become candidates together.",
+    ),
+    Challenge(
+        name="Two leaders",
+        goal="Let two servers lead at the same time.",
+        start=lambda seed: cluster_with_leader(seed, config=FIGURE_2),
+        allowed=(Crash, Restart, Isolate, Partition, SetLink, Heal),
+        budget=4,
+        par=1,
+        judge=judge_two_leaders,
+        hints=(
+            "There is one leader in each term, but servers can be in different terms.",
+            "{leader} leads until it hears of a later term. Nobody has to tell it.",
+            "Isolate {leader}, and wait until the others have elected a new leader.",
+        ),
+        solution=solve_two_leaders,
+        section="§5.2",
+        teaches="An old leader may believe that it leads, but without a majority it can't commit anything.",
+    ),
+)

@@ -1,0 +1,148 @@
+"""Challenges about membership changes (§6)."""
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import ChangeMembership, Crash, Heal, Isolate, Partition, SetLink, Submit
+from raftcore.vocabulary.basic_types import ClientId, ServerId, Term
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.events import Completed, Invoked, RoleChanged
+
+OLD, NEW = ("S1", "S2", "S3"), ("S4", "S5", "S6")
+
+
+def with_new_servers(seed: int) -> Cluster:
+    """S1 to S3 are the voters, and S4 to S6 exist, but belong to no cluster yet."""
+    cluster = cluster_with_leader(seed, size=3, clients=1)
+    for name in NEW:
+        cluster.create_server(name)
+    return cluster
+
+
+# ---- a change that stops halfway
+
+
+def judge_halfway(start: ClusterView) -> Judge:
+    since_ms = None
+    while True:
+        _, view = yield "No change is under way" if since_ms is None else "The joint configuration holds. Let a second pass"
+        if not view.configuration.is_joint:
+            since_ms = None
+        elif since_ms is None:
+            since_ms = view.at_ms
+        elif view.at_ms >= since_ms + 1_000:
+            return "The change waits for a majority of the new voters"
+
+
+def solve_halfway(cluster: Cluster) -> None:
+    cluster.change_membership((*OLD, *NEW))
+    cluster.run_until(lambda view: view.configuration.is_joint)
+    cluster.partition(OLD, NEW)
+    cluster.run_for(2_000)
+
+
+# ---- all servers replaced
+
+
+def judge_all_replaced(start: ClusterView) -> Judge:
+    view, waiting = start, set[ClientId]()  # the clients that have asked since the old servers are down
+    while True:
+        event, view = yield f"The voters are {', '.join(view.configuration.voters)}"
+        if isinstance(event, Invoked) and not any(view.servers[name].alive for name in OLD):
+            waiting.add(event.client)
+        if isinstance(event, Completed) and event.ok and event.client in waiting:
+            return "None of the first servers runs any more, and clients are served"
+
+
+def solve_all_replaced(cluster: Cluster) -> None:
+    cluster.change_membership((*OLD, *NEW))
+    cluster.run_until(lambda view: len(view.configuration.voters) == 6 and not view.configuration.is_joint)
+    cluster.run_for(100)
+    cluster.change_membership(NEW)
+    cluster.run_until(lambda view: view.configuration.voters == NEW and view.leader in NEW)
+    for name in OLD:
+        cluster.crash(name)
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(3_000)
+
+
+# ---- a removed server
+
+
+def judge_removed_server(start: ClusterView) -> Judge:
+    leader = start.leader
+    assert leader
+    first_in_term: dict[Term, ServerId] = {}
+    members = start.configuration.members
+    while True:
+        event, view = yield "All servers are members" if len(members) == len(start.servers) else f"The members are {', '.join(members)}"
+        members = view.servers[leader].configuration.members
+        if isinstance(event, RoleChanged):
+            first = first_in_term.setdefault(event.term, event.server)
+            if event.server == leader and leader in members and first not in members:
+                return f"{first}, which was removed, has deposed {leader} by starting term {event.term}"
+
+
+def solve_removed_server(cluster: Cluster) -> None:
+    _, other, *_ = in_ring_order(cluster.view)
+    cluster.isolate(other)
+    cluster.remove_server(other)
+    cluster.run_for(500)
+    cluster.heal()
+    cluster.run_for(2_000)
+
+
+MEMBERSHIP = (
+    Challenge(
+        name="Halfway",
+        goal="Begin to make S4, S5 and S6 voters, and stop the change halfway for a second, while both configurations must agree.",
+        start=with_new_servers,
+        allowed=(ChangeMembership, Partition, Isolate, SetLink, Heal, Crash),
+        budget=5,
+        par=2,
+        judge=judge_halfway,
+        hints=(
+            "During a change, a decision needs a majority of the old voters and one of the new.",
+            "Select S4, S5 and S6 with Shift + click. Then click More … and Voter.",
+            "When the joint configuration is in the leader's log, cut S4, S5 and S6 off from the others.",
+        ),
+        solution=solve_halfway,
+        section="§6",
+        teaches="At no time can the old and the new majority decide without each other.",
+    ),
+    Challenge(
+        name="All servers replaced",
+        goal="Replace S1, S2 and S3 by S4, S5 and S6, crash the old ones, and have a client served.",
+        start=with_new_servers,
+        allowed=(ChangeMembership, Crash, Submit),
+        budget=10,
+        par=6,
+        judge=judge_all_replaced,
+        hints=(
+            "S4, S5 and S6 must have the data before the others go.",
+            "Select S4, S5 and S6 with Shift + click, then click More … and Voter. When that is done, remove the others in the same way.",
+            "Wait until one of the new servers leads. Only then crash S1, S2 and S3, and let C1 send a command.",
+        ),
+        solution=solve_all_replaced,
+        section="§6",
+        teaches="The data moves with the membership. No client has to wait for a restart.",
+    ),
+    Challenge(
+        name="Removed server",
+        goal="Let a server that was removed depose {leader}. These servers have neither pre-vote nor leader stickiness.",
+        start=lambda seed: cluster_with_leader(seed, size=4, config=Config(pre_vote=False, leader_guard=False)),
+        allowed=(ChangeMembership, Isolate, Partition, SetLink, Heal),
+        budget=6,
+        par=3,
+        judge=judge_removed_server,
+        hints=(
+            "A server that learns of its removal keeps quiet. One that does not still wants to be elected.",
+            "Isolate {other}. Then click More … and Remove.",
+            "Click Heal. {other} gets no heartbeats, and starts elections in later and later terms.",
+        ),
+        solution=solve_removed_server,
+        section="thesis 4.2.3",
+        teaches="Servers must ignore requests for votes while they hear from a leader, or removed servers disturb them.",
+    ),
+)

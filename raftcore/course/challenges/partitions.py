@@ -1,0 +1,174 @@
+"""Challenges about partitions and partial connectivity (§5.2, thesis 6.2 and 9.6)."""
+
+from itertools import combinations
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
+from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import Heal, Isolate, Partition, SetLink, Submit
+from raftcore.vocabulary.basic_types import LEADER, ServerId
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.events import Completed, Invoked, LinkChanged, RoleChanged
+
+
+def is_cut(view: ClusterView, one: ServerId, other: ServerId) -> bool:
+    """Whether no message gets through between two servers, in either direction."""
+    return all(ends in view.links and not view.links[ends].carries for ends in ((one, other), (other, one)))
+
+
+# ---- no majority
+
+
+def judge_no_majority(start: ClusterView) -> Judge:
+    since_ms = None
+    while True:
+        _, view = yield "A server leads" if since_ms is None else "No server leads. Let two seconds pass"
+        if view.leaders:
+            since_ms = None
+        elif since_ms is None:
+            since_ms = view.at_ms
+        elif view.at_ms >= since_ms + 2_000:
+            return "All servers run, and for two seconds none of them could lead"
+
+
+def solve_no_majority(cluster: Cluster) -> None:
+    one, two, three, *_ = cluster.server_ids
+    cluster.partition([one, two])
+    cluster.isolate(three)
+    cluster.run_for(3_000)
+
+
+# ---- one cut link
+
+
+def judge_one_cut_link(start: ClusterView) -> Judge:
+    leader, changes = start.leader, 0
+    while changes < 2:
+        event, _ = yield f"{changes} of 2 changes of the leader"
+        if isinstance(event, RoleChanged) and event.role is LEADER and event.server != leader:
+            leader, changes = event.server, changes + 1
+    return "One cut link has changed the leader twice"
+
+
+def solve_one_cut_link(cluster: Cluster) -> None:
+    leader, other, *_ = in_ring_order(cluster.view)
+    cluster.cut(leader, other)
+    cluster.run_for(5_000)
+
+
+# ---- a leader that hears nothing
+
+
+def judge_deaf_leader(start: ClusterView) -> Judge:
+    leader = start.leader
+    while True:
+        event, view = yield f"{leader} leads, and can send to all"
+        if isinstance(event, LinkChanged) and event.source == leader:
+            raise GoalMissed(f"Nothing may change on the links on which {leader} sends.")
+        if leader not in [server.id for server in view.leaders]:
+            return f"{leader} could send to all servers, but heard too few, and stepped down"
+
+
+def solve_deaf_leader(cluster: Cluster) -> None:
+    leader, *others = in_ring_order(cluster.view)
+    for other in others[:3]:
+        cluster.set_link(other, leader, up=False)
+    cluster.run_for(1_000)
+
+
+# ---- as few links as possible
+
+
+def judge_two_links(start: ClusterView) -> Judge:
+    pairs = list(combinations(start.servers, 2))
+    cut, invoked = 0, False
+    while True:
+        event, view = yield f"{cut} of 8 links cut" + (", now send a command" if cut >= 8 else "")
+        if isinstance(event, LinkChanged):
+            cut = sum(is_cut(view, *pair) for pair in pairs)
+        if isinstance(event, Invoked) or cut < 8:
+            invoked = cut >= 8
+        if isinstance(event, Completed) and event.ok and invoked:
+            return "Two links are left, and the cluster still commits"
+
+
+def solve_two_links(cluster: Cluster) -> None:
+    _, one, other, four, five = in_ring_order(cluster.view)
+    cluster.isolate(four)
+    cluster.isolate(five)
+    cluster.cut(one, other)
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(500)
+
+
+PARTITIONS = (
+    Challenge(
+        name="No majority",
+        goal="Keep the cluster without any leader for two seconds, while all servers run.",
+        start=cluster_with_leader,
+        allowed=(Partition, Isolate, SetLink, Heal),
+        budget=4,
+        par=2,
+        judge=judge_no_majority,
+        hints=(
+            "A candidate needs three of five votes.",
+            "In a group of two servers, nobody gets three votes.",
+            "Select two servers with Shift + click, then click Partition. Isolate one of the other three.",
+        ),
+        solution=solve_no_majority,
+        section="§5.2",
+        teaches="If no group has a majority, the cluster waits. It never guesses.",
+    ),
+    Challenge(
+        name="One cut link",
+        goal="Cut a single link, so that the leader changes twice. These servers have no pre-vote.",
+        start=lambda seed: cluster_with_leader(seed, config=Config(pre_vote=False, leader_guard=False)),
+        allowed=(SetLink,),
+        budget=1,
+        par=1,
+        judge=judge_one_cut_link,
+        hints=(
+            "A follower that hears nothing from its leader starts an election, even if all others hear it.",
+            "It wins in a later term. But the old leader does not hear it, and soon starts an election as well.",
+            "Click the line between {leader} and a follower, then Cut both directions. Let some seconds pass.",
+        ),
+        solution=solve_one_cut_link,
+        section="thesis 9.6",
+        teaches="Without pre-vote, one server behind a broken link can depose leaders that all others hear.",
+    ),
+    Challenge(
+        name="Deaf leader",
+        goal="Let {leader} step down, though every message that it sends arrives.",
+        start=cluster_with_leader,
+        allowed=(SetLink,),
+        budget=5,
+        par=3,
+        judge=judge_deaf_leader,
+        hints=(
+            "Each direction of a link can be cut alone.",
+            "A leader steps down if no majority has answered it for an election timeout.",
+            "Click the line between {leader} and a follower, and cut only what the follower sends. Do that for three of them.",
+        ),
+        solution=solve_deaf_leader,
+        section="thesis 6.2",
+        teaches="With CheckQuorum, a leader that hears no majority gives up, so that another one can serve clients.",
+    ),
+    Challenge(
+        name="Two links are enough",
+        goal="Cut eight of the ten links between servers, and then let a client's command be committed.",
+        start=lambda seed: cluster_with_leader(seed, clients=1),
+        allowed=(Partition, Isolate, SetLink, Heal, Submit),
+        budget=10,
+        par=4,
+        judge=judge_two_links,
+        hints=(
+            "To commit, the leader needs answers from two followers. Followers need no links to each other.",
+            "One isolated server takes four links with it, and a second one three more.",
+            "Isolate two followers. Click the line between the two others, then Cut both directions. Then let C1 send a command.",
+        ),
+        solution=solve_two_links,
+        section="§5.3",
+        teaches="A leader needs a majority that it can reach, and nothing else.",
+    ),
+)

@@ -1,0 +1,163 @@
+"""Challenges about disks (Figure 2: persistent state is on stable storage before a server answers)."""
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
+from raftcore.course.challenges.judges import judge_lost_write
+from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import Crash, FlipBit, Restart, SetDisk, Submit
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.events import Completed, Halted
+
+# ---- a slow disk
+
+SHORT_TIMEOUTS = Config(election_timeout_ms=(40.0, 80.0), heartbeat_ms=10.0, delay_ms=(1.0, 3.0))
+
+
+def judge_slow_disk(start: ClusterView) -> Judge:
+    first = start.leader
+    while True:
+        _, view = yield f"{first} leads"
+        if not all(server.alive for server in view.servers.values()):
+            raise GoalMissed("All servers must keep running.")
+        if view.leader not in (first, None):
+            return f"{view.leader} has replaced {first}, which still runs"
+
+
+def solve_slow_disk(cluster: Cluster) -> None:
+    leader, *_ = in_ring_order(cluster.view)
+    cluster.set_disk(leader, sync_ms=80)
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(1_000)
+
+
+# ---- disks that lose writes
+
+
+def start_false_disks(seed: int) -> Cluster:
+    cluster = cluster_with_leader(seed, size=3, clients=1)
+    for name in cluster.server_ids:
+        cluster.set_disk(name, loses_writes=True)
+    return cluster
+
+
+def solve_false_disks(cluster: Cluster) -> None:
+    leader, one, other = in_ring_order(cluster.view)
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(200)
+    for name in (leader, one, other):
+        cluster.crash(name)
+    for name in (one, other):
+        cluster.restart(name)
+    cluster.run_for(1_000)
+
+
+# ---- a full disk
+
+
+def judge_full_disk(start: ClusterView) -> Judge:
+    leader = start.leader
+    halted = False
+    while True:
+        event, _ = yield f"{leader} has halted, and the client still waits" if halted else f"{leader} runs"
+        if isinstance(event, Halted) and event.server == leader:
+            halted = True
+        if isinstance(event, Completed) and event.ok and halted and event.attempts > 1:
+            return f"{event.client} has its answer, though {leader} could not store the command"
+
+
+def solve_full_disk(cluster: Cluster) -> None:
+    leader, *_ = in_ring_order(cluster.view)
+    cluster.set_disk(leader, capacity_bytes=0)
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(2_000)
+
+
+# ---- a damaged disk
+
+
+def judge_damaged_disk(start: ClusterView) -> Judge:
+    while True:
+        event, _ = yield "No server has refused to start"
+        if isinstance(event, Halted):
+            return f"{event.server} does not start: {event.reason}"
+
+
+def solve_damaged_disk(cluster: Cluster) -> None:
+    _, other, *_ = in_ring_order(cluster.view)
+    cluster.flip_bit(other)
+    cluster.crash(other)
+    cluster.restart(other)
+    cluster.run_for(10)
+
+
+PERSISTENCE = (
+    Challenge(
+        name="Slow disk",
+        goal="Have {leader} replaced, although all servers run and no link is slow. Election timeouts are only 40 to 80 ms here.",
+        start=lambda seed: cluster_with_leader(seed, size=3, config=SHORT_TIMEOUTS, clients=1),
+        allowed=(SetDisk, Submit),
+        budget=4,
+        par=2,
+        judge=judge_slow_disk,
+        hints=(
+            "A server sends nothing that its disk does not have yet.",
+            "Click {leader}, More … and Slow: each sync of its disk then takes 80 ms.",
+            "Let C1 send a command. While {leader} writes it, its heartbeats have to wait.",
+        ),
+        solution=solve_slow_disk,
+        section="Figure 2",
+        teaches="To the others, a server with a slow disk looks like a crashed one.",
+    ),
+    Challenge(
+        name="Disks that lose writes",
+        goal="These disks report writes as done that a power failure takes away. Lose a write that a client was told is done.",
+        start=start_false_disks,
+        allowed=(Submit, Crash, Restart),
+        budget=9,
+        par=6,
+        judge=judge_lost_write,
+        hints=(
+            "One server that still has the entry is enough to save it.",
+            "Let C1 send a command, and wait for the answer. Then all three servers must lose power.",
+            "Crash all three, and restart {other} and one more. They elect a leader without the entry.",
+        ),
+        solution=solve_false_disks,
+        section="Figure 2",
+        teaches="Raft is safe only if the disk keeps what it has reported as synced.",
+    ),
+    Challenge(
+        name="Full disk",
+        goal="Let {leader} halt because of its disk, and yet C1 gets its answer.",
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
+        allowed=(SetDisk, Submit),
+        budget=4,
+        par=2,
+        judge=judge_full_disk,
+        hints=(
+            "A leader that can't store an entry must not go on.",
+            "Click {leader}, More … and Full: its disk has no space left.",
+            "Let C1 send a command. {leader} halts, and C1 asks the next leader.",
+        ),
+        solution=solve_full_disk,
+        section="Figure 2",
+        teaches="A server with a broken disk is a crashed server, and the cluster survives that.",
+    ),
+    Challenge(
+        name="Damaged disk",
+        goal="Let a server refuse to start because of a single wrong bit.",
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=2),
+        allowed=(FlipBit, Crash, Restart),
+        budget=5,
+        par=3,
+        judge=judge_damaged_disk,
+        hints=(
+            "A server reads its log only when it starts.",
+            "Click {other}, More … and Flip a bit.",
+            "Crash {other}, and restart it: a checksum shows the damage.",
+        ),
+        solution=solve_damaged_disk,
+        section="thesis 3.8",
+        teaches="A server that has lost part of its log must not vote, since it may have acknowledged what is lost.",
+    ),
+)

@@ -1,0 +1,104 @@
+"""Challenges about replication and commitment (§5.3)."""
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.judges import removed_entries
+from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import (
+    Crash,
+    DelayMessage,
+    DropMessage,
+    Heal,
+    HoldMessage,
+    Isolate,
+    Partition,
+    ReleaseMessage,
+    Restart,
+    SetLink,
+    Submit,
+)
+from raftcore.vocabulary.events import AppendRefused, LogTruncated
+from raftcore.vocabulary.messages import AppendEntries
+from raftcore.vocabulary.reasons import Reason
+
+# ---- entries that are removed
+
+
+def judge_removed_entries(start: ClusterView) -> Judge:
+    before, most = start, 0
+    while most < 3:
+        event, view = yield f"{most} of 3 commands removed at once"
+        if isinstance(event, LogTruncated):
+            most = max(most, sum(entry.client_id != "" for _, entry in removed_entries(before, event)))
+        before = view
+    return "A server has removed three commands that were never committed"
+
+
+def solve_removed_entries(cluster: Cluster) -> None:
+    leader, other, *_ = in_ring_order(cluster.view)
+    cluster.partition([leader, other])
+    for client in ("C1", "C2", "C3"):
+        cluster.submit(client, "SET x 1", through=leader)
+    cluster.run_until(lambda view: view.leader not in (leader, None))
+    cluster.heal()
+    cluster.run_for(300)
+
+
+# ---- a missing entry
+
+
+def judge_missing_entry(start: ClusterView) -> Judge:
+    while True:
+        event, _ = yield "No follower has refused entries yet"
+        if isinstance(event, AppendRefused) and event.reason is Reason.LOG_GAP:
+            return f"{event.server} has no entry {event.prev_log_index}, so it refuses what follows"
+
+
+def solve_missing_entry(cluster: Cluster) -> None:
+    cluster.submit("C1", "SET x 1")
+    cluster.run_until(lambda view: any(_has_entries(sent.message) for sent in view.messages.values()))
+    cluster.drop_message(next(number for number, sent in cluster.view.messages.items() if _has_entries(sent.message)))
+    cluster.run_for(200)
+
+
+def _has_entries(message: object) -> bool:
+    return isinstance(message, AppendEntries) and message.entries != ()
+
+
+REPLICATION = (
+    Challenge(
+        name="Removed entries",
+        goal="Let a server remove three commands of clients from its log at once.",
+        start=lambda seed: cluster_with_leader(seed, clients=3),
+        allowed=(Submit, Crash, Restart, Isolate, Partition, SetLink, Heal),
+        budget=9,
+        par=5,
+        judge=judge_removed_entries,
+        hints=(
+            "Only entries that are not committed can be removed. A leader without a majority commits nothing.",
+            "Isolate {leader}, and let C1, C2 and C3 each send it a command.",
+            "When the others have a new leader, click Heal: {leader} then follows it, and removes what conflicts.",
+        ),
+        solution=solve_removed_entries,
+        section="§5.3",
+        teaches="An entry in a leader's log is no promise. Only a committed one stays.",
+    ),
+    Challenge(
+        name="Missing entry",
+        goal="Let a follower refuse entries because it lacks the one before them.",
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
+        allowed=(Submit, DropMessage, HoldMessage, ReleaseMessage, DelayMessage),
+        budget=4,
+        par=2,
+        judge=judge_missing_entry,
+        hints=(
+            "Each AppendEntries names the entry before those that it brings. A follower that lacks it refuses.",
+            "Set 1 s here = to 10 ms. Let C1 send a command, click Play, and pause when {leader} sends it to the followers.",
+            "Click one of these two messages, then Drop. The next heartbeat shows the follower that an entry is missing.",
+        ),
+        solution=solve_missing_entry,
+        section="§5.3",
+        teaches="The consistency check finds every gap, and the leader then sends what is missing.",
+    ),
+)

@@ -1,0 +1,244 @@
+"""Challenges about safety (§5.4): Figures 7 and 8, and wrong rules that lose data."""
+
+from msgspec.structs import replace
+
+from raftcore.bugs.replication import count_any_term
+from raftcore.cluster.cluster import Cluster
+from raftcore.consensus.rule_table import Rules
+from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.judges import judge_lost_write, removed_entries
+from raftcore.course.challenges.starts import NO_TIMEOUTS, cluster_with_leader, with_logs
+from raftcore.course.challenges.wrong_rules import vote_for_all, vote_for_any_log
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import Crash, Heal, Isolate, Partition, Restart, SetLink, Submit, TimeOut
+from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
+from raftcore.vocabulary.events import Committed, EntriesAppended, LogTruncated, RoleChanged
+from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B, FIGURE_8_C
+from raftcore.vocabulary.quorum import is_quorum
+
+ONE_BY_ONE = replace(NO_TIMEOUTS, max_entries_per_message=1, delay_ms=(10.0, 10.0))
+"""Each message has one entry, so that there is time between two of them."""
+
+
+# ---- Figure 7
+
+
+def judge_figure_7(start: ClusterView) -> Judge:
+    while True:
+        event, _ = yield "No leader with fewer than ten entries yet"
+        if isinstance(event, RoleChanged) and event.role is LEADER and start.servers[event.server].log.last_index < 10:
+            return f"{event.server} leads with {start.servers[event.server].log.last_index} entries"
+
+
+def solve_figure_7(cluster: Cluster) -> None:
+    cluster.time_out("S2")
+    cluster.run_for(100)
+
+
+# ---- Figure 8
+
+
+def judge_figure_8(start: ClusterView) -> Judge:
+    before, majority = start, set[tuple[Index, Term]]()
+    while True:
+        event, view = yield "An entry is on a majority of the servers" if majority else "No such entry yet"
+        if isinstance(event, EntriesAppended):
+            for index, entry in enumerate(event.entries, event.first_index):
+                holders = {server.id for server in view.servers.values() if entry in server.log.window(index, index)}
+                if is_quorum(view.configuration, holders):
+                    majority.add((index, entry.term))
+        if isinstance(event, LogTruncated):
+            for index, entry in removed_entries(before, event):
+                if (index, entry.term) in majority:
+                    return f"{event.server} has replaced entry {index} of term {entry.term}, which was on a majority but not committed"
+        before = view
+
+
+def solve_figure_8(cluster: Cluster) -> None:
+    cluster.time_out("S5")
+    cluster.run_until(lambda view: view.servers["S5"].role is LEADER)
+    cluster.isolate("S5")
+    cluster.run_for(20)
+    cluster.time_out("S1")
+    cluster.run_until(lambda view: view.servers["S3"].log.last_index == 2)
+    cluster.crash("S1")
+    cluster.heal()
+    cluster.run_for(100)  # S5 learns that its term is over
+    cluster.time_out("S5")
+    cluster.run_for(100)
+
+
+# ---- Figure 8 (e)
+
+
+def judge_figure_8_e(start: ClusterView) -> Judge:
+    while True:
+        event, view = yield "Entry 2 is not committed"
+        if isinstance(event, Committed) and event.index > 1 and view.servers[event.server].log.term_at(2) == 2:
+            return f"Entry 2 is committed, since entry {event.index} of a new term follows it"
+
+
+def solve_figure_8_e(cluster: Cluster) -> None:
+    cluster.time_out("S1")
+    cluster.run_for(200)
+
+
+# ---- wrong rules
+
+
+def judge_two_commits(start: ClusterView) -> Judge:
+    committed: dict[Index, tuple[Term, ServerId]] = {}
+    before = start
+    while True:
+        event, view = yield f"{len(committed)} entries committed, without a conflict"
+        if isinstance(event, Committed):
+            server = view.servers[event.server]
+            for index in range(before.servers[server.id].commit_index + 1, event.index + 1):
+                term, first = committed.setdefault(index, (server.log.term_at(index), server.id))
+                if term != server.log.term_at(index):
+                    return f"{first} and {server.id} have committed different entries at index {index}"
+        before = view
+
+
+def solve_two_commits(cluster: Cluster) -> None:
+    cluster.time_out("S1")
+    cluster.run_until(lambda view: view.leader == "S1")
+    cluster.set_link("S1", "S5", up=False)
+    cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
+    cluster.isolate("S1")
+    cluster.time_out("S5")
+    cluster.run_for(300)
+
+
+def solve_vote_for_any_log(cluster: Cluster) -> None:
+    leader, other, *_ = in_ring_order(cluster.view)
+    cluster.set_link(leader, other, up=False)
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(100)
+    cluster.time_out(other)
+    cluster.run_for(100)
+
+
+def judge_vote_for_all(start: ClusterView) -> Judge:
+    elected: dict[Term, ServerId] = {}
+    while True:
+        event, _ = yield "No term has two leaders"
+        if isinstance(event, RoleChanged) and event.role is LEADER:
+            first = elected.setdefault(event.term, event.server)
+            if first != event.server:
+                return f"{first} and {event.server} were both elected in term {event.term}"
+
+
+def solve_vote_for_all(cluster: Cluster) -> None:
+    _, one, other, *_ = in_ring_order(cluster.view)
+    cluster.time_out(one)
+    cluster.time_out(other)
+    cluster.run_for(100)
+
+
+SAFETY = (
+    Challenge(
+        name="Figure 7",
+        goal="These are the logs of Figure 7. Elect a leader whose log has fewer than ten entries.",
+        start=lambda seed: with_logs(seed, FIGURE_7, NO_TIMEOUTS),
+        allowed=(TimeOut,),
+        budget=2,
+        par=1,
+        judge=judge_figure_7,
+        hints=(
+            "A server votes only for a candidate whose log is at least as up-to-date as its own.",
+            "The last term decides, and only if it is equal, the length. A candidate needs four of seven votes.",
+            "S2 has nine entries, and the last one is of term 6. S3, S6 and S7 vote for it.",
+        ),
+        solution=solve_figure_7,
+        section="§5.4.1",
+        teaches="Up-to-date does not mean longest: an entry of a later term counts more than many old ones.",
+    ),
+    Challenge(
+        name="Figure 8",
+        goal="S1 and S2 have an entry of term 2. Bring it to a third server, and then have it replaced, as in Figure 8.",
+        start=lambda seed: with_logs(seed, {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1"}, ONE_BY_ONE),
+        allowed=(TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
+        budget=14,
+        par=6,
+        judge=judge_figure_8,
+        hints=(
+            "Figure 8 (b): S5 wins an election, and has an entry that no other server gets. Isolate it as soon as it leads.",
+            "Figure 8 (c): let S1 time out. It wins, and sends its entry 2 to S3. Crash S1 before it sends the next one.",
+            "Figure 8 (d): click Heal, and let S5 time out. It wins, since its last entry is of a later term than entry 2.",
+        ),
+        solution=solve_figure_8,
+        section="§5.4.2",
+        teaches="An entry of an earlier term is not committed because a majority has it.",
+    ),
+    Challenge(
+        name="Figure 8 (e)",
+        goal="Three servers have entry 2 of term 2, and S5 could still replace it. Have it committed.",
+        start=lambda seed: with_logs(seed, FIGURE_8_C, NO_TIMEOUTS),
+        allowed=(TimeOut, Crash, Isolate),
+        budget=3,
+        par=1,
+        judge=judge_figure_8_e,
+        hints=(
+            "No server can commit it directly: its term is over.",
+            "A leader commits an entry of its own term, and with it all entries before.",
+            "Click S1, then Time out. It wins, and adds an entry of its new term.",
+        ),
+        solution=solve_figure_8_e,
+        section="§5.4.2",
+        teaches="Every new leader begins with an entry of its own term, so that older ones can be committed.",
+    ),
+    Challenge(
+        name="Commit by counting",
+        goal="These leaders commit whatever a majority has, also entries of earlier terms. Have two entries committed at one index.",
+        start=lambda seed: with_logs(seed, FIGURE_8_B, ONE_BY_ONE, Rules(advance_commit_index=count_any_term)),
+        allowed=(TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
+        budget=8,
+        par=4,
+        judge=judge_two_commits,
+        hints=(
+            "Let S1 time out. Once it leads, it sends its entry 2 to all, and S5 would replace its own. Cut that one link.",
+            "When S3 and S4 have entry 2, S1 commits it by the wrong rule.",
+            "Isolate S1 just then, before they get an entry of the new term. Then let S5 time out: S3 and S4 vote for it.",
+        ),
+        solution=solve_two_commits,
+        section="§5.4.2",
+        teaches="This is why a leader counts only entries of its own term.",
+    ),
+    Challenge(
+        name="Lose a write",
+        goal="These servers vote without comparing logs. Lose a write that a client was told is done.",
+        start=lambda seed: cluster_with_leader(seed, config=NO_TIMEOUTS, rules=Rules(answer_request_vote=vote_for_any_log)),
+        allowed=(Submit, TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
+        budget=7,
+        par=3,
+        judge=judge_lost_write,
+        hints=(
+            "A write is committed when three of five servers have it.",
+            "Keep it from one follower: click the line between {leader} and {other}, and cut what {leader} sends. Then let C1 write.",
+            "When C1 has its answer, click {other}, then Time out. The others vote for it, though it lacks the write.",
+        ),
+        solution=solve_vote_for_any_log,
+        section="§5.4.1",
+        teaches="The comparison of logs in RequestVote is what keeps committed entries.",
+    ),
+    Challenge(
+        name="Two leaders in one term",
+        goal="These servers forget for whom they have voted. Elect two leaders in the same term.",
+        start=lambda seed: cluster_with_leader(
+            seed, config=replace(NO_TIMEOUTS, delay_ms=(10.0, 10.0)), rules=Rules(answer_request_vote=vote_for_all)
+        ),
+        allowed=(TimeOut, Crash, Restart),
+        budget=4,
+        par=2,
+        judge=judge_vote_for_all,
+        hints=(
+            "Two candidates are in the same term if they start before they hear of each other.",
+            "Every server votes for both.",
+            "Pause, let two followers time out, and continue.",
+        ),
+        solution=solve_vote_for_all,
+        section="§5.2",
+        teaches="One vote for each server and term is what makes the leader of a term unique.",
+    ),
+)

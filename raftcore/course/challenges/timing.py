@@ -1,0 +1,190 @@
+"""Challenges about time (§5.6: broadcast time ≪ election timeout ≪ MTBF)."""
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
+from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import Crash, Isolate, Partition, SetClockRate, SetConfig, SetLink, Submit
+from raftcore.vocabulary.basic_types import LEADER
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.events import Acted, Completed, Crashed, RoleChanged
+
+# ---- a fast failover
+
+
+def judge_fast_failover(start: ClusterView) -> Judge:
+    leader, crashed, status = start.leader, None, f"{start.leader} leads"
+    term = 0  # the latest at the crash
+    while True:
+        event, view = yield status
+        if isinstance(event, Crashed) and event.server == leader:
+            crashed, status = event, f"{leader} has crashed"
+            term = max(server.current_term for server in view.servers.values())
+        if isinstance(event, RoleChanged) and event.role is LEADER:
+            leader, status = event.server, f"{event.server} leads"
+            if crashed:
+                took_ms = event.at_ms - crashed.at_ms
+                if took_ms < 150 and event.term > term:
+                    return f"{leader} leads {took_ms:.0f} ms after the crash"
+                crashed, status = None, f"{leader} leads, but only after {took_ms:.0f} ms"
+
+
+def solve_fast_failover(cluster: Cluster) -> None:
+    cluster.set_config(delay_ms=(0.0, 10.0))
+    cluster.set_config(election_timeout_ms=(70.0, 220.0))
+    cluster.set_config(election_timeout_ms=(70.0, 120.0))
+    cluster.run_for(500)
+    leader, *_ = in_ring_order(cluster.view)
+    cluster.crash(leader)
+    cluster.run_for(200)
+
+
+# ---- timeouts that are too short
+
+
+def judge_endless_elections(start: ClusterView) -> Judge:
+    terms, latest = 0, max(server.current_term for server in start.servers.values())
+    while terms < 10:
+        event, view = yield f"{terms} of 10 terms without a leader"
+        if view.config.loss:
+            raise GoalMissed("No message may get lost.")
+        if isinstance(event, RoleChanged):
+            terms += max(0, event.term - latest)
+            latest = max(latest, event.term)
+            terms = 0 if event.role is LEADER else terms
+    return "Ten terms have begun, and none had a leader"
+
+
+def solve_endless_elections(cluster: Cluster) -> None:
+    cluster.set_config(delay_ms=(200.0, 210.0))
+    cluster.run_for(5_000)
+
+
+# ---- messages that get lost
+
+
+def judge_availability(start: ClusterView) -> Judge:
+    since_ms, is_served, status = None, False, "Change the timing first"
+    while True:
+        event, view = yield status
+        if view.config.loss < 0.3:
+            raise GoalMissed("The loss must stay at 30 %.")
+        has_changed = isinstance(event, Acted) and isinstance(event.action, SetConfig)
+        if has_changed or (isinstance(event, RoleChanged) and event.role is LEADER):
+            since_ms, is_served = view.at_ms, is_served and not has_changed
+        if since_ms is None:
+            continue
+        is_served |= isinstance(event, Completed) and event.ok is True
+        status = "Let ten seconds pass without an election" if is_served else "No client has an answer since. Send a command"
+        if is_served and view.at_ms >= since_ms + 10_000 and view.leader:
+            return f"{view.leader} has led for ten seconds and clients get answers, although 30 % of the messages are lost"
+
+
+def start_lossy(seed: int) -> Cluster:
+    cluster = cluster_with_leader(seed, config=Config(pre_vote=False, leader_guard=False))
+    _, one, other, *_ = in_ring_order(cluster.view)
+    cluster.crash(one)
+    cluster.crash(other)
+    cluster.set_config(loss=0.3)
+    return cluster
+
+
+def solve_availability(cluster: Cluster) -> None:
+    cluster.set_config(election_timeout_ms=(1_000.0, 1_150.0))
+    cluster.run_for(3_000)
+    cluster.submit("C1", "SET x 1")
+    cluster.run_for(20_000)
+
+
+# ---- a slow clock
+
+
+def judge_slow_clock(start: ClusterView) -> Judge:
+    since_ms = None
+    while True:
+        _, view = yield "No more than one leader" if since_ms is None else "Two servers lead. That must last a little longer"
+        if len(view.leaders) < 2:
+            since_ms = None
+        elif since_ms is None:
+            since_ms = view.at_ms
+        elif view.at_ms >= since_ms + 100:
+            return f"{' and '.join(sorted(server.id for server in view.leaders))} have both led for 100 ms"
+
+
+def solve_slow_clock(cluster: Cluster) -> None:
+    leader, *_ = in_ring_order(cluster.view)
+    cluster.set_clock_rate(leader, 0.5)
+    cluster.isolate(leader)
+    cluster.run_for(2_000)
+
+
+TIMING = (
+    Challenge(
+        name="Fast failover",
+        goal="Have a new leader less than 150 ms after the old one crashed.",
+        start=cluster_with_leader,
+        allowed=(SetConfig, Crash),
+        budget=7,
+        par=4,
+        judge=judge_fast_failover,
+        hints=(
+            "Most of the time passes before anybody notices the crash: 150 to 300 ms.",
+            "The tab Links has sliders for the election timeout, its spread, and the latency of the network.",
+            "Set the latency to 0, the election timeout to 70 ms and its spread to 50 ms. Then crash the leader.",
+        ),
+        solution=solve_fast_failover,
+        section="§9.3",
+        teaches="The election timeout decides how long clients notice a crash.",
+    ),
+    Challenge(
+        name="Endless elections",
+        goal="Let ten terms in a row begin without a leader, by a change of the timing only. These servers have no pre-vote.",
+        start=lambda seed: cluster_with_leader(seed, config=Config(pre_vote=False)),
+        allowed=(SetConfig,),
+        budget=2,
+        par=1,
+        judge=judge_endless_elections,
+        hints=(
+            "A candidate must get its votes before its next election timeout.",
+            "Either the timeouts are too short, or the messages are too slow.",
+            "Set the latency to 200 ms in the tab Links: a vote then comes back after 400 ms, and election timeouts end after 300.",
+        ),
+        solution=solve_endless_elections,
+        section="§5.6",
+        teaches="Messages must be much faster than the election timeout. Otherwise, Raft is safe but elects nobody.",
+    ),
+    Challenge(
+        name="Lossy network",
+        goal="30 % of all messages are lost, and two of five servers are down. Keep one leader for ten seconds, and serve a client.",
+        start=start_lossy,
+        allowed=(SetConfig, Submit),
+        budget=5,
+        par=2,
+        judge=judge_availability,
+        hints=(
+            "A follower starts an election when it has missed a few heartbeats in a row.",
+            "The more heartbeats fit into an election timeout, the less likely are all of them lost.",
+            "Set the election timeout to 1000 ms, with the slider in the tab Links. Then send a command.",
+        ),
+        solution=solve_availability,
+        section="§5.6",
+        teaches="A longer election timeout tolerates a worse network, but a crash is noticed later.",
+    ),
+    Challenge(
+        name="Slow clock",
+        goal="A leader without a majority steps down after an election timeout. Have two leaders for 100 ms all the same.",
+        start=cluster_with_leader,
+        allowed=(SetClockRate, Isolate, Partition, SetLink),
+        budget=4,
+        par=2,
+        judge=judge_slow_clock,
+        hints=(
+            "{leader} measures the election timeout with its own clock.",
+            "Let the clock of {leader} run at half speed: click it, More … and ½×.",
+            "Isolate {leader}. The others elect a new leader before it gives up.",
+        ),
+        solution=solve_slow_clock,
+        section="thesis 6.2",
+        teaches="Raft's safety needs no clocks, but how fast it reacts does.",
+    ),
+)

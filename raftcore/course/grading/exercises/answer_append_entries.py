@@ -1,0 +1,77 @@
+"""Exercise 04: a follower stores the leader's entries (§5.3)."""
+
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
+from raftcore.custom_rules.difference_text import DECREASED, TIMER
+
+
+def is_stale(call: RecordedCall) -> bool:
+    return bool(call.request.term < call.me.current_term)
+
+
+def is_current(call: RecordedCall) -> bool:
+    return not is_stale(call)
+
+
+def has_gap(call: RecordedCall) -> bool:
+    return bool(call.request.prev_log_index > call.me.log.last_index)
+
+
+def has_other_previous_entry(call: RecordedCall) -> bool:
+    return not call.me.log.has(call.request.prev_log_index, call.request.prev_log_term)
+
+
+def has_conflict(call: RecordedCall) -> bool:
+    """Whether one of the new entries has another term than the entry that the follower has there."""
+    log, request = call.me.log, call.request
+    new = enumerate(request.entries, request.prev_log_index + 1)
+    return any(index <= log.last_index and not log.has(index, entry.term) for index, entry in new)
+
+
+def is_heartbeat(call: RecordedCall) -> bool:
+    return not call.request.entries
+
+
+def has_new_entries(call: RecordedCall) -> bool:
+    return bool(call.request.prev_log_index + len(call.request.entries) > call.me.log.last_index)
+
+
+GAP = "the log of {me.id} ends at index {me.log.last_index}, and the message continues after index {it.prev_log_index}"
+OTHER = "the leader's entry {it.prev_log_index} is of term {it.prev_log_term}, and that of {me.id} is of another term"
+CONFLICT = "{me.id} has an entry whose term differs from the leader's, so it replaces that entry and all after it"
+LATE = "{me.id} has the entries of this message already, and any later ones in its log may be committed"
+HEARTBEAT = "this heartbeat matches the log of {me.id} and has no entries, so {me.id} accepts it and keeps its log as it is"
+COMMIT = "a follower commits up to leaderCommit, here {it.leader_commit}, but not beyond the last entry that the message confirms"
+NEW = "the message matches the log of {me.id}, which ends at index {me.log.last_index}, and has entries after that"
+EARLIER = "the message is of term {it.term}, and {me.id} is in term {me.current_term}"
+LEADER = "{it.leader_id} leads term {it.term}"
+
+COMMITS = (DECREASED, "left me.commit_index =")
+FOLLOWS = ("left me.role =", "left me.leader_id =", TIMER)
+
+GIVEN = """
+from raftcore.vocabulary.messages import AppendEntriesReply
+
+
+def answer_append_entries(me, request):
+    success = False
+    return AppendEntriesReply(me.current_term, me.id, success)
+"""
+
+ANSWER_APPEND_ENTRIES = Exercise(
+    number="04",
+    rule="answer_append_entries",
+    given=GIVEN,
+    title="Store the leader's entries",
+    section="§5.3",
+    criteria=(
+        Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 1, is_stale),
+        Criterion("Refuse entries after a gap", GAP, "§5.3", 2, has_gap),
+        Criterion("Refuse entries after an entry of another term", OTHER, "§5.3", 2, has_other_previous_entry),
+        Criterion("Accept heartbeats", HEARTBEAT, "§5.2", 1, is_heartbeat),
+        Criterion("Replace conflicting entries and all that follow", CONFLICT, "§5.3", 2, has_conflict),
+        Criterion("Append new entries", NEW, "§5.3", 1, has_new_entries),
+        Criterion("Keep entries that the message does not contradict", LATE, "§5.3", 2, always),
+        Criterion("Commit as the leader does, up to the last new entry", COMMIT, "§5.3", 2, always, COMMITS),
+        Criterion("Follow the leader, and restart the election timer", LEADER, "§5.2", 2, is_current, FOLLOWS),
+    ),
+)

@@ -1,0 +1,55 @@
+"""Exercise 08: a leader answers reads without writing them to its log (ReadIndex, thesis 6.4)."""
+
+from msgspec.structs import replace
+
+from raftcore.consensus.extensions.reads import has_committed_in_its_term
+from raftcore.course.grading.exercise import PLAIN_FAULTS, Criterion, Exercise, RecordedCall
+from raftcore.vocabulary.commands import ReadMode
+
+
+def is_read_index(call: RecordedCall) -> bool:
+    """Leases and stale reads are not part of the exercise."""
+    return call.request.command.mode is ReadMode.READ_INDEX
+
+
+def is_no_leader(call: RecordedCall) -> bool:
+    return is_read_index(call) and call.me.leader_state is None
+
+
+def is_early(call: RecordedCall) -> bool:
+    return is_read_index(call) and not has_committed_in_its_term(call.me)
+
+
+NO_LEADER = "only a leader answers reads, and {me.id} is a {me.role.value} that follows {me.leader_id}"
+EARLY = "{me.id} has not committed an entry of term {me.current_term} yet, and may not know the latest commits"
+ROUND = "another leader may have been elected, unless a majority answers a heartbeat that is sent after the read has arrived"
+
+GIVEN = """
+from raftcore import Reason
+from raftcore.consensus.extensions.reads import await_round
+from raftcore.vocabulary.messages import ClientReply
+
+
+def answer_read(me, request):
+    return ClientReply(
+        request.client_id,
+        request.sequence_num,
+        me.id,
+        ok=False,
+        reason=Reason.NOT_LEADER,
+    )
+"""
+
+ANSWER_READ = Exercise(
+    number="08",
+    rule="answer_read",
+    given=GIVEN,
+    title="Answer a read",
+    section="thesis 6.4",
+    criteria=(
+        Criterion("Refuse reads when you do not lead", NO_LEADER, "§8", 4, is_no_leader),
+        Criterion("First commit an entry of your own term", EARLY, "thesis 6.4", 5, is_early),
+        Criterion("Wait for a heartbeat round", ROUND, "thesis 6.4", 6, is_read_index),
+    ),
+    faults=replace(PLAIN_FAULTS, reads=1),
+)

@@ -1,0 +1,53 @@
+"""Exercise 07: the state machine applies each command of a client once (§8, thesis 6.3)."""
+
+from msgspec.structs import replace
+
+from raftcore.course.grading.exercise import PLAIN, Criterion, Exercise, RecordedCall, always
+
+
+def has_expired(call: RecordedCall) -> bool:
+    return call.me is None
+
+
+def is_latest(call: RecordedCall) -> bool:
+    return bool(call.me and call.request.sequence_num == call.me.sequence_num)
+
+
+def has_value(call: RecordedCall) -> bool:
+    """Whether the latest command has read a value."""
+    return is_latest(call) and call.me.value is not None
+
+
+def is_older(call: RecordedCall) -> bool:
+    return bool(call.me and call.request.sequence_num < call.me.sequence_num)
+
+
+EXPIRED = "the session has expired, and nobody knows whether the command was applied before"
+LATEST = "{me.client_id} repeats its command {it.sequence_num}, and must get the same result as the first time"
+OLDER = "{me.client_id} has gone on to command {me.sequence_num}, and the result of command {it.sequence_num} is not kept"
+NEW = "the latest command of {me.client_id} had the number {me.sequence_num}, so command {it.sequence_num} is new"
+
+GIVEN = """
+from raftcore import Reason
+from raftcore.vocabulary.commands import Result
+
+
+def answer_repeated_command(session, entry):
+    return None
+"""
+
+ANSWER_REPEATED_COMMAND = Exercise(
+    number="07",
+    rule="answer_repeated_command",
+    given=GIVEN,
+    title="Apply each command once",
+    section="§8, thesis 6.3",
+    config=replace(PLAIN, session_timeout_ms=500.0),
+    criteria=(
+        Criterion("Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 3, has_expired),
+        Criterion("Repeat the value that the latest command has read", LATEST, "§8", 2, has_value),
+        Criterion("Repeat the result of the latest command", LATEST, "§8", 3, is_latest),
+        Criterion("Refuse a command before the latest", OLDER, "thesis 6.3", 3, is_older),
+        Criterion("Let a new command be applied", NEW, "§8", 4, always),
+    ),
+)

@@ -1,0 +1,54 @@
+"""Exercise 05: a leader learns what a follower has stored (§5.3)."""
+
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.custom_rules.difference_text import LOWERED
+
+
+def is_stale(call: RecordedCall) -> bool:
+    return bool(call.request.term < call.me.current_term)
+
+
+def is_no_leader(call: RecordedCall) -> bool:
+    return call.me.leader_state is None
+
+
+def is_from_follower(call: RecordedCall) -> bool:
+    """Whether the leader still sends to this server. Figure 2, and so the exercise, has no servers that were removed."""
+    return call.request.follower_id in call.me.progress
+
+
+def is_refused(call: RecordedCall) -> bool:
+    return is_from_follower(call) and not call.request.success
+
+
+def is_late(call: RecordedCall) -> bool:
+    progress = call.me.progress.get(call.request.follower_id)
+    return progress is not None and call.request.match_index <= progress.match_index
+
+
+NO_LEADER = "only a leader uses these replies, and {me.id} is a {me.role.value}"
+KNOWN = "{me.id} knows already that {it.follower_id} has the entries up to index {it.match_index}"
+REFUSED = "{it.follower_id} does not have the leader's entry {it.prev_log_index}"
+STORED = "{it.follower_id} has all entries up to index {it.match_index}"
+EARLIER = "the reply is of term {it.term}, and {me.id} is in term {me.current_term}"
+
+GIVEN = """
+def handle_append_entries_reply(me, reply):
+    pass
+"""
+
+HANDLE_APPEND_ENTRIES_REPLY = Exercise(
+    number="05",
+    rule="handle_append_entries_reply",
+    given=GIVEN,
+    title="Learn what a follower has stored",
+    section="§5.3",
+    criteria=(
+        Criterion("Ignore replies when you do not lead", NO_LEADER, "§5.2", 1, is_no_leader),
+        Criterion("Ignore replies of an earlier term", EARLIER, "§5.1", 3, is_stale),
+        Criterion("After a refusal, keep matchIndex, and nextIndex above it", REFUSED, "§5.3", 2, is_refused),
+        Criterion("Try an earlier entry after a refusal", REFUSED, "§5.3", 3, is_refused, (LOWERED,)),
+        Criterion("Never lower matchIndex", KNOWN, "§5.3", 2, is_late),
+        Criterion("Raise matchIndex and nextIndex", STORED, "§5.3", 4, is_from_follower),
+    ),
+)

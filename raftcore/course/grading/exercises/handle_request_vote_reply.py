@@ -1,0 +1,47 @@
+"""Exercise 03: a candidate counts its votes (§5.2)."""
+
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
+from raftcore.vocabulary.basic_types import CANDIDATE
+
+
+def is_of_earlier_election(call: RecordedCall) -> bool:
+    return bool(call.request.term < call.me.current_term and call.request.vote_granted)
+
+
+def is_refused(call: RecordedCall) -> bool:
+    return not call.request.vote_granted
+
+
+def is_counted(call: RecordedCall) -> bool:
+    return call.request.voter_id in call.me.votes
+
+
+def is_new_vote(call: RecordedCall) -> bool:
+    me, reply = call.me, call.request
+    return bool(me.role is CANDIDATE and reply.term == me.current_term and reply.vote_granted and reply.voter_id not in me.votes)
+
+
+EARLIER = "{it.voter_id} voted in term {it.term}, and {me.id} is in term {me.current_term}"
+
+GIVEN = """
+from raftcore.vocabulary.basic_types import CANDIDATE
+
+
+def handle_request_vote_reply(me, reply):
+    pass
+"""
+
+HANDLE_REQUEST_VOTE_REPLY = Exercise(
+    number="03",
+    rule="handle_request_vote_reply",
+    given=GIVEN,
+    title="Count votes",
+    section="§5.2",
+    criteria=(
+        Criterion("Count a vote", "{it.voter_id} has voted for {me.id} in term {me.current_term}", "§5.2", 4, is_new_vote),
+        Criterion("Ignore a refusal", "{it.voter_id} has refused its vote", "§5.2", 4, is_refused),
+        Criterion("Ignore a vote of an earlier term", EARLIER, "§5.2", 4, is_of_earlier_election),
+        Criterion("Count each voter once", "the network may deliver a reply twice", "§5.2", 2, is_counted),
+        Criterion("Ignore votes after the election", "only a candidate counts votes, and {me.id} is a {me.role.value}", "§5.2", 1, always),
+    ),
+)

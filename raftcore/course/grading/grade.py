@@ -1,0 +1,176 @@
+"""Grades a solution: compares it with Raft's own rule in recorded calls, then runs clusters with it."""
+
+import re
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import partial
+from math import inf
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore.consensus.rule_table import Rules
+from raftcore.course.grading.cluster_runs import RANDOM_RUNS, ClusterRuns, run_clusters, run_that_stops
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.grading.figures import PLAYS, first_wrong_play
+from raftcore.course.grading.recorded_calls import RECORDED_RUNS, case_of, recorded_calls, recorded_config, recorded_faults
+from raftcore.course.grading.report import Grade, Report, Result
+from raftcore.course.grading.sentences import explain
+from raftcore.course.grading.solution import Discarded, Endless, Solution, Ungradable
+from raftcore.course.grading.solution_line import deciding_line
+from raftcore.custom_rules.comparison import REFERENCE_RULE, differences
+from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH, Effects
+from raftcore.fuzz import Counterexample
+from raftcore.fuzz.hunt import minimize
+from raftcore.fuzz.runner import run_seed
+from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.vocabulary.keywords import short_repr
+
+FIGURES, FIGURE_POINTS = "Play the paper's Figures 7 and 8 on all servers", 1
+CLUSTERS, CLUSTER_POINTS = "Keep all invariants in random runs with faults", 4
+
+
+def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
+    """Grade a student's function, given by the name of its rule: `grade(answer_request_vote=mine)`.
+
+    seed: another one takes the calls from other runs, and runs other clusters. Takes about 20 s at most, unless the function is slow;
+    one that is far too slow gets no points. Raises ConfigError for an unknown exercise, and for a function that does not accept the
+    arguments of the rule.
+    """
+    exercise = find_exercise(solution)
+    tested = Solution(exercise, solution[exercise.rule])
+    try:
+        tested.check_sources()
+        comparison = Comparison(exercise, tested, seed)
+        wrong_play, runs = IDLE, ClusterRuns(mistake=IDLE)
+        if comparison.is_useful:
+            output = Discarded(inf)  # a function that prints without end reaches its time limit
+            wrong_play = output.during(first_wrong_play, exercise, tested)
+            runs = output.during(run_clusters, exercise, tested, (seed + 1) * 1_000)
+    except Ungradable as error:
+        find = partial(run_that_stops, exercise, tested) if isinstance(error, Endless) else lambda: None
+        return Report(no_points(exercise, f"{error}."), find)
+    results = (*comparison.results(), *_run_results(wrong_play, runs))
+    first = comparison.first_difference or wrong_play or runs.mistake
+    return Report(
+        Grade(exercise.number, exercise.rule, results, first, runs.not_reached),
+        partial(_counterexample, exercise, tested, comparison, runs),
+    )
+
+
+def no_points(exercise: Exercise, why: str) -> Grade:
+    """No points for any criterion."""
+    results = [Result(it.name, it.section, 0, it.points, why) for it in exercise.criteria]
+    results += [Result(FIGURES, "", 0, FIGURE_POINTS, why), Result(CLUSTERS, "", 0, CLUSTER_POINTS, why)]
+    return Grade(exercise.number, exercise.rule, tuple(results), why)
+
+
+def find_exercise(solution: dict[str, Callable[..., Any]]) -> Exercise:
+    """The exercise that is solved. Raises ConfigError."""
+    names = {exercise.rule: exercise for exercise in EXERCISES.values()}
+    if len(solution) != 1 or not solution.keys() <= names.keys():
+        given = ", ".join(map(short_repr, solution)) or "nothing"
+        raise ConfigError(f"grade was given {given}; write grade({next(iter(names))}=mine), with one of {', '.join(names)}")
+    return names[next(iter(solution))]
+
+
+class Comparison:
+    """The outcome of all recorded calls, by criterion. Raises Ungradable.
+
+    right: how many calls went well. wrong: the first that did not, with its effects and the one that differs. is_useful: whether the
+    function did anything right that a function which does nothing would not.
+    """
+
+    def __init__(self, exercise: Exercise, solution: Solution, seed: int) -> None:
+        self._exercise, self._solution = exercise, solution
+        self.right: dict[Criterion, int] = dict.fromkeys(exercise.criteria, 0)
+        self.wrong: dict[Criterion, tuple[RecordedCall, Effects, str]] = {}
+        self.is_useful = False
+        calls = recorded_calls(exercise, seed)
+        outcomes = solution.call_all(calls)
+        for call, actual in zip(calls, outcomes, strict=True):
+            self._count(call, actual)
+
+    def _count(self, call: RecordedCall, actual: Effects) -> None:
+        different = set(differences(call.expected, actual))
+        case = case_of(self._exercise, call)
+        assert case
+        special = [it for it in self._exercise.criteria if it.effects and it.applies(call)]
+        self.is_useful |= not call.useful <= different
+        if "returned" in different:  # all else may follow from that
+            self._note(case, call, actual, "returned")
+            return
+        for criterion in special:
+            wrong = next((effect for effect in criterion.effects if effect in different), "")
+            different.difference_update(criterion.effects)
+            self._note(criterion, call, actual, wrong)
+        self._note(case, call, actual, next((effect for effect in call.expected if effect in different), ""))
+
+    def _note(self, criterion: Criterion, call: RecordedCall, actual: Effects, wrong: str) -> None:
+        """Count the call for a criterion. wrong: the effect that differs, or ""."""
+        if wrong:
+            self.wrong.setdefault(criterion, (call, actual, wrong))
+        else:
+            self.right[criterion] += 1
+
+    def results(self) -> Iterator[Result]:
+        """The points for each criterion."""
+        for criterion, right in self.right.items():
+            is_right = criterion not in self.wrong and right > 0 and self.is_useful
+            text = f"{right:,} calls" if is_right else self._sentence(criterion)
+            yield Result(criterion.name, criterion.section, criterion.points * is_right, criterion.points, text)
+
+    @property
+    def first_difference(self) -> str:
+        """The sentence for the simplest call that went wrong."""
+        return self._sentence(next(iter(self.wrong))) if self.wrong else ""
+
+    def _sentence(self, criterion: Criterion) -> str:
+        if criterion not in self.wrong:
+            return IDLE if self.right[criterion] else UNTESTED
+        call, actual, effect = self.wrong[criterion]
+        if "raised" in actual:
+            error = self._solution.own_words(actual["raised"])
+            wrote = re.search(r" wrote (?:into )?(me\.\w+)", error)  # the guard has found it later
+            line = deciding_line(self._solution, call, f"left {wrote[1]} =") if wrote else ""
+            return f"{error}. {line}".strip()
+        if effect not in actual:  # only a server in the right role has it
+            effect = next(it for it in differences(call.expected, actual) if it in actual)
+        if effect in ALWAYS_WRONG:
+            criterion = replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
+        line = deciding_line(self._solution, call, effect)
+        return f"{explain(criterion, call, actual, effect)} {line}".strip()
+
+
+ALWAYS_WRONG = {
+    DECREASED: "this index never decreases, also if a message arrives late: use max",
+    NEXT_ABOVE_MATCH: "the follower has those entries, also if a reply arrives late: use max",
+}
+"""Why these effects are wrong in any call. The reason of a criterion would not name the mistake."""
+
+IDLE = "This counts as soon as your function also does something useful."
+UNTESTED = "Your function went wrong before this mattered."
+
+
+def _run_results(wrong_play: str, runs: ClusterRuns) -> tuple[Result, Result]:
+    """The points for whole clusters."""
+    return (
+        Result(FIGURES, "", 0 if wrong_play else FIGURE_POINTS, FIGURE_POINTS, wrong_play or f"{len(PLAYS)} plays"),
+        Result(CLUSTERS, "", 0 if runs.mistake else CLUSTER_POINTS, CLUSTER_POINTS, runs.mistake or f"{RANDOM_RUNS} runs"),
+    )
+
+
+def _counterexample(exercise: Exercise, solution: Solution, comparison: Comparison, runs: ClusterRuns) -> Counterexample | None:
+    """The failed run, or else a run in which the function differs from Raft's own rule, with as few actions as possible."""
+    if runs.failed:
+        return minimize(*runs.failed, solution.rules)
+    compared = replace(solution.rules, reference=Rules())
+    seeds = dict.fromkeys((*(call.seed for call, _, _ in comparison.wrong.values()), *range(RECORDED_RUNS[0])))
+    for seed in seeds if comparison.wrong else ():
+        with suppress(RuleError):  # a value that no run can go on with
+            faults, config = recorded_faults(exercise), recorded_config(exercise, seed)
+            failure = run_seed(seed, compared, faults, REFERENCE_RULE, None, config).failure
+            if failure:
+                return minimize(seed, failure, compared)
+    return run_that_stops(exercise, solution)

@@ -1,0 +1,120 @@
+"""Calls of Raft's own rules, recorded in random runs with faults. For one seed, they are the same in every process."""
+
+from collections import defaultdict, deque
+from collections.abc import Callable
+from functools import cache, partial
+from typing import Any, TypeAlias
+
+from msgspec.structs import replace
+
+from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import NodeState
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.custom_rules.comparison import RuleCall, differences
+from raftcore.custom_rules.guard import guarded
+from raftcore.custom_rules.rulebook import RAFT
+from raftcore.custom_rules.state_copy import copy_state
+from raftcore.fuzz import FaultMix
+from raftcore.fuzz.workload import RandomRun
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.config import Config
+
+RECORDED_RUNS = (50, 500)
+"""At least and at most so many runs are recorded: more than the first number only while a criterion applies to none of their calls."""
+
+LATE_MESSAGES = 3
+"""With each message, a server or a session is also given so many of its earlier ones: the network may deliver a message again."""
+
+CALLS_PER_CASE = 1_000
+"""So many calls are kept of those to which the same criteria apply."""
+
+Cases: TypeAlias = dict[tuple[bool, ...], list[RecordedCall]]
+
+
+@cache
+def recorded_calls(exercise: Exercise, seed: int) -> tuple[RecordedCall, ...]:
+    """Calls for each criterion, which another seed takes from other runs.
+
+    Those with the shortest logs and the lowest terms come first, and among them the usual before special cases.
+    """
+    cases: Cases = defaultdict(list)
+    least, most = RECORDED_RUNS
+    for number in range(most):
+        if number >= least and _covers_all(exercise, cases):
+            break
+        _record_run(exercise, 1_000 * seed + number, cases)
+    calls = [call for group in cases.values() for call in group]
+    return tuple(sorted(calls, key=partial(_complexity, exercise)))
+
+
+def _complexity(exercise: Exercise, call: RecordedCall) -> tuple[int, int, int]:
+    me, case = call.me, case_of(exercise, call)
+    length, term = (me.log.last_index, me.current_term) if isinstance(me, NodeState) else (0, 0)
+    return length, term, -exercise.criteria.index(case) if case else 0  # the criteria begin with the special cases
+
+
+def _covers_all(exercise: Exercise, cases: Cases) -> bool:
+    """Whether each criterion can be judged by some call."""
+    calls = [alike[0] for alike in cases.values() if alike]
+    tested = {case_of(exercise, call) for call in calls}
+    return all(it in tested or (bool(it.effects) and any(map(it.applies, calls))) for it in exercise.criteria)
+
+
+def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
+    """The criterion for which the whole call counts: the first that applies; None where the exercise does not cover it."""
+    return next((it for it in exercise.criteria if not it.effects and it.applies(call)), None)
+
+
+def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
+    correct = getattr(RAFT, exercise.rule)
+    received: dict[ServerId | Index, deque[Any]] = defaultdict(lambda: deque(maxlen=LATE_MESSAGES))
+
+    def record(me: Any, *request: Any) -> Any:
+        late = received[me.id if isinstance(me, NodeState) else request[0].session_id]
+        for message in (*request, *late) or (None,):
+            _keep(exercise, me, message, seed, cases)
+        late.extend(request)
+        return correct(me, *request)
+
+    rules: dict[str, Any] = {exercise.rule: record}
+    RandomRun(seed, Rules(**rules), recorded_faults(exercise), None, recorded_config(exercise, seed), checks=False).run_faults()
+
+
+def recorded_faults(exercise: Exercise) -> FaultMix:
+    """More faults than Raft tolerates without its extensions: recorded runs need not end well."""
+    return FaultMix(snapshots=exercise.faults.snapshots, disks=0, bit_flips=0, timing=0)
+
+
+def recorded_config(exercise: Exercise, seed: int) -> Config:
+    """In every second run, entries are sent one by one, so that followers have some of them."""
+    return replace(exercise.config, max_entries_per_message=1) if seed % 2 else exercise.config
+
+
+def _keep(exercise: Exercise, me: Any, message: Any, seed: int, cases: Cases) -> None:
+    """Keep this call, unless there are enough of its kind."""
+    call = RecordedCall(me, message, {}, seed, frozenset())
+    alike = cases[tuple(criterion.applies(call) for criterion in exercise.criteria)]
+    if len(alike) == CALLS_PER_CASE or case_of(exercise, call) is None:
+        return
+    attempt = RuleCall((me,) if message is None else (me, message))
+    expected = attempt.try_on_copy(getattr(RAFT, exercise.rule))
+    expected.pop("emitted", None)  # events are for those who watch
+    useful = frozenset(differences(expected, attempt.try_on_copy(_given_rule(exercise))))
+    alike.append(RecordedCall(_lasting_copy(me), message, expected, seed, useful))
+
+
+@cache
+def _given_rule(exercise: Exercise) -> Callable[..., Any]:
+    """The given function, completed and validated as a solution is."""
+    rules: dict[str, Any] = {exercise.rule: exercise.given_names()[exercise.rule]}
+    rule: Callable[..., Any] = getattr(guarded(Rules(**rules)), exercise.rule)
+    return rule
+
+
+def _lasting_copy(me: Any) -> Any:
+    """A copy that does not share the log's entries, so the run can go on."""
+    if not isinstance(me, NodeState):
+        return me
+    copied = copy_state(me)
+    copied.log.entries = list(me.log.entries)
+    return copied

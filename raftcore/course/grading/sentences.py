@@ -1,0 +1,31 @@
+"""The sentence about a call in which a solution did something else than Raft's own rule."""
+
+from string import Formatter
+from typing import Any
+
+from raftcore.checks.format import join_with_and
+from raftcore.consensus.state import NodeState
+from raftcore.course.grading.exercise import Criterion, RecordedCall
+from raftcore.custom_rules.difference_text import Effects, difference_text
+
+
+def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: str) -> str:
+    """On which server the function ran, what it did, what Raft does, and why."""
+    because = InWords().format(criterion.because, me=call.me, it=call.request)
+    who = f"On {call.me.id}, your function" if isinstance(call.me, NodeState) else "Your function"
+    return f"{who} {difference_text(call.request, call.expected, actual, effect)}, because {because} ({criterion.section})."
+
+
+class InWords(Formatter):
+    """Writes groups of servers as words.
+
+    >>> InWords().format("a majority of {}, as {} says", [("S1", "S2"), ("S2", "S3")], None)
+    'a majority of S1 and S2, and one of S2 and S3, as nobody says'
+    """
+
+    def format_field(self, value: Any, format_spec: str) -> str:
+        """The text for one place in the sentence."""
+        if isinstance(value, list | tuple):
+            groups = [value] if all(isinstance(it, str) for it in value) else value
+            return ", and one of ".join(map(join_with_and, groups))
+        return "nobody" if value is None else str(super().format_field(value, format_spec))

@@ -1,0 +1,73 @@
+"""Finds the line of a solution that decided the outcome of a call."""
+
+import sys
+from collections.abc import Callable
+from linecache import getline
+from operator import attrgetter
+from types import FrameType
+from typing import Any
+
+from raftcore.course.grading.exercise import RecordedCall
+from raftcore.course.grading.solution import Solution
+from raftcore.custom_rules.comparison import monotonic_indexes
+from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH
+from raftcore.vocabulary.source_lines import code_of
+
+NOTHING = object()
+
+_READERS: dict[str, Callable[[Any], Any]] = {
+    DECREASED: monotonic_indexes,
+    NEXT_ABOVE_MATCH: lambda me: [it.next_index for it in me.progress.values()],
+    "left me.match_index =": lambda me: [it.match_index for it in me.progress.values()],
+}
+"""How to read the effects that name no field of the state."""
+
+
+def deciding_line(solution: Solution, call: RecordedCall, effect: str) -> str:
+    """The line that returned, or that last changed the field that the effect names: "Line 7: return …"; "" if there is none."""
+    code = code_of(solution.function)
+    if code is None:
+        return ""
+    read = _reader(effect)
+    last_line, deciding, value = 0, 0, NOTHING
+
+    def trace(frame: FrameType, _event: str, _argument: object) -> Any:
+        nonlocal last_line, deciding, value
+        if frame.f_code is not code:
+            return None
+        now = read(frame)
+        if value is not NOTHING and now != value:
+            deciding = last_line
+        value, last_line = now, frame.f_lineno
+        return trace
+
+    before = sys.gettrace()
+    sys.settrace(trace)
+    try:
+        solution.call(call)
+    finally:
+        sys.settrace(before)
+    number = last_line if effect == "returned" else deciding
+    text = getline(code.co_filename, number).strip() if number else ""
+    return f"Line {number}: {text}" if text else ""
+
+
+def _reader(effect: str) -> Callable[[FrameType], Any]:
+    """Reads the field of the state that an effect such as "left me.voted_for =" names, from a frame of the rule."""
+    name = effect.removeprefix("left me.").removesuffix(" =")
+    is_field = name != effect and name.replace(".", "").isidentifier()
+    read = _READERS.get(effect) or (attrgetter(name) if is_field else None)
+    if read is None:
+        return _read_nothing
+
+    def read_field(frame: FrameType) -> Any:
+        me = next(iter(frame.f_locals.values()), None)
+        try:
+            return repr(read(me))
+        except AttributeError:
+            return None
+
+    return read_field
+
+
+def _read_nothing(_frame: FrameType) -> None: ...

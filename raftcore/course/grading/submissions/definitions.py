@@ -1,0 +1,232 @@
+"""Finds a function in a submission by its name, with the helpers, imports and constants that it needs, in whatever order they are written.
+
+Only these statements are executed. The rest of a notebook, such as a lab that it opens, is not. A submitted Python file runs as a whole
+when they import it.
+"""
+
+import __future__
+
+import ast
+import dis
+import linecache
+import sys
+from collections.abc import Callable, Container, Iterable, Iterator
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from types import CodeType, ModuleType
+from typing import Any
+
+from msgspec import Struct
+
+from raftcore.course.grading.exercise import Exercise
+from raftcore.course.grading.submissions.source_text import Cell
+from raftcore.course.grading.submissions.submitted_modules import SubmittedModules
+from raftcore.vocabulary.keywords import shortened
+from raftcore.vocabulary.source_lines import all_instructions
+
+MODULE = "submission"
+
+LAZY_TYPES = __future__.annotations.compiler_flag
+"""Type hints are not evaluated, so a lost import of a type does no harm."""
+
+
+class NotFound(Exception):
+    """Why a submission has no function that can be graded, in a sentence."""
+
+
+class Statement(Struct, frozen=True, eq=False):
+    """A statement outside of functions.
+
+    binds, needs: the names that it assigns, and those that it or its functions read. changes: the names whose objects it changes.
+    is_empty: whether it is a function without code, or the one that students are given.
+    """
+
+    file: Path
+    node: ast.stmt
+    code: CodeType
+    binds: frozenset[str]
+    needs: frozenset[str]
+    changes: frozenset[str]
+    is_empty: bool
+
+    @property
+    def defines(self) -> bool:
+        """Whether it is a function or class, which can use its own name."""
+        return isinstance(self.node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef)
+
+    @property
+    def is_import(self) -> bool:
+        """Whether it is an import."""
+        return isinstance(self.node, ast.Import | ast.ImportFrom)
+
+
+def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
+    """The student's function: the last one with the name of the rule that is not empty, or else the last one given to `grade` or `try_it`.
+
+    Raises NotFound.
+    """
+    if not cells:
+        raise NotFound("The submission has no notebook and no Python file.")
+    rule, statements = exercise.rule, list(_statements(cells, exercise))
+    written = ((name, statements[at].file) for name in _names_for(cells, rule) if (at := _last(statements, name, written=True)) is not None)
+    found = next(written, None)
+    if found is None:
+        others = ", ".join(it.node.name for it in statements if isinstance(it.node, ast.FunctionDef) and not it.is_empty)
+        renamed = f" The submission defines {others}." if others else ""
+        errors = "".join(f" {cell.error}." for cell in cells if cell.error)
+        raise NotFound(f"The function {rule} is missing or empty.{renamed}{errors}")
+    name, file = found
+    modules = SubmittedModules(cells, file, partial(_execute_module, exercise))
+    sys.meta_path.insert(0, modules)
+    needed = _needed(_seen_from(file, statements, modules), name, modules)
+    function: Callable[..., Any] = _execute(needed, exercise, file, modules.package_of(file))[name]
+    if not callable(function):
+        raise NotFound(f"{name} is not a function.")
+    return function
+
+
+def _names_for(cells: list[Cell], rule: str) -> Iterator[str]:
+    yield rule
+    calls = [node for cell in cells if cell.tree for node in ast.walk(cell.tree) if isinstance(node, ast.Call)]
+    given = [keyword.value for call in calls for keyword in call.keywords if keyword.arg == rule]
+    yield from (it.id if isinstance(it, ast.Name) else it.attr for it in reversed(given) if isinstance(it, ast.Name | ast.Attribute))
+
+
+def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
+    given = {ast.dump(node) for node in ast.parse(exercise.given).body}
+    for cell in cells:
+        linecache.cache[cell.place] = (len(cell.text), None, cell.text.splitlines(keepends=True), cell.place)
+        for node in cell.tree.body if cell.tree else ():
+            try:
+                code = compile(ast.Module([node], []), cell.place, "exec", LAZY_TYPES)
+            except (SyntaxError, ValueError, RecursionError):  # such as `return` outside of a function
+                continue
+            is_empty = isinstance(node, ast.FunctionDef) and (ast.dump(node) in given or all(map(_does_nothing, node.body)))
+            stored = {step.argval for step in dis.get_instructions(code) if step.opname in ("STORE_NAME", "STORE_GLOBAL")}
+            read = {step.argval for step in all_instructions(code) if step.opname in ("LOAD_NAME", "LOAD_GLOBAL")}
+            yield Statement(cell.file, node, code, frozenset(stored), frozenset(read), frozenset(_changed(node)), is_empty)
+
+
+def _changed(node: ast.stmt) -> Iterator[str]:
+    """The names in statements such as `LIMITS["S1"] = 3`, `answer.calls = 0` and `FREE.add("S1")`."""
+    if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
+        return
+    for it in ast.walk(node):
+        part: ast.AST = it.value.func if isinstance(it, ast.Expr) and isinstance(it.value, ast.Call) else it
+        is_change = part is not it or isinstance(getattr(it, "ctx", None), ast.Store | ast.Del)
+        if is_change and isinstance(part, ast.Attribute | ast.Subscript):
+            while isinstance(part, ast.Attribute | ast.Subscript):
+                part = part.value
+            if isinstance(part, ast.Name):
+                yield part.id
+
+
+def _does_nothing(node: ast.stmt) -> bool:
+    return isinstance(node, ast.Pass | ast.Raise) or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))
+
+
+def _last(statements: list[Statement], name: str, modules: Container[str] = (), *, written: bool = False) -> int | None:
+    """The position of the last statement that binds a name, or None.
+
+    A function that is written in the submission comes before an empty one, and before an import, since that file may have been renamed.
+    written: accept nothing else. modules: the submitted ones, whose imports count as written.
+    """
+    found = [position for position, it in enumerate(statements) if name in it.binds]
+    filled = [position for position in found if not statements[position].is_empty]
+    best = [position for position in filled if not _is_foreign_import(statements[position], modules)]
+    return next(reversed(best if best or written else found), None)
+
+
+def _is_foreign_import(statement: Statement, modules: Container[str]) -> bool:
+    return statement.is_import and not any(it in modules for it in _imported(statement.node))
+
+
+def _imported(node: ast.stmt) -> Iterator[str]:
+    """The names of the modules that a statement may import."""
+    for it in ast.walk(node):
+        if isinstance(it, ast.Import):
+            yield from (alias.name for alias in it.names)
+        elif isinstance(it, ast.ImportFrom) and it.module and not it.level:
+            yield from (it.module, *(f"{it.module}.{alias.name}" for alias in it.names))
+
+
+def _seen_from(file: Path, statements: list[Statement], modules: SubmittedModules) -> list[Statement]:
+    """The statements, with those that count most at the end: of other files, of imported ones, and of the function's own file.
+
+    Leaves out what imported files do with names that the own file has too: each module has its own names.
+    """
+    own = [it for it in statements if it.file == file and not it.is_empty]
+    names = {name for it in own for name in it.binds}
+    imported = {modules.file_of(module) for it in statements for module in _imported(it.node)} - {file}
+    seen = [it for it in statements if it.file not in imported or names.isdisjoint(it.binds | it.changes)]
+    return sorted(seen, key=lambda it: (it.file == file, it.file in imported))
+
+
+def _needed(statements: list[Statement], name: str, modules: SubmittedModules) -> Iterable[Statement]:
+    """What defines a name, after everything that it needs, and before what changes it. `from … import *` may be needed, and comes first."""
+    needed = {
+        position: it for position, it in enumerate(statements) if isinstance(it.node, ast.ImportFrom) and it.node.names[0].name == "*"
+    }
+    visited = {*needed}
+
+    def visit(name: str, before: int, *, written: bool = False) -> None:
+        position = _last(statements[:before], name, () if written else modules, written=written)
+        if position is None:
+            return
+        if position not in visited:
+            add(position)
+        if position in needed and not _is_foreign_import(statements[position], modules):
+            for later in range(position + 1, before):
+                if name in statements[later].changes and later not in visited:
+                    add(later)
+
+    def add(position: int) -> None:
+        visited.add(position)
+        statement = statements[position]
+        for other in sorted(statement.needs):
+            is_earlier = other in statement.binds | statement.changes and not statement.defines  # as in `limit = limit + 1`
+            visit(other, position if is_earlier else len(statements))
+        needed[position] = statement
+
+    visit(name, len(statements), written=True)
+    return needed.values()
+
+
+def _display(*_objects: object, **_options: object) -> None:
+    """Show nothing, in place of IPython's function."""
+
+
+def _give_names(module: ModuleType, exercise: Exercise, file: Path) -> dict[str, Any]:
+    """Fill a new module, and return its names. The student may have lost the given imports, and a notebook has `display`."""
+    names = vars(module)
+    names.update({"display": _display, **exercise.given_names(), "__name__": module.__name__, "__file__": file.name})
+    return names
+
+
+def _execute_module(exercise: Exercise, cell: Cell, module: ModuleType) -> None:
+    """Run an imported file. Raises ImportError for a syntax error."""
+    if cell.error:
+        raise ImportError(cell.error)
+    names = _give_names(module, exercise, cell.file)
+    for statement in _statements([cell], exercise):
+        with suppress(Exception):  # it may need what only the student's computer has, and the function may not need it
+            exec(statement.code, names)  # noqa: S102  this is what the process was made for
+
+
+def _execute(statements: Iterable[Statement], exercise: Exercise, file: Path, package: str) -> dict[str, Any]:
+    """The names after these statements. Raises NotFound."""
+    module = sys.modules[MODULE] = ModuleType(MODULE)  # where dataclasses look for the types of their fields
+    module.__package__ = package
+    names = _give_names(module, exercise, file)
+    for statement in statements:
+        try:
+            exec(statement.code, names)  # noqa: S102  this is what the process was made for
+        except Exception as error:
+            if statement.changes or not statement.binds:  # in a notebook, later cells would run too
+                continue
+            place = f"line {statement.node.lineno} of {statement.code.co_filename}"
+            raise NotFound(
+                f"The function needs {place}, which raises {type(error).__name__}: {shortened(error)}".rstrip(": ") + "."
+            ) from error
+    return names

@@ -1,0 +1,52 @@
+"""The points of one student as other systems read them."""
+
+import json
+import os
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from raftcore.course.grading.report import Grade
+
+
+def gradescope(grade: Grade) -> str:
+    """The contents of results.json for Gradescope's autograder."""
+    tests = [
+        {"name": f"{it.name} {it.section}".strip(), "score": it.points, "max_score": it.max_points, "output": it.text}
+        for it in grade.criteria
+    ]
+    return _json({"score": grade.points, "output": str(grade), "tests": tests})
+
+
+def github(grade: Grade, environment: Mapping[str, str] = os.environ) -> str:
+    """The contents of result.json for Classroom 50, a successor of GitHub Classroom.
+
+    environment: COMMITTED_AT is the time of the commit, as 2026-06-01T14:33:11Z; the rest is set by Classroom 50.
+    """
+    commit = environment.get("COMMIT_URL", "")
+    tests = [
+        {"test-name": it.name, "passed": it.points == it.max_points, "score": it.points, "max-score": it.max_points, "output": it.text}
+        for it in grade.criteria
+    ]
+    return _json({
+        "schema": "classroom50/result/v1",
+        "classroom": environment.get("CLASSROOM", ""),
+        "assignment": environment.get("ASSIGNMENT", ""),
+        "assignment_type": environment.get("ASSIGNMENT_TYPE") or "individual",
+        "owner": environment.get("OWNER") or environment.get("USERNAME", ""),
+        "submission": environment.get("SUBMISSION_TAG", ""),
+        "commit": commit,
+        "release": environment.get("RELEASE_URL", ""),
+        "review": environment.get("REVIEW_URL") or commit,
+        "datetime": environment.get("COMMITTED_AT", ""),
+        "score": grade.points,
+        "max-score": grade.max_points,
+        "tests": tests,
+    })  # fmt: skip
+
+
+def _json(result: dict[str, Any]) -> str:
+    return json.dumps(result, indent=2, ensure_ascii=False) + "\n"
+
+
+FORMATS: dict[str, Callable[[Grade], str]] = {"gradescope": gradescope, "github": github}
+"""By the name that the command line uses."""

@@ -1,0 +1,63 @@
+"""Lets a submission import its own Python files. Their text was read before the process lost its right to read them."""
+
+import os
+import sys
+from collections.abc import Callable, Iterable, Iterator
+from importlib.abc import Loader, MetaPathFinder
+from importlib.machinery import ModuleSpec
+from pathlib import Path
+from types import ModuleType
+
+from raftcore.course.grading.submissions.source_text import Cell
+
+
+class SubmittedModules(MetaPathFinder, Loader):
+    """Finds a file in any folder of the submission, since the student may have changed `sys.path`, and first beside `importer`.
+
+    execute: runs the text of a file in its new module.
+    """
+
+    def __init__(self, cells: list[Cell], importer: Path, execute: Callable[[Cell, ModuleType], None]) -> None:
+        self._execute = execute
+        self._files: dict[str, Cell] = {}
+        self._packages: set[str] = set()
+        files = [cell for cell in cells if cell.file.suffix == ".py"]
+        for top in _import_roots((cell.file for cell in cells), importer):
+            for cell in files:
+                if cell.file.is_relative_to(top):
+                    self._add(cell, cell.file.relative_to(top).with_suffix("").parts)
+
+    def _add(self, cell: Cell, parts: tuple[str, ...]) -> None:
+        if parts[0] not in sys.stdlib_module_names:
+            self._files.setdefault(".".join(parts).removesuffix(".__init__"), cell)
+            self._packages.update(".".join(parts[:length]) for length in range(1, len(parts)))
+
+    def __contains__(self, name: object) -> bool:
+        """Whether a module or package of this name was submitted."""
+        return name in self._files or name in self._packages
+
+    def file_of(self, name: str) -> Path | None:
+        """The submitted file of a module, if there is one."""
+        return self._files[name].file if name in self._files else None
+
+    def package_of(self, file: Path) -> str:
+        """The package at which the relative imports of a file begin; "" if there is none."""
+        name = max((name for name, cell in self._files.items() if cell.file == file), key=len, default="")
+        return name if name in self._packages else name.rpartition(".")[0]
+
+    def find_spec(self, name: str, _path: object = None, _target: object = None) -> ModuleSpec | None:
+        """How to load a submitted module; None for all others."""
+        return ModuleSpec(name, self, is_package=name in self._packages) if name in self else None
+
+    def exec_module(self, module: ModuleType) -> None:
+        """Run its file. A package may have none."""
+        if cell := self._files.get(module.__name__):
+            self._execute(cell, module)
+
+
+def _import_roots(files: Iterable[Path], importer: Path) -> Iterator[Path]:
+    """The importer's folder, and then all folders of the submission."""
+    folders = {file.parent for file in files}
+    top = Path(os.path.commonpath(folders))
+    yield importer.parent
+    yield from sorted({above for folder in folders for above in (folder, *folder.parents) if above.is_relative_to(top)})

@@ -1,0 +1,105 @@
+"""Questions for lab 10: what goes wrong with a mistake in a server."""
+
+from random import Random
+
+from raftcore.bugs import PLANTED_BUGS, PlantedBug
+from raftcore.checks.format import join_with_and
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.predictions.answers import Answer, Choice, yes_or_no
+from raftcore.course.predictions.bank.partitions import two_sides
+from raftcore.course.predictions.question import question
+from raftcore.course.predictions.situations import UnsuitableRun
+from raftcore.custom_rules.rulebook import Rulebook
+
+ELECTIONS = "two leaders are elected in one term, or a server votes twice"
+DATA = "an entry that counted as stored is lost or replaced"
+CLIENTS = "a client gets a wrong answer, although no entry is lost"
+STOPS = "the cluster, or a part of it, stops working"
+
+HARM = {
+    "Election Safety": ELECTIONS,
+    "Elected by Majority": ELECTIONS,
+    "Vote Once": ELECTIONS,
+    "Joint Quorum": ELECTIONS,
+    "Leader Completeness": DATA,
+    "Committed Is Durable": DATA,
+    "Log Matching": DATA,
+    "State Machine Safety": DATA,
+    "Monotonic Commit": DATA,
+    "Client Integrity": CLIENTS,
+    "Linearizability": CLIENTS,
+    "Convergence": STOPS,
+    "Answered": STOPS,
+}
+"""What the violation of each property means for users."""
+
+
+def with_bug(seed: int) -> Cluster:
+    """A cluster whose servers all have the same mistake."""
+    return Random(seed).choice([bug for bug in PLANTED_BUGS.values() if bug.number != "9"]).cluster()  # 9 invents voters
+
+
+def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
+    """The planted bug of this cluster, what it leads to first, and the sentence of the check that finds it. Raises ControlError."""
+    rules = run.scenario.rules
+    bug = next((bug for bug in PLANTED_BUGS.values() if rules and Rulebook.of(bug.rules).names() == rules), None)
+    if bug is None:
+        raise UnsuitableRun('this question needs a new cluster with a planted bug: raftcore.bugs.PLANTED_BUGS["1"].cluster()')
+    bug.trigger(run)
+    found = next(((HARM[it.property], it.sentence) for it in run.violations if it.property in HARM), None)
+    harm, sentence = found or (HARM[bug.property], bug.symptom(run))
+    if not sentence:
+        raise UnsuitableRun("this bug does not show in this cluster; take the one that it comes with: bug.cluster()")
+    return bug, harm, sentence
+
+
+@question("What does this mistake in all servers lead to first?", lab=10, start=with_bug)
+def harm_of_bug(run: Cluster) -> Answer:
+    """Any mistake in Raft first leads to two leaders."""
+    bug, right, found = first_harm(run)
+    return Choice(
+        right=right,
+        why={harm: f"Not at first: {right}." for harm in dict.fromkeys(HARM.values()) if harm != right},
+        reason=f"In this run, {found}. Figure 3",
+        facts=bug.description,
+    )
+
+
+SAFETY, AVAILABILITY = "safety: something wrong happens", "only availability: nothing happens any more"
+
+
+@question("Does this mistake break safety, or only availability?", lab=10, start=with_bug)
+def safety_or_availability(run: Cluster) -> Answer:
+    """Every mistake is dangerous, or a cluster that stops has lost data."""
+    bug, harm, found = first_harm(run)
+    right = AVAILABILITY if harm == STOPS else SAFETY
+    why = {SAFETY: "No answer is wrong and nothing is lost. Somebody waits.", AVAILABILITY: f"It does not just stop: {harm}."}
+    return Choice(
+        right=right,
+        why={option: said for option, said in why.items() if option != right},
+        reason=f"In this run, {found}. Raft must be safe always, and available while a majority works. §2",
+        facts=bug.description,
+    )
+
+
+def several_leaders(seed: int) -> Cluster:
+    """Two servers lead, in different terms or by a mistake in the same one."""
+    return two_sides(seed) if Random(seed).random() < 0.5 else PLANTED_BUGS["10"].reproduce()
+
+
+@question("Two servers lead. Does this violate Raft's rules?", lab=10, start=several_leaders)
+def is_violation(run: Cluster) -> Answer:
+    """There must never be two leaders at the same time."""
+    leaders = run.view.leaders
+    if len(leaders) < 2:
+        raise UnsuitableRun("this question needs two leaders: cut off the leader, and wait until the others elect a new one")
+    run.run_for(100)
+    broken = next((it.sentence for it in run.violations if it.property == "Election Safety"), "")
+    terms = join_with_and(f"{leader.id} leads term {leader.current_term}" for leader in leaders)
+    return yes_or_no(
+        bool(broken),
+        not_yes=f"{terms}. The old leader can't commit anything, so this is safe.",
+        not_no=f"{broken}, and both could commit a command at the same index.",
+        reason="Raft allows one leader in each term, not one at each time. §5.2, Figure 3",
+        facts=f"{terms}.",
+    )

@@ -1,0 +1,202 @@
+"""Questions for lab 01: elections."""
+
+from collections.abc import Callable, Mapping
+from random import Random
+
+from raftcore.checks.format import join_with_and
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.predictions.answers import Answer, Choice, Number, Several
+from raftcore.course.predictions.question import question
+from raftcore.course.predictions.situations import (
+    UnsuitableRun,
+    campaigning,
+    crash_some,
+    elect_next,
+    led_cluster,
+    require_no_leader,
+    running,
+    set_order,
+    timers_text,
+)
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.events import RoleChanged, VoteCounted, VoteGranted
+from raftcore.vocabulary.quorum import majority
+
+NOBODY = "nobody in this term"
+
+
+def leader_crashed(seed: int) -> Cluster:
+    """The leader has crashed, and one to three timers run out sooner after the first than any message takes. The others do so later."""
+    cluster, random = just_crashed(seed), Random(seed)
+    followers, close = running(cluster.view), random.randint(1, 3)
+    random.shuffle(followers)
+    cluster.set_timers({name: 50.0 + place * (4 if place < close else 30) for place, name in enumerate(followers)})
+    return cluster
+
+
+def just_crashed(seed: int) -> Cluster:
+    """The leader has crashed, and its last messages have arrived."""
+    cluster = led_cluster(seed)
+    assert cluster.leader is not None
+    cluster.crash(cluster.leader)
+    cluster.run_for(30)
+    return cluster
+
+
+def several_crashed(seed: int) -> Cluster:
+    """The leader has crashed, and before it one or more followers; a majority still runs."""
+    cluster, random = led_cluster(seed, sizes=(5, 6, 7, 8)), Random(seed)
+    crash_some(cluster, (len(cluster.server_ids) - 1) // 2 - 1, random)
+    assert cluster.leader is not None
+    cluster.crash(cluster.leader)
+    cluster.run_for(30)
+    set_order(cluster, running(cluster.view)[:4])
+    return cluster
+
+
+@question("Which servers become candidates in the next term?", lab=1, start=leader_crashed)
+def next_candidates(run: Cluster) -> Answer:
+    """All do, one after the other, or always only the first."""
+    require_no_leader(run)
+    names, (shortest_ms, longest_ms) = running(run.view), run.config.delay_ms
+    if len(names) < 2:
+        raise UnsuitableRun("this question needs at least two servers that run")
+    facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
+    term, begin = max(run.view.servers[name].current_term for name in names) + 1, len(run.trace)
+    run.run_until(lambda view: any(server.current_term >= term for server in view.servers.values()))
+    run.run_for(100)
+    votes = {event.server: event.candidate for event in run.trace[begin:] if isinstance(event, VoteGranted) and event.term == term}
+    why = {name: f"{name} takes no part in the election of term {term}." for name in names}
+    for name, candidate in votes.items():
+        asked_first = f"The request of {candidate} reaches {name} first. {name} votes, and that restarts its timer."
+        why[name] = f"The timer of {name} runs out before it hears of term {term}." if candidate == name else asked_first
+    return Several(
+        right=tuple(name for name in names if votes.get(name) == name),
+        why=why,
+        reason="A server becomes a candidate if its timer runs out before another candidate's request arrives. §5.2",
+        facts=facts,
+    )
+
+
+@question("At what time does the next election start?", lab=1, start=just_crashed)
+def next_election(run: Cluster) -> Answer:
+    """The timers start when the leader crashes."""
+    require_no_leader(run)
+    timers = {name: run.view.servers[name].timer_ms for name in running(run.view)}
+    lengths = {name: (timer[0], timer[1] - timer[0]) for name, timer in timers.items() if timer}
+    now_ms = run.now_ms
+    run.run_until(campaigning)
+    first, right = campaigning(run.view)[0], round(run.now_ms)
+    run.run_for(100)
+    shortest = min(length for _, length in lengths.values())
+    mistakes = {
+        round(now_ms + shortest): "The timers do not start now. They have run since the leader's last message.",
+        round(shortest): "That is how long the shortest timer runs, not when it ends.",
+    }
+    started = [f"{name}: started at {start:,.0f} ms, runs for {length:,.0f} ms" for name, (start, length) in lengths.items()]
+    return Number(
+        right=right,
+        unit="ms",
+        tolerance=2,
+        why={wrong: why for wrong, why in mistakes.items() if abs(wrong - right) > 2},
+        reason=f"Every message from the leader starts a follower's timer again. That of {first} runs out first. §5.2",
+        facts="\n".join([f"It is {now_ms:,.0f} ms. The election timers:", *started]),
+    )
+
+
+@question("How many votes does the next leader need?", lab=1, start=several_crashed)
+def votes_needed(run: Cluster) -> Answer:
+    """A majority of the servers that still run is enough."""
+    require_no_leader(run)
+    size, alive = len(run.view.configuration.all_voters), len(running(run.view))
+    winner = elect_next(run)
+    counted = [event for event in run.trace if isinstance(event, VoteCounted) and not event.pre_vote]
+    right = len({winner.id} | {event.voter for event in counted if (event.server, event.term) == (winner.id, winner.current_term)})
+    run.run_for(100)
+    mistakes = {
+        majority(alive): f"That is a majority of the {alive} running servers. Crashed servers still count as members.",
+        right - 1: "A candidate votes for itself, but that vote is one of those it needs.",
+        alive: "It need not wait for all running servers.",
+    }
+    return Number(
+        right=right,
+        unit=f"of {size} votes",
+        why={wrong: why for wrong, why in mistakes.items() if wrong != right},
+        reason=f"{winner.id} led as soon as it had {right} votes, its own included: a majority of all {size} servers, running or not. §5.2",
+    )
+
+
+# ---- while votes are being cast
+
+
+def voters_of(view: ClusterView) -> dict[ServerId, ServerId | None]:
+    """For whom each running server has voted in the latest term."""
+    term = max(view.servers[name].current_term for name in running(view))
+    servers = [view.servers[name] for name in running(view)]
+    return {server.id: server.voted_for if server.current_term == term else None for server in servers}
+
+
+def votes_cast(seed: int) -> Cluster:
+    """Two candidates, and every running server has voted, but the votes have not arrived yet."""
+    return _two_candidates(seed, lambda votes: None not in votes.values())
+
+
+def votes_left(seed: int) -> Cluster:
+    """Two candidates, and some servers have not voted yet."""
+    return _two_candidates(seed, lambda votes: 1 <= [*votes.values()].count(None) < len(votes) - 2)
+
+
+def _two_candidates(seed: int, wanted: Callable[[Mapping[ServerId, ServerId | None]], bool]) -> Cluster:
+    random = Random(seed)
+    while True:
+        cluster = Cluster(random.choice((4, 5, 6)), random.randrange(10**6), FIGURE_2)
+        one, other = random.sample(cluster.server_ids, 2)
+        cluster.set_timers({one: 20.0, other: 20.0 + random.random() * 4})
+        cluster.run_until(lambda view: wanted(voters_of(view)) or view.leaders)
+        votes = voters_of(cluster.view)
+        if wanted(votes) and not cluster.view.leaders and {one, other} <= set(votes.values()):
+            return cluster
+
+
+@question("The votes are cast. Who becomes the leader of this term?", lab=1, start=votes_cast)
+def winner_of_term(run: Cluster) -> Answer:
+    """The candidate with the most votes wins, also without a majority."""
+    require_no_leader(run)
+    votes, size = voters_of(run.view), len(run.view.configuration.all_voters)
+    term = max(server.current_term for server in run.view.servers.values())
+    candidates = sorted({name for name in votes.values() if name})
+    counts = {name: [*votes.values()].count(name) for name in candidates}
+    if len(candidates) < 2 or None in votes.values():
+        raise UnsuitableRun("this question needs two candidates, and all votes cast; without a cluster, it makes its own one")
+    run.run_for(100)
+    changes = [event for event in run.trace if isinstance(event, RoleChanged)]
+    right = next((event.server for event in changes if event.role is Role.LEADER and event.term == term), NOBODY)
+    why = {name: f"{name} has {count} of {size} votes, and needs {majority(size)}." for name, count in counts.items() if name != right}
+    split = "No candidate has that many: the vote is split. A timer runs out again, and the next term begins."
+    outcome = split if right == NOBODY else f"{right} has them, and each server votes only once, so nobody else can."
+    return Choice(
+        right=right,
+        why=why | ({} if right == NOBODY else {NOBODY: f"{right} has {counts[right]} of {size} votes, which is a majority."}),
+        reason=f"A leader needs {majority(size)} of {size} votes. {outcome} §5.2",
+        facts=f"Term {term}: {join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items())}.",
+    )
+
+
+@question("Which servers can still give their vote in this term?", lab=1, start=votes_left)
+def free_votes(run: Cluster) -> Answer:
+    """A server can change its vote, or a candidate can vote for another one."""
+    require_no_leader(run)
+    votes = voters_of(run.view)
+    term = max(server.current_term for server in run.view.servers.values())
+    run.run_for(60)
+    return Several(
+        right=tuple(name for name, candidate in votes.items() if candidate is None),
+        why={
+            name: f"{name} has voted for {'itself' if candidate == name else candidate}." if candidate else f"{name} has not voted yet."
+            for name, candidate in votes.items()
+        },
+        reason="A server votes once in each term, for the first up-to-date candidate that asks, and never takes its vote back. §5.2",
+        facts=f"Term {term}: {join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items() if candidate)}.",
+    )

@@ -1,0 +1,198 @@
+"""Questions for lab 03: failover, and what clients see of it."""
+
+from random import Random
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
+from raftcore.course.predictions.bank.elections import just_crashed
+from raftcore.course.predictions.bank.partitions import partitioned
+from raftcore.course.predictions.bank.safety import votes_text
+from raftcore.course.predictions.question import question
+from raftcore.course.predictions.situations import (
+    SETTLED_MS,
+    UnsuitableRun,
+    campaigning,
+    elect_next,
+    free_client,
+    latest_leader,
+    leader_of,
+    led_cluster,
+    random_logs,
+    require_no_leader,
+    running,
+    set_order,
+    timers_text,
+)
+from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.commands import Set
+from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.events import EntriesAppended
+
+
+def timers_and_logs(seed: int) -> Cluster:
+    """Different logs, and the first candidate is not always one that can win."""
+    random = Random(seed)
+    cluster = Cluster(5, seed, FIGURE_2, logs=random_logs(random))
+    set_order(cluster, random.sample(cluster.server_ids, 4))
+    return cluster
+
+
+@question("Who will be the next leader?", lab=3, start=timers_and_logs)
+def next_leader(run: Cluster) -> Answer:
+    """Whoever starts the first election wins it."""
+    require_no_leader(run)
+    before, facts = run.view, timers_text(run.view)
+    right = elect_next(run).id
+    run.run_for(100)
+    why = {name: votes_text(before, name) for name in running(before) if name != right}
+    return Choice(
+        right=right,
+        why={name: f"{said} But {right} was elected before it." if "can win" in said else said for name, said in why.items()},
+        reason=f"{right} is the first candidate whose log is at least as up to date as those of a majority. §5.2, §5.4.1",
+        facts=facts,
+    )
+
+
+@question("Which term will the next leader lead?", lab=3, start=timers_and_logs)
+def next_term(run: Cluster) -> Answer:
+    """The term grows by one for each leader, not for each election."""
+    require_no_leader(run)
+    facts, latest = timers_text(run.view), max(server.current_term for server in run.view.servers.values())
+    begun = [server for server in run.view.servers.values() if server.role is Role.CANDIDATE and server.current_term == latest]
+    leader = elect_next(run)
+    run.run_for(100)
+    right = leader.current_term
+    lost = right - latest - (0 if begun else 1)
+    mistakes = {
+        latest: f"Term {latest} is the latest so far. Every election begins a new term.",
+        latest + 1: "The first candidate does not win that term: others have more up-to-date logs.",
+        latest + 2: "The first candidate wins, so there is only one election.",
+    }
+    return Number(
+        right=right,
+        unit="",
+        why={wrong: why for wrong, why in mistakes.items() if wrong != right},
+        reason=f"Each candidate begins a new term, also if it loses. Lost elections before {leader.id} won: {lost}. §5.2",
+        facts=f"The latest term so far is {latest}. {facts}",
+    )
+
+
+@question("For how many milliseconds will there be no leader?", lab=3, start=just_crashed)
+def outage(run: Cluster) -> Answer:
+    """The next leader takes over as soon as the first election timer runs out."""
+    require_no_leader(run)
+    facts, begin_ms = timers_text(run.view), run.now_ms
+    run.run_until(campaigning)
+    candidate_ms = run.now_ms - begin_ms
+    elect_next(run)
+    right = round(run.now_ms - begin_ms)
+    run.run_for(100)
+    early = round(candidate_ms)
+    return Number(
+        right=right,
+        unit="ms",
+        tolerance=15,
+        why={early: "Then the election only starts. The votes take a while."} if right - early > 15 else {},
+        reason=f"After {early} ms a timer runs out, and {right - early} ms later a majority of the votes has arrived. §5.2",
+        facts=f"{facts} A message takes {run.config.delay_ms[0]:g} to {run.config.delay_ms[1]:g} ms.",
+    )
+
+
+def half_replicated(seed: int) -> Cluster:
+    """The leader has crashed after its newest entry had reached some followers."""
+    cluster, random = led_cluster(seed), Random(seed)
+    leader = leader_of(cluster)
+    others = [name for name in cluster.server_ids if name != leader.id]
+    for name in random.sample(others, random.randint(0, 4)):
+        cluster.set_link(leader.id, name, up=False)
+    cluster.submit("C1", f"SET z {random.randint(10, 99)}", through=leader.id)
+    cluster.run_for(40)
+    cluster.crash(leader.id)
+    cluster.heal()
+    set_order(cluster, random.sample(others, 4))
+    return cluster
+
+
+@question("Will the next leader have the newest entry of the old one?", lab=3, start=half_replicated)
+def newest_entry(run: Cluster) -> Answer:
+    """A crash loses whatever the leader had not committed, or never loses anything."""
+    require_no_leader(run)
+    logs = {name: server.log for name, server in run.view.servers.items()}
+    newest = max(logs.values(), key=lambda log: log.end)
+    holders = [name for name in running(run.view) if logs[name].end == newest.end]
+    facts = timers_text(run.view)
+    leader = elect_next(run)
+    run.run_for(100)
+    is_there = leader.log.last_index >= newest.last_index and leader.log.term_at(newest.last_index) == newest.end[0]
+    stored = f"{len(holders)} of the {len(running(run.view))} running servers have it"
+    return yes_or_no(
+        is_there,
+        not_yes=f"{stored}, and {leader.id}, which wins, does not.",
+        not_no=f"{stored}, and {leader.id}, which wins, is one of them.",
+        reason="An entry on a majority is in the log of every later leader. With fewer copies, it depends on who wins the election. §5.4",
+        facts=f"The newest entry has index {newest.last_index}. {facts}",
+    )
+
+
+def old_leader_down(seed: int) -> Cluster:
+    """Another server leads, and the old leader is about to restart."""
+    cluster = just_crashed(seed)
+    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_for(100)
+    return cluster
+
+
+@question("Who leads after the crashed servers have restarted?", lab=3, start=old_leader_down)
+def after_restart(run: Cluster) -> Answer:
+    """The old leader takes its place again."""
+    leader = leader_of(run).id
+    down = [name for name, server in run.view.servers.items() if not server.alive]
+    if not down:
+        raise UnsuitableRun("no server is crashed; crash the leader, and wait for the next one")
+    for name in down:
+        run.restart(name)
+    run.run_for(SETTLED_MS)
+    right = run.leader or leader
+    return Choice(
+        right=right,
+        why={
+            name: f"{name} restarts as a follower." if name in down else f"{name} hears the leader, so it starts no election."
+            for name in run.server_ids
+            if name != right
+        },
+        reason=f"A server always restarts as a follower. It hears from {right}, and follows it. §5.2",
+        facts=f"{' and '.join(down)} restart{'s' if len(down) == 1 else ''} now.",
+    )
+
+
+def one_or_two_leaders(seed: int) -> Cluster:
+    """A partition in which an old leader may still lead a minority."""
+    cluster = partitioned(seed)
+    cluster.run_for(700)
+    return cluster
+
+
+@question("Who adds a command to its log if a client asks it?", lab=3, start=one_or_two_leaders)
+def accepting(run: Cluster) -> Answer:
+    """A client can write to any server, or a leader that was replaced refuses its commands."""
+    latest_leader(run)
+    leaders = {server.id: server.current_term for server in run.view.leaders}
+    command = Set("asked", "1")
+    accepted = []
+    for name in running(run.view):
+        trial, begin = run.fork(), len(run.trace)
+        trial.submit(free_client(trial.view), command, through=name)
+        trial.run_for(2 * trial.config.delay_ms[1])
+        added = [event for event in trial.trace[begin:] if isinstance(event, EntriesAppended)]
+        accepted += [name] if any(event.server == name and event.entries[-1].command == command for event in added) else []
+    run.run_for(100)
+    return Several(
+        right=tuple(accepted),
+        why={
+            name: f"{name} believes that it leads term {leaders[name]}, so it adds the command, even if it can't commit it."
+            if name in leaders
+            else f"{name} does not lead. It tells the client which leader it knows."
+            for name in run.server_ids
+        },
+        reason="Only leaders accept commands, and a leader that lost its majority does not know that it was replaced. §8",
+    )

@@ -1,0 +1,170 @@
+"""Questions for lab 11: what the tables of a run will say."""
+
+from random import Random
+
+from msgspec.structs import replace
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.predictions.answers import Answer, Number
+from raftcore.course.predictions.bank.failover import timers_and_logs
+from raftcore.course.predictions.question import question
+from raftcore.course.predictions.situations import (
+    UnsuitableRun,
+    commit_command,
+    crash_some,
+    free_client,
+    leader_of,
+    led_cluster,
+    require_no_leader,
+    running,
+    timers_text,
+)
+from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.events import MessageSent
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
+from raftcore.vocabulary.quorum import majority
+
+
+def other_delays(seed: int) -> Cluster:
+    """A cluster whose messages all take equally long."""
+    delay_ms = float(Random(seed).choice([5, 10, 15, 20, 25]))
+    return led_cluster(seed, sizes=(3, 5), config=replace(FIGURE_2, delay_ms=(delay_ms, delay_ms)))
+
+
+@question("What will latency_ms be in the next row of operations?", lab=11, start=other_delays)
+def latency(run: Cluster) -> Answer:
+    """A command takes as long as one message, or as one request and its answer."""
+    leader_of(run)
+    delay_ms, longest_ms = run.config.delay_ms
+    if delay_ms != longest_ms:
+        raise UnsuitableRun("this question needs a cluster with a constant delay: Config(delay_ms=(10, 10))")
+    client = free_client(run.view)
+    run.client(client).set("w", "1")  # so that the client knows the leader
+    run.client(client).set("w", "2")
+    right = float(run.recording.operations["latency_ms"].iloc[-1])
+    mistakes = {
+        delay_ms: "That is the time of one message.",
+        2 * delay_ms: "That is the time from the client to the leader and back. Meanwhile the leader asks its followers.",
+        3 * delay_ms: "You left out one message: the followers' answer to the leader, or the leader's answer to the client.",
+    }
+    return Number(
+        right=round(right),
+        unit="ms",
+        tolerance=4,
+        why={wrong: why for wrong, why in mistakes.items() if abs(wrong - round(right)) > 4},
+        reason=f"Four messages follow each other: client, leader, followers, leader, client. That takes 4 × {delay_ms:g} ms, and the disks "
+        "need a little more. §5.3",
+        facts=f"Each message takes {delay_ms:g} ms, and each write to a disk {run.config.sync_ms:g} ms. The client knows the leader.",
+    )
+
+
+def any_size(seed: int) -> Cluster:
+    """A cluster in which nothing is crashed."""
+    return led_cluster(seed, sizes=(3, 4, 5, 6, 7))
+
+
+@question("How many messages between servers will the next command need in the table messages?", lab=11, start=any_size)
+def messages_of_command(run: Cluster) -> Answer:
+    """One message for each server is enough."""
+    leader, size = leader_of(run), len(run.view.servers)
+    if len(running(run.view)) < size:
+        raise UnsuitableRun("this question needs a cluster in which all servers run")
+    begin, committed = len(run.trace), commit_command(run)
+    run.run_for(3 * run.config.delay_ms[1])
+    sent = [event for event in run.trace[begin:] if isinstance(event, MessageSent)]
+    index = committed[1] if committed else 0
+    asked = [it for it in sent if isinstance(it.message, AppendEntries) and it.message.entries]
+    answered = [it for it in sent if isinstance(it.message, AppendEntriesReply) and it.message.match_index >= index]
+    right = len(asked) + min(len(answered), len(asked))
+    mistakes = {
+        size - 1: f"{leader.id} sends that many, and each is answered.",
+        size: f"{leader.id} sends no message to itself, and each of the others answers.",
+        2 * size: f"{leader.id} sends no message to itself.",
+    }
+    return Number(
+        right=right,
+        unit="messages",
+        why={wrong: why for wrong, why in mistakes.items() if wrong != right},
+        reason=f"{leader.id} sends an AppendEntries to {size - 1} followers, and each one answers. Heartbeats come on top. §5.3",
+        facts=f"The cluster has {size} servers. Heartbeats do not count.",
+    )
+
+
+def other_heartbeats(seed: int) -> Cluster:
+    """A cluster with another interval between heartbeats."""
+    heartbeat_ms = float(Random(seed).choice([20, 25, 40, 50, 100]))
+    return led_cluster(seed, sizes=(3, 5, 7), config=replace(FIGURE_2, heartbeat_ms=heartbeat_ms))
+
+
+@question("How many messages does an idle leader send in a second?", lab=11, start=other_heartbeats)
+def idle_messages(run: Cluster) -> Answer:
+    """A leader without commands sends nothing, or one message for all followers."""
+    leader, size, interval_ms = leader_of(run), len(run.view.servers), run.config.heartbeat_ms
+    begin = len(run.trace)
+    run.run_for(1_000)
+    right = sum(isinstance(event, MessageSent) and event.source == leader.id for event in run.trace[begin:])
+    mistakes = {
+        0: f"Then the followers would start an election: their timers run for {run.config.election_timeout_ms[0]:g} ms or more.",
+        round(1_000 / interval_ms): "That is the number of heartbeats. Each one goes to every follower.",
+    }
+    return Number(
+        right=right,
+        unit="messages",
+        tolerance=size - 1,
+        why={wrong: why for wrong, why in mistakes.items() if abs(wrong - right) > size - 1},
+        reason=f"{leader.id} sends a heartbeat to each of {size - 1} followers every {interval_ms:g} ms. §5.2",
+        facts=f"The cluster has {size} servers, and a heartbeat every {interval_ms:g} ms.",
+    )
+
+
+def some_down(seed: int) -> Cluster:
+    """A cluster with a leader, in which one or two followers are crashed."""
+    cluster, random = led_cluster(seed, sizes=(5, 6, 7)), Random(seed)
+    crash_some(cluster, random.randint(1, 2), random)
+    return cluster
+
+
+@question("How many rows will the table log get for the next command?", lab=11, start=some_down)
+def rows_in_log(run: Cluster) -> Answer:
+    """The log is one table, in which each command has one row."""
+    leader_of(run)
+    alive, size, committed = len(running(run.view)), len(run.view.servers), commit_command(run)
+    if committed is None:
+        raise UnsuitableRun("in this cluster no command can be committed; restart servers or heal links first")
+    run.run_for(200)
+    right = int((run.recording.log["index"] == committed[1]).sum())
+    mistakes = {
+        1: "There is one log for each server, and the table has them all.",
+        size: "Crashed servers store nothing.",
+        majority(size): "The others store the command too, after it is committed.",
+    }
+    return Number(
+        right=right,
+        unit="rows",
+        why={wrong: why for wrong, why in mistakes.items() if wrong != right},
+        reason=f"Each of the {alive} running servers adds the command to its own log, and each entry has a row. §5.3",
+        facts=f"{size - alive} of {size} servers are crashed.",
+    )
+
+
+@question("How many rows will the table elections have as soon as there is a leader?", lab=11, start=timers_and_logs)
+def rows_in_elections(run: Cluster) -> Answer:
+    """Only elections with a winner count, or each vote does."""
+    require_no_leader(run)
+    facts = timers_text(run.view)
+    run.run_until(lambda view: view.leader is not None)
+    leader, table = run.view.leaders[0], run.recording.elections
+    run.run_for(100)
+    right, lost = len(table), int(table["winner"].isna().sum())
+    mistakes = {
+        right - lost: "Elections without a winner have a row too.",
+        leader.current_term: "That is the leader's term. The run began in a later term than 0.",
+        2 * right: f"{leader.id} was elected earlier: count the candidates until one can win.",
+    }
+    return Number(
+        right=right,
+        unit="rows",
+        why={wrong: why for wrong, why in mistakes.items() if wrong != right},
+        reason=f"Each election begins a new term and has a row, with or without a winner. Without a winner: {lost}. §5.2",
+        facts=f"The run begins with these logs and in a late term. {facts}",
+    )

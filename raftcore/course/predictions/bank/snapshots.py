@@ -1,0 +1,187 @@
+"""Questions for lab 07: snapshots and compacted logs."""
+
+from random import Random
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
+from raftcore.course.predictions.bank.safety import can_win
+from raftcore.course.predictions.question import question
+from raftcore.course.predictions.situations import UnsuitableRun, leader_of, led_cluster, running, set_order
+from raftcore.vocabulary.events import MessageDelivered
+from raftcore.vocabulary.messages import InstallSnapshot
+
+
+def follower_behind(seed: int) -> Cluster:
+    """A follower has missed a few commands or many, and the leader has taken its first snapshot."""
+    cluster, random = led_cluster(seed), Random(seed)
+    leader = leader_of(cluster).id
+    absent = random.choice([name for name in cluster.server_ids if name != leader])
+    seen = random.choice([0, 1, 5, 6])
+    for number in range(8):
+        if number == seen:
+            cluster.run_for(100)
+            cluster.crash(absent)
+        cluster.client("C1").set("w", str(number))
+    cluster.take_snapshot(leader)
+    cluster.isolate(absent)
+    cluster.run_for(30)  # until no message to it is on its way
+    cluster.heal()
+    cluster.restart(absent)
+    return cluster
+
+
+ENTRIES, SNAPSHOT = "the entries that it lacks", "its snapshot"
+
+
+@question("What will the leader send to the server that returns?", lab=7, start=follower_behind)
+def entries_or_snapshot(run: Cluster) -> Answer:
+    """A server that was away always gets a snapshot, or always the missing entries."""
+    leader = leader_of(run)
+    behind = min(running(run.view), key=lambda name: run.view.servers[name].log.last_index)
+    last, covered = run.view.servers[behind].log.last_index, leader.log.base_index
+    begin = len(run.trace)
+    run.run_for(400)
+    received = [event.message for event in run.trace[begin:] if isinstance(event, MessageDelivered) and event.target == behind]
+    right = SNAPSHOT if any(isinstance(message, InstallSnapshot) for message in received) else ENTRIES
+    deleted = covered - covered // 2
+    if last >= covered or (right == SNAPSHOT) != (last < deleted):
+        raise UnsuitableRun(
+            "this question needs a leader with one snapshot, and a follower that has just restarted and lacks entries in it"
+        )
+    return Choice(
+        right=right,
+        why={
+            ENTRIES: f"{behind} needs entry {last + 1} next, and {leader.id} has deleted the entries up to {deleted}.",
+            SNAPSHOT: f"{leader.id} still has entry {last + 1}, which {behind} needs next.",
+        },
+        reason="A leader sends its snapshot only if it has deleted the next entry that the follower needs: the snapshot is larger. §7",
+        facts=f"The log of {behind} ends at index {last}. {leader.id}, the leader, has a snapshot of the entries up to {covered}. It has "
+        f"deleted those up to {deleted}, and keeps the others for followers that are a little behind.",
+    )
+
+
+def uncompacted(seed: int) -> Cluster:
+    """The leader has committed entries, and maybe some that it can't commit."""
+    cluster, random = led_cluster(seed), Random(seed)
+    leader = leader_of(cluster).id
+    stuck = random.randint(0, 3)
+    if stuck:
+        cluster.isolate(leader)
+    for number in range(stuck):
+        cluster.submit(f"C{number + 2}", f"SET w {number}", through=leader)
+    cluster.run_for(50)
+    return cluster
+
+
+@question("How many entries of the leader's log will its next snapshot not cover?", lab=7, start=uncompacted)
+def entries_left(run: Cluster) -> Answer:
+    """A snapshot covers the whole log."""
+    leader = leader_of(run)
+    if not leader.last_applied > leader.log.base_index:
+        raise UnsuitableRun("this question needs a leader with committed entries that are in no snapshot yet")
+    run.take_snapshot(leader.id)
+    right = len(run.view.servers[leader.id].log)
+    run.run_for(50)
+    mistakes = {
+        0: "The snapshot has only what was carried out. Entries that are not committed may still be replaced.",
+        leader.last_applied: "That is how many it covers.",
+    }
+    return Number(
+        right=right,
+        unit="entries",
+        why={wrong: why for wrong, why in mistakes.items() if wrong != right},
+        reason=f"The snapshot covers the entries up to {leader.last_applied}, which are carried out, and the log ends at "
+        f"{leader.log.last_index}. §7",
+        facts=f"{leader.id} leads.",
+    )
+
+
+@question("Who has a new snapshot when the leader takes one?", lab=7, start=led_cluster)
+def who_compacts(run: Cluster) -> Answer:
+    """The leader makes the snapshots for all servers."""
+    leader = leader_of(run)
+    before = {name: server.snapshot for name, server in run.view.servers.items()}
+    run.take_snapshot(leader.id)
+    run.run_for(300)
+    changed = tuple(name for name, server in run.view.servers.items() if server.snapshot != before[name])
+    return Several(
+        right=changed,
+        why={
+            name: f"{name} takes this snapshot for itself."
+            if name in changed
+            else f"{name} has its own log, and decides itself when to compact it."
+            for name in before
+        },
+        reason="Each server takes its own snapshots, whenever it wants to. They cover only committed entries, so nobody must agree. §7",
+        facts=f"{leader.id} leads.",
+    )
+
+
+def overwritten_keys(seed: int) -> Cluster:
+    """Clients have written a few keys again and again, and removed some."""
+    cluster, random = led_cluster(seed), Random(seed)
+    for _ in range(random.randint(4, 7)):
+        key = random.choice("abc")
+        cluster.client("C1").run(random.choice([f"SET {key} {random.randint(1, 9)}", f"SET {key} {random.randint(1, 9)}", f"DEL {key}"]))
+    return cluster
+
+
+@question("How many keys will the leader's snapshot have?", lab=7, start=overwritten_keys)
+def keys_in_snapshot(run: Cluster) -> Answer:
+    """A snapshot has all commands, in a shorter form."""
+    leader = leader_of(run)
+    run.take_snapshot(leader.id)
+    snapshot = run.view.servers[leader.id].snapshot
+    if snapshot is None or not snapshot.kv_store:
+        raise UnsuitableRun('this question needs a cluster with a few keys: cluster.client("C1").set("x", "1")')
+    run.run_for(50)
+    right, commands = len(snapshot.kv_store), [entry.command for entry in leader.log if entry.command is not None]
+    keys = {getattr(command, "key", None) for command in commands} - {None}
+    mistakes = {
+        len(commands): "That is the number of commands. Only their result is saved.",
+        len(leader.log): "That is the number of entries. Only the result of the commands is saved.",
+        len(keys): "Some of these keys were removed again.",
+    }
+    return Number(
+        right=right,
+        unit="keys",
+        why={wrong: why for wrong, why in mistakes.items() if wrong != right},
+        reason=f"A snapshot is the state after the commands, and not the commands: {', '.join(sorted(snapshot.kv_store))}. §7",
+    )
+
+
+def compacted_server(seed: int) -> Cluster:
+    """A follower has compacted its whole log. Then it was cut off, and maybe missed a command. The leader has crashed."""
+    cluster, random = led_cluster(seed), Random(seed)
+    leader = leader_of(cluster).id
+    compacted = random.choice([name for name in cluster.server_ids if name != leader])
+    cluster.take_snapshot(compacted)
+    if random.random() < 0.5:
+        cluster.isolate(compacted)
+        cluster.client("C1").set("w", "1")
+        cluster.run_for(60)
+    cluster.crash(leader)
+    cluster.run_for(30)
+    cluster.heal()
+    return cluster
+
+
+@question("Can the server whose whole log is a snapshot be elected?", lab=7, start=compacted_server)
+def empty_log_wins(run: Cluster) -> Answer:
+    """A server without entries in its log is behind all others."""
+    servers = [run.view.servers[name] for name in running(run.view)]
+    compacted = next((server for server in servers if server.snapshot and not len(server.log)), None)
+    if compacted is None or run.leader is not None:
+        raise UnsuitableRun("this question needs a server whose snapshot covers its whole log, and no leader")
+    wins = can_win(run, compacted.id)
+    set_order(run, [compacted.id])
+    run.run_for(300)
+    covered, longest = compacted.log.last_index, max(server.log.last_index for server in servers)
+    return yes_or_no(
+        wins,
+        not_yes=f"The snapshot of {compacted.id} ends at entry {covered}, and a majority has entries up to {longest}.",
+        not_no=f"The snapshot of {compacted.id} covers the entries up to {covered}, and nobody has more.",
+        reason="A snapshot has the term and the index of the last entry that it covers. They count like those of the last entry in a "
+        "log. §7, §5.4.1",
+        facts=f"{compacted.id} has a snapshot that covers all entries of its log.",
+    )

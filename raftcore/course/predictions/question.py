@@ -1,0 +1,62 @@
+"""The form of a question, and all questions by their text.
+
+@question("Which servers become candidates in the next term?", lab=1, start=leader_crashed)
+def next_candidates(run: Cluster) -> Answer:
+    \"\"\"All do, one after the other, or always only the first.\"\"\"
+
+The function gets a fork of the cluster that the question is about. It lets this run continue, and computes the answer from what happens.
+Its docstring is the mistake that the question addresses.
+"""
+
+from collections.abc import Callable
+from difflib import get_close_matches
+from inspect import getdoc
+
+from msgspec import Struct
+
+from raftcore.cluster.cluster import Cluster
+from raftcore.course.predictions.answers import Answer
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import short_repr
+
+
+class Question(Struct, frozen=True):
+    """A question about how a run continues.
+
+    lab: the number of the lab with its topic. mistake: what students often believe. start: makes the situation for a seed.
+    answer: lets a run continue and computes the answer. Raises ControlError if the run is in another situation than the question needs.
+    in_words: whether the facts say everything, and the cluster has nothing to do with them.
+    """
+
+    text: str
+    lab: int
+    mistake: str
+    start: Callable[[int], Cluster]
+    answer: Callable[[Cluster], Answer]
+    in_words: bool = False
+
+
+QUESTIONS: dict[str, Question] = {}
+"""All questions by their text, in the order of the labs."""
+
+
+def question(
+    text: str, *, lab: int, start: Callable[[int], Cluster], in_words: bool = False
+) -> Callable[[Callable[[Cluster], Answer]], Callable[[Cluster], Answer]]:
+    """Add this function to QUESTIONS."""
+
+    def add(answer: Callable[[Cluster], Answer]) -> Callable[[Cluster], Answer]:
+        QUESTIONS[text] = Question(text, lab, getdoc(answer) or "", start, answer, in_words)
+        return answer
+
+    return add
+
+
+def find_question(text: object) -> Question:
+    """The question with this text. Raises ConfigError, which names the most similar one."""
+    found = QUESTIONS.get(text) if isinstance(text, str) else None
+    if found is None:
+        similar = get_close_matches(text, QUESTIONS, n=1, cutoff=0.3) if isinstance(text, str) else []
+        advice = f"did you mean {similar[0]!r}?" if similar else "raftcore.course.predictions.QUESTIONS has all of them"
+        raise ConfigError(f"there is no question {short_repr(text)}; {advice}")
+    return found

@@ -1,0 +1,383 @@
+"""Situations worth watching: clusters that stand just before the interesting moment, and continue from there.
+
+from raftcore.course.recipes import RECIPES
+
+cluster = RECIPES["Figure 8"].cluster()
+cluster.run_for(1_000)
+
+Each is a function that makes its cluster by ordinary actions. tests/course/test_recipes.py proves the sentence that it is described with.
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import Literal, TypeAlias
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore.cluster.cluster import DEFAULTS, Cluster
+from raftcore.consensus.rule_table import Rules
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import SetLink
+from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.messages import AppendEntries
+from raftcore.vocabulary.validation import as_list
+
+SEED = 22
+"""With this seed S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8 S5 is elected."""
+
+LEAD_MS = 20.0
+"""Simulated time before an election timeout: enough to see that it comes."""
+
+Group: TypeAlias = Literal["Elections", "Partitions", "Replication", "Clients", "Membership", "Disks"]
+
+
+class Recipe(Struct, frozen=True):
+    """A situation. watch: what to watch, in a sentence with its section. cluster: makes the same cluster at each call."""
+
+    name: str
+    group: Group
+    watch: str
+    cluster: Callable[[], Cluster]
+
+
+RECIPES: dict[str, Recipe] = {}
+"""All recipes by name, those of a group one after the other."""
+
+
+def recipe(group: Group, name: str, watch: str) -> Callable[[Callable[[], Cluster]], Callable[[], Cluster]]:
+    """Add this function to RECIPES."""
+
+    def add(cluster: Callable[[], Cluster]) -> Callable[[], Cluster]:
+        RECIPES[name] = Recipe(name, group, watch, cluster)
+        return cluster
+
+    return add
+
+
+def led_by_s1(size: int = 5, config: Config = DEFAULTS) -> Cluster:
+    """A cluster in which S1 leads term 1."""
+    cluster = Cluster(size, SEED, config)
+    cluster.run_for(350)
+    return cluster
+
+
+def run_to_next_election(cluster: Cluster) -> None:
+    """Run until shortly before a follower's election timer runs out. What a crashed leader has sent arrives first, and restarts timers."""
+    cluster.run_for(40)
+    timers = [server.timer_ms[1] for server in cluster.view.servers.values() if server.timer_ms and server.role is Role.FOLLOWER]
+    cluster.run_to(min(timers) - LEAD_MS)
+
+
+BY_HAND = Config(
+    election_timeout_ms=(500_000, 900_000),
+    heartbeat_ms=400_000,
+    pre_vote=False,
+    check_quorum=False,
+    leader_guard=False,
+)
+"""Figure 2 of the paper, in which no timer runs out and no heartbeat is sent for several minutes of simulated time."""
+
+WAIT_MS = (100_000.0, 100_000.0)
+
+
+def by_hand(
+    logs: Mapping[ServerId, str], senders: Iterable[ServerId] = (), rules: Rules | None = None, entries_per_message: int = 64
+) -> Cluster:
+    """A cluster in which an election starts only when you let a server time out, and what `senders` send waits until you deliver it.
+
+    logs: as for Cluster, with a log for each server. rules: by default Raft's own. entries_per_message: the most that an AppendEntries has.
+    Raises ConfigError and ServerNotFound.
+    """
+    given: object = logs
+    size, names = len(logs) if isinstance(given, Mapping) else 1, as_list(senders)
+    if names is None:
+        raise ConfigError(f"senders={short_repr(senders)} must be a list of servers, for example ['S1']")
+    cluster = Cluster(size, 1, replace(BY_HAND, max_entries_per_message=entries_per_message), rules, logs=logs)
+    for sender in names:
+        for target in cluster.server_ids:
+            if target != sender:
+                cluster.set_link(sender, target, delay_ms=WAIT_MS)
+    cluster.run_for(1)  # since a lab lets the time of a new cluster pass up to the first timeout
+    return cluster
+
+
+# ---- elections
+
+
+@recipe(
+    "Elections",
+    "Leader crash",
+    "S1, the leader, has crashed. Another server replaces it, and keeps x = 1, which was committed (§5.2).",
+)
+def leader_crash() -> Cluster:
+    cluster = led_by_s1()
+    cluster.client("C1").set("x", "1")
+    cluster.crash("S1")
+    run_to_next_election(cluster)
+    return cluster
+
+
+@recipe("Elections", "Split vote", "S2 and S3 become candidates together, and each gets two of five votes: nobody wins term 2 (§5.2).")
+def split_vote() -> Cluster:
+    cluster = led_by_s1(config=Config(pre_vote=False))
+    cluster.crash("S1")
+    cluster.run_for(140)
+    cluster.set_timers({"S2": LEAD_MS, "S3": LEAD_MS})
+    return cluster
+
+
+def s5_returns(config: Config) -> Cluster:
+    """S5 was isolated while the others committed an entry, and now all links work again."""
+    cluster = led_by_s1(config=config)
+    cluster.isolate("S5")
+    cluster.client("C1").set("x", "1")
+    cluster.run_for(900)
+    cluster.heal()
+    return cluster
+
+
+@recipe(
+    "Elections",
+    "Disruptive server",
+    "S5 was cut off, and started one term after another. Now it deposes S1, but can't win: its log is behind (thesis 4.2.3).",
+)
+def disruptive_server() -> Cluster:
+    return s5_returns(Config(pre_vote=False, leader_guard=False))
+
+
+@recipe(
+    "Elections",
+    "Pre-vote",
+    "S5 was cut off, but with pre-vote it started no term. It follows S1 again, which still leads (thesis 9.6).",
+)
+def pre_vote() -> Cluster:
+    return s5_returns(DEFAULTS)
+
+
+# ---- partitions
+
+
+@recipe(
+    "Partitions",
+    "Minority leader",
+    "S1 still leads term 1, and the majority has elected another leader. Only that one can commit what a client sends (§5.3).",
+)
+def minority_leader() -> Cluster:
+    cluster = led_by_s1(config=Config(check_quorum=False))
+    for client in ("C1", "C2"):
+        cluster.client(client).set("x", "0")
+    cluster.partition(["S1", "S2", "C1"], ["S3", "S4", "S5", "C2"])
+    cluster.run_until(lambda view: view.leader not in ("S1", None))
+    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("C2", "SET x 2", through=cluster.leader)
+    return cluster
+
+
+@recipe(
+    "Partitions",
+    "One-way partition",
+    "S1 can send, but hears no answers, so it can't commit. After an election timeout it steps down, and another leads (thesis 6.2).",
+)
+def one_way_partition() -> Cluster:
+    cluster = led_by_s1()
+    cluster.client("C1").set("x", "0")
+    for other in ("S2", "S3", "S4", "S5"):
+        cluster.set_link(other, "S1", up=False)
+    cluster.submit("C1", "SET x 1")
+    return cluster
+
+
+@recipe(
+    "Partitions",
+    "Flapping link",
+    "Only the link between S1 and S2 fails, again and again. Without pre-vote that deposes one leader after another (thesis 9.6).",
+)
+def flapping_link() -> Cluster:
+    cluster = led_by_s1(config=Config(pre_vote=False, leader_guard=False))
+    for change in range(20):
+        for source, target in (("S1", "S2"), ("S2", "S1")):
+            cluster.act(SetLink(cluster.now_ms + 300 * change, source, target, up=change % 2 == 1))
+    return cluster
+
+
+@recipe(
+    "Partitions",
+    "Late entries",
+    "x = 1, which S1 sent in term 1, arrives only now. The others are in term 2, and x is 2: they refuse the old entry (§5.1).",
+)
+def late_entries() -> Cluster:
+    cluster = led_by_s1()
+    for client in ("C1", "C2"):
+        cluster.client(client).set("x", "0")
+    cluster.submit("C1", "SET x 1")
+    cluster.run_until(entries_in_flight)
+    for message in entries_in_flight(cluster.view):
+        cluster.delay_message(message, 600)
+    cluster.isolate("S1")
+    cluster.run_until(lambda view: view.leader not in ("S1", None))
+    cluster.client("C2").set("x", "2")
+    cluster.heal()
+    return cluster
+
+
+def entries_in_flight(view: ClusterView) -> list[int]:
+    """The messages that bring new entries."""
+    return [number for number, sent in view.messages.items() if isinstance(sent.message, AppendEntries) and sent.message.entries]
+
+
+# ---- replication
+
+
+@recipe(
+    "Replication",
+    "Slow follower",
+    "S5 needs 100 ms for each write to its disk. The others commit without it, and it catches up (§5.3).",
+)
+def slow_follower() -> Cluster:
+    cluster = led_by_s1()
+    cluster.client("C1").set("x", "0")
+    cluster.set_disk("S5", sync_ms=100)
+    for value in "12345":
+        cluster.submit("C1", f"SET x {value}")
+    return cluster
+
+
+@recipe(
+    "Replication",
+    "Figure 7",
+    "S1 is about to lead. It makes all other logs, those of the followers (a) to (f), equal to its own (§5.3).",
+)
+def figure_7() -> Cluster:
+    cluster = Cluster(7, seed=42, logs=FIGURE_7)  # only S1 times out
+    run_to_next_election(cluster)
+    return cluster
+
+
+@recipe(
+    "Replication",
+    "Figure 8",
+    "Three of five servers have the entry of term 2, but it was never committed: S5 is elected and replaces it (§5.4.2).",
+)
+def figure_8() -> Cluster:
+    cluster = Cluster(5, SEED, logs=FIGURE_8_C)
+    cluster.crash("S1")
+    run_to_next_election(cluster)
+    return cluster
+
+
+@recipe(
+    "Replication",
+    "Snapshot for a follower",
+    "S3 was down, and S1 has compacted the entries that it needs. S1 sends it a snapshot (§7).",
+)
+def snapshot_for_a_follower() -> Cluster:
+    cluster = led_by_s1(3, Config(snapshot_every=5, snapshot_chunk_bytes=64))
+    cluster.crash("S3")
+    for number in range(8):
+        cluster.client("C1").set(f"x{number}", "1")
+    cluster.restart("S3")
+    return cluster
+
+
+# ---- clients
+
+
+@recipe("Clients", "Lost answer", "The answer to “APPEND x b” was lost, so C1 sends it again. The servers know it, and apply it once (§8).")
+def lost_answer() -> Cluster:
+    cluster = led_by_s1(3, Config(client_retry_ms=100))
+    cluster.client("C1").append("x", "a")
+    cluster.submit("C1", "APPEND x b")
+    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
+    cluster.drop_message(next(number for number, sent in cluster.view.messages.items() if sent.target == "C1"))
+    return cluster
+
+
+@recipe(
+    "Clients",
+    "Stale lease read",
+    "S1's clock is too slow, so it trusts its lease for too long. It answers x = 1, although x = 2 is committed (thesis 6.4.1).",
+)
+def stale_lease_read() -> Cluster:
+    cluster = led_by_s1(3, Config(reads=ReadMode.LEASE))
+    for client in ("C1", "C2"):
+        cluster.client(client).set("x", "1")
+    cluster.set_clock_rate("S1", 0.1)
+    cluster.partition(["S1", "C1"], ["S2", "S3", "C2"])
+    cluster.client("C2").set("x", "2")
+    cluster.submit("C1", "GET x")
+    return cluster
+
+
+# ---- membership
+
+
+@recipe(
+    "Membership",
+    "Partition in a joint change",
+    "The voters change from S1–S3 to S3–S5, which needs a majority of both. S4 and S5 are cut off: nothing commits until you heal (§6).",
+)
+def partition_in_a_joint_change() -> Cluster:
+    cluster = led_by_s1(3)
+    for name in ("S4", "S5"):
+        cluster.create_server(name)
+    cluster.change_membership(["S3", "S4", "S5"])
+    cluster.run_until(lambda view: view.configuration.is_joint)
+    cluster.partition(["S1", "S2", "S3"], ["S4", "S5"])
+    return cluster
+
+
+# ---- disks
+
+
+@recipe(
+    "Disks",
+    "Full disk",
+    "S1's disk is full. S1 can't store x = 2, so it halts. C1 tries again, and the next leader commits it (Figure 2).",
+)
+def full_disk() -> Cluster:
+    cluster = led_by_s1(3)
+    cluster.client("C1").set("x", "1")
+    cluster.set_disk("S1", capacity_bytes=0)
+    cluster.submit("C1", "SET x 2")
+    return cluster
+
+
+@recipe(
+    "Disks",
+    "Power failure",
+    "All servers lost power while S1 was writing x = 2. They still have x = 1, which was committed (Figure 2).",
+)
+def power_failure() -> Cluster:
+    cluster = led_by_s1(3)
+    cluster.client("C1").set("x", "1")
+    cluster.submit("C1", "SET x 2")
+    cluster.run_until(lambda view: view.servers["S1"].log.last_index > view.servers["S1"].synced_index)
+    for name in cluster.server_ids:
+        cluster.crash(name)
+    for name in cluster.server_ids:
+        cluster.restart(name)
+    run_to_next_election(cluster)
+    return cluster
+
+
+@recipe(
+    "Disks",
+    "Disk that loses writes",
+    "S2 and S3 lost x = 1 at a power failure, though their disks had reported it as written. They elect a leader without it (Figure 2).",
+)
+def disk_that_loses_writes() -> Cluster:
+    cluster = led_by_s1(3)
+    for name in ("S2", "S3"):
+        cluster.set_disk(name, loses_writes=True)
+    cluster.client("C1").set("x", "1")
+    for name in cluster.server_ids:
+        cluster.crash(name)
+    for name in ("S2", "S3"):
+        cluster.restart(name)
+    run_to_next_election(cluster)
+    return cluster

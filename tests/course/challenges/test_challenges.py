@@ -1,0 +1,63 @@
+"""Each challenge can be solved for every seed, and not by waiting."""
+
+import pytest
+from msgspec import UNSET
+
+from raftcore.course.challenges import CHALLENGES, Challenge, verify
+from raftcore.course.challenges.challenge import MAX_POINTS, Start
+from raftcore.vocabulary.actions import Action, Partition, SetClockRate, SetDisk, SetLink, SetTimers
+from raftcore.vocabulary.config import Config
+
+SEEDS = (1, 2, 3)
+
+each = pytest.mark.parametrize("challenge", CHALLENGES.values(), ids=CHALLENGES)
+
+
+@each
+@pytest.mark.parametrize("seed", SEEDS)
+def test_the_solution_solves_it_with_as_many_actions_as_it_says(challenge: Challenge, seed: int) -> None:
+    cluster = challenge.start(seed)
+    given = len(cluster.scenario.actions)
+    challenge.solution(cluster)
+    judged = verify(cluster, challenge.name, seed)
+    assert (judged.solved, judged.actions, judged.points) == (True, challenge.par, MAX_POINTS), judged.text
+    only_in_python = [action for action in cluster.scenario.actions[given:] if not lab_offers(action, cluster.view.config)]
+    assert not only_in_python
+
+
+def lab_offers(action: Action, config: Config) -> bool:
+    """Whether a person can take this action with the lab's controls, which offer fewer values than Python."""
+    match action:
+        case SetTimers():  # Align
+            return {*action.remaining_ms.values()} == {config.election_timeout_ms[0]}
+        case SetClockRate():
+            return action.rate in (0.5, 1, 2)
+        case SetDisk():
+            return action.sync_ms in (UNSET, 80)
+        case SetLink():
+            return action.source.startswith("S") and action.target.startswith("S")
+        case Partition():
+            return len(action.groups) <= 2
+        case _:
+            return True
+
+
+@each
+def test_waiting_does_not_solve_it(challenge: Challenge) -> None:
+    for seed in SEEDS:
+        cluster = challenge.start(seed)
+        cluster.run_for(10_000)
+        judged = verify(cluster, challenge.name)
+        assert not judged.solved, judged.text
+        assert not judged.over
+        assert judged.text
+
+
+@each
+def test_its_texts_fit_its_start(challenge: Challenge) -> None:
+    start = Start(challenge, challenge.start(4))
+    assert start.at_ms > 0  # a lab lets the time of a new cluster pass
+    assert not any("{" in start.text(template) for template in (challenge.goal, *challenge.hints))
+    assert start.view.leader or "{leader}" not in "".join((challenge.goal, *challenge.hints))
+    assert len(challenge.hints) == 3
+    assert challenge.budget >= challenge.par > 0

@@ -1,0 +1,139 @@
+"""The questions: each has one right answer, which comes from the run, and says something about every wrong one."""
+
+import re
+from collections.abc import Mapping
+
+import pytest
+from helpers.prediction_seeds import SEEDS
+
+from raftcore import FIGURE_2, Cluster, Config
+from raftcore.course.predictions import QUESTIONS, Prediction
+from raftcore.course.predictions.answers import Number
+from raftcore.vocabulary.errors import ConfigError, ControlError
+
+
+def wrong_answers(prediction: Prediction) -> Mapping[object, str]:
+    """Plausible wrong answers, with what a student would be told."""
+    answer = prediction.answer
+    return {wrong: answer.why[wrong] for wrong in answer.why if wrong != answer.right}
+
+
+@pytest.mark.parametrize("text", QUESTIONS)
+def test_a_question_has_one_right_answer_for_every_seed(text: str) -> None:
+    asked = {seed: Prediction(text, seed=seed) for seed in SEEDS}
+    for seed, prediction in asked.items():
+        answer = prediction.answer
+        assert answer.is_right(answer.parse(answer.right)), seed
+        assert re.search("§|[Tt]hesis|Figure", answer.reason), answer.reason
+        if isinstance(answer, Number):
+            assert not any(answer.is_right(wrong) for wrong in answer.why), (seed, answer)
+        else:
+            assert len(answer.options) >= 2, seed
+            assert set(answer.right if isinstance(answer.right, tuple) else [answer.right]) <= set(answer.options), seed
+        assert all(wrong_answers(prediction).values()), seed
+        assert prediction.view.at_ms == prediction.at_ms
+    assert len({str((one.answer, one.view)) for one in asked.values()}) > len(asked) / 2, "another seed makes another question"
+    assert Prediction(text, seed=1).answer == asked[1].answer
+
+
+def test_the_answer_to_a_wrong_one_fits_it() -> None:
+    cluster = Cluster(5, config=FIGURE_2, logs={"S1": "1 2", "S2": "1 2 2", "S3": "1 1 1 1", "S4": "1 2", "S5": "1"})
+    verdict = Prediction("Who can win the election?", cluster).commit(["S1", "S2", "S3", "S4"])
+    assert "Not quite: the answer is S1, S2 and S4. S3 can't win: at most 2 of 5 servers would vote for it, since S1" in verdict
+
+
+def test_the_longest_log_does_not_win() -> None:
+    logs = {"S1": "1 1 1 1 1", "S2": "1 2", "S3": "1 2"}
+    assert Prediction("Who can win the election?", Cluster(3, config=FIGURE_2, logs=logs)).answer.right == ("S2", "S3")
+
+
+def test_a_question_changes_nothing_in_the_cluster() -> None:
+    cluster = Cluster(5, config=FIGURE_2)
+    cluster.run_for(500)
+    before = cluster.trace.to_bytes()
+    Prediction("How many more servers may crash without stopping commits?", cluster)
+    assert cluster.trace.to_bytes() == before
+
+
+def test_a_cluster_in_another_situation_is_refused() -> None:
+    cluster, one_voter = Cluster(5), Cluster(5)
+    cluster.run_for(500)
+    one_voter.run_for(500)
+    one_voter.change_membership({"S1"})
+    one_voter.run_for(1_000)
+    with pytest.raises(ControlError, match="leads this cluster"):
+        Prediction("Who can win the election?", cluster)
+    with pytest.raises(ControlError, match="needs a cluster with a leader"):
+        Prediction("How many more servers may crash without stopping commits?", Cluster(5))
+    for text, unsuitable in {
+        "Which servers become candidates in the next term?": Cluster(1),
+        "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}),
+        "Which election timeouts elect a first leader soonest?": Cluster(config=Config(heartbeat_ms=120)),
+        "In which order does this happen to the next command?": one_voter,
+    }.items():
+        with pytest.raises(ControlError, match="this question"):
+            Prediction(text, unsuitable)
+
+
+def test_a_question_that_waits_for_ever_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Nobody hears whether heartbeats to a crashed server get lost."""
+    cluster = Cluster(3, config=Config(election_timeout_ms=(200, 200), delay_ms=(5, 5)))
+    cluster.run_for(1_000)
+    for name in cluster.server_ids[:2]:
+        if name != cluster.leader:
+            cluster.crash(name)
+    monkeypatch.setattr("raftcore.course.predictions.prediction.ANSWER_LIMIT_S", 0.1)
+    with pytest.raises(ControlError, match="the question has not returned"):
+        Prediction("How many lost heartbeats in a row cause no election?", cluster)
+
+
+def test_an_old_leader_that_is_cut_off_can_not_win() -> None:
+    cluster = Cluster(5, config=FIGURE_2)
+    leader = cluster.run_until_elected()
+    cluster.isolate(leader)
+    cluster.run_until(lambda view: view.leader is None)  # another server is a candidate, and may win while the question is answered
+    right = Prediction("Who can win the election?", cluster).answer.right
+    assert right == tuple(name for name in cluster.server_ids if name != leader)
+    who, term = (Prediction(text, cluster) for text in ("Who will be the next leader?", "Which term will the next leader lead?"))
+    cluster.run_until(lambda view: view.leader is not None)
+    assert (who.answer.right, term.answer.right) == (cluster.leader, cluster.totals.term)
+
+
+def test_a_question_about_what_does_not_happen_is_refused() -> None:
+    cluster = Cluster(3)
+    leader = cluster.run_until_elected()
+    cluster.run_for(500)
+    cluster.isolate(leader)
+    with pytest.raises(ControlError, match="this question does not suit the run: what it asks about does not happen"):
+        Prediction("A leader removes itself. In which order does this happen?", cluster)
+
+
+def test_clients_on_one_side_of_a_partition_do_not_change_which_side_works() -> None:
+    cluster = Cluster(5, config=FIGURE_2)
+    cluster.run_for(500)
+    cluster.partition({"S1", "S2", "C1"}, {"S3", "S4", "S5", "C2"})
+    assert Prediction("Which group of servers can still commit commands?", cluster).answer.right == "S3, S4 and S5"
+
+
+@pytest.mark.parametrize("given", ["inf", 1e999, "nan", "three"])
+def test_what_no_file_can_hold_is_no_number(given: object) -> None:
+    with pytest.raises(ConfigError, match="is not a number"):
+        Number(right=3, reason="", unit="").parse(given)
+
+
+def test_an_answer_is_for_good() -> None:
+    prediction = Prediction("Who can win the election?", seed=3)
+    with pytest.raises(ControlError, match="commit to an answer first"):
+        _ = prediction.verdict
+    with pytest.raises(ConfigError, match="'S9' is not one of the answers; choose from S1"):
+        prediction.commit(["S9"])
+    prediction.commit(["S1"])
+    with pytest.raises(ControlError, match="seed=4"):
+        prediction.commit(["S1"])
+
+
+def test_an_unknown_question_names_the_closest_one() -> None:
+    with pytest.raises(ConfigError, match="did you mean 'Who can win the election\\?'"):
+        Prediction("Who wins the election?")
+    with pytest.raises(ConfigError, match="not both"):
+        Prediction("Who can win the election?", Cluster(3), seed=1)

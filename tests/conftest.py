@@ -36,8 +36,8 @@ def _labs_end_with_their_test() -> Iterator[None]:
     if "widgets.play.player" in sys.modules:  # most tests need no widgets
         for player in list(sys.modules["widgets.play.player"]._players.values()):
             player.close()
-    if "widgets.dock_pane" in sys.modules:
-        sys.modules["widgets.dock_pane"].dock_pane.close()
+    if "widgets.jupyter.dock_pane" in sys.modules:
+        sys.modules["widgets.jupyter.dock_pane"].dock_pane.close()
 
 
 class FixturesMadeOnce(LoadScopeScheduling):

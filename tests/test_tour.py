@@ -12,7 +12,7 @@ from raftcore import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import RaftLabError
 from widgets import Lab
-from widgets.dock_pane import dock_pane
+from widgets.jupyter.dock_pane import dock_pane
 from widgets.play.player_commands import handle_command
 
 Names = dict[str, Any]

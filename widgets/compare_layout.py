@@ -2,8 +2,8 @@
 
 from functools import partial
 
-from widgets.boxes import Box, VBox, close_widgets
 from widgets.commit_plot.commit_plot import CommitPlot
+from widgets.jupyter.boxes import Box, VBox, close_widgets
 from widgets.play.frame import Frame
 from widgets.play.pane import FrameObserver
 from widgets.play.player import Player

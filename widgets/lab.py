@@ -16,16 +16,16 @@ from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords
-from widgets import cell_outputs
-from widgets.boxes import Box, close_children
 from widgets.compare_layout import CompareLayout, RunViews
-from widgets.dock_pane import dock_pane
+from widgets.jupyter import cell_outputs
+from widgets.jupyter.boxes import Box, close_children
+from widgets.jupyter.dock_pane import dock_pane
+from widgets.jupyter.unsendable import Unsendable
 from widgets.play.opening import skip_to_first_election
 from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import open_run, show_run
 from widgets.timeline.outcome import probabilities
 from widgets.timeline_view import Timeline
-from widgets.unsendable import Unsendable
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import make_drawer
 from widgets.views.forks.fork_tree import ForkTree

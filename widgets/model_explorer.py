@@ -9,11 +9,11 @@ from raftcore.modelcheck import ModelPath
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.keywords import short_repr
-from widgets import cell_outputs
-from widgets.boxes import Box, VBox, close_widgets
+from widgets.jupyter import cell_outputs
+from widgets.jupyter.boxes import Box, VBox, close_widgets
+from widgets.jupyter.unsendable import Unsendable
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
-from widgets.unsendable import Unsendable
 from widgets.views.choices.choices import MESSAGE_CHOICES, SERVER_CHOICES, Choices
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import lab_svg

@@ -13,7 +13,7 @@ from raftcore.course.grading.solution import Discarded
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from widgets import cell_outputs
+from widgets.jupyter import cell_outputs
 from widgets.lab import Lab
 
 SOON_MS = 1_000.0

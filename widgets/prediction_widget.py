@@ -10,15 +10,15 @@ from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.keywords import checks_keywords
-from widgets import cell_outputs
-from widgets.boxes import Box, VBox, close_widgets
 from widgets.challenge import Challenge
-from widgets.dock_pane import dock_pane
+from widgets.jupyter import cell_outputs
+from widgets.jupyter.boxes import Box, VBox, close_widgets
+from widgets.jupyter.dock_pane import dock_pane
+from widgets.jupyter.unsendable import Unsendable
 from widgets.lab import Lab
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.player import LIFECYCLE_LOCK, players_showing
-from widgets.unsendable import Unsendable
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import moment_svg
 from widgets.views.log.log_grid import LogGrid

@@ -9,7 +9,7 @@ from IPython.display import display
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ControlError
-from widgets import cell_outputs
+from widgets.jupyter import cell_outputs
 from widgets.text.cluster_status import cluster_status
 from widgets.views.lab_svg import moment_svg
 from widgets.views.svg import output_data

@@ -67,8 +67,8 @@ CHANGE_THEME = """(theme) => {
 }"""
 
 FORGET = """
-from widgets.cell_outputs import all_outputs
-from widgets.dock_pane import dock_pane
+from widgets.jupyter.cell_outputs import all_outputs
+from widgets.jupyter.dock_pane import dock_pane
 for thing in all_outputs():
     thing.close()
 dock_pane.close()

@@ -115,7 +115,9 @@ def dock_in_turn(notebook: Page, jupyter: Jupyter) -> None:
     expect(others).to_have_count(1)
     notebook.evaluate(EXECUTE, ["notes.layout.close(); notes.close()", LIMIT_MS])
     expect(others).to_have_count(0, timeout=LIMIT_MS)
-    ask_kernel(jupyter, "None", "from widgets.dock_pane import dock_pane; dock_pane.close()")  # else the next test finds this lab too
+    ask_kernel(
+        jupyter, "None", "from widgets.jupyter.dock_pane import dock_pane; dock_pane.close()"
+    )  # else the next test finds this lab too
     expect(notebook.locator(".jupyterlab-sidecar")).to_have_count(0, timeout=LIMIT_MS)
 
 

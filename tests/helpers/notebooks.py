@@ -7,7 +7,7 @@ from typing import Any
 from helpers.paths import ROOT
 
 from raftcore import Cluster
-from widgets.dock_pane import dock_pane
+from widgets.jupyter.dock_pane import dock_pane
 
 
 def code_cells(name: str) -> list[str]:

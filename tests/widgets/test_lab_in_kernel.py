@@ -69,6 +69,6 @@ def test_a_copied_notebook_on_the_same_kernel_has_a_lab_of_its_own(execute: Exec
 
 
 def test_a_kernel_knows_whether_a_cell_runs(execute: Execute) -> None:
-    execute("from threading import Thread\nfrom widgets.cell_outputs import is_cell_running\nsaid = []", "cell")
+    execute("from threading import Thread\nfrom widgets.jupyter.cell_outputs import is_cell_running\nsaid = []", "cell")
     execute("asking = Thread(target=lambda: said.append(is_cell_running())); asking.start(); asking.join()", "cell")
     execute("assert said == [True]", "other")

@@ -11,8 +11,9 @@ from ipywidgets.widgets.widget import _instances
 
 from raftcore import Cluster, Rules
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from widgets import Lab, Ring, cell_outputs, predict, try_it
-from widgets.dock_pane import dock_pane
+from widgets import Lab, Ring, predict, try_it
+from widgets.jupyter import cell_outputs
+from widgets.jupyter.dock_pane import dock_pane
 from widgets.play.pacer import ThreadPacer
 from widgets.play.pane import FrameObserver
 from widgets.play.player import Player, _players

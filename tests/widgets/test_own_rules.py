@@ -15,8 +15,9 @@ from raftcore.course.grading.solution import Solution
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
-from widgets import Lab, cell_outputs, try_it
-from widgets.dock_pane import dock_pane
+from widgets import Lab, try_it
+from widgets.jupyter import cell_outputs
+from widgets.jupyter.dock_pane import dock_pane
 
 RIGHT = next(function for _, function in solutions("01", "RIGHT"))
 

@@ -7,7 +7,7 @@ import pytest
 
 from raftcore import FIGURE_2, Cluster
 from widgets import Challenge, Lab, predict
-from widgets.dock_pane import dock_pane
+from widgets.jupyter.dock_pane import dock_pane
 from widgets.prediction_widget import PredictionWidget
 
 QUESTION = "Who can win the election?"

@@ -8,7 +8,8 @@ import pytest
 from IPython.core.formatters import DisplayFormatter
 
 from raftcore import Cluster
-from widgets import cell_outputs, rich_display
+from widgets import rich_display
+from widgets.jupyter import cell_outputs
 
 Outputs = list[dict[str, str]]
 

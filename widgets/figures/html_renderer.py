@@ -15,7 +15,7 @@ import plotly.io as pio
 from plotly.io.base_renderers import MimetypeRenderer
 from plotly.offline import get_plotlyjs
 
-from widgets.cell_outputs import current_execution
+from widgets.jupyter.cell_outputs import current_execution
 
 NAME = "raft_lab"
 IN_JUPYTER = "plotly_mimetype"

@@ -15,15 +15,15 @@ from msgspec.structs import replace
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from widgets import cell_outputs
 from widgets.assets import read_assets
+from widgets.jupyter import cell_outputs
+from widgets.jupyter.unsendable import Unsendable
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.pane import FrameObserver
 from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import handle_command
-from widgets.unsendable import Unsendable
 from widgets.views.shared_models import heartbeat, view_code
 from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 

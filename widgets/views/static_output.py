@@ -9,7 +9,7 @@ from collections.abc import Callable
 from IPython.display import DisplayHandle, display
 
 from raftcore.trace.view import ClusterView
-from widgets import cell_outputs
+from widgets.jupyter import cell_outputs
 from widgets.play.frame import Frame
 from widgets.play.pane import FrameObserver
 from widgets.play.player import paused_players

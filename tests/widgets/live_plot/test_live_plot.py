@@ -8,7 +8,8 @@ from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from raftcore.vocabulary.errors import ConfigError
-from widgets import Lab, LivePlot, cell_outputs
+from widgets import Lab, LivePlot
+from widgets.jupyter import cell_outputs
 from widgets.live_plot import live_plot
 from widgets.live_plot.samples import MAX_MOMENTS
 from widgets.live_plot.tables import COLUMNS, KEYS

@@ -7,7 +7,8 @@ from unittest.mock import Mock
 import pytest
 
 from raftcore import Cluster
-from widgets import Lab, LogGrid, Ring, cell_outputs
+from widgets import Lab, LogGrid, Ring
+from widgets.jupyter import cell_outputs
 from widgets.play.player import Player, _players
 from widgets.views.base import View
 from widgets.views.transport.transport_bar import TransportBar

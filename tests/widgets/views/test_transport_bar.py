@@ -7,7 +7,8 @@ import pytest
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
-from widgets import Lab, cell_outputs
+from widgets import Lab
+from widgets.jupyter import cell_outputs
 from widgets.views.transport import transport_bar
 from widgets.views.transport.transport_bar import MAX_SILENCE_S, TransportBar
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
-from widgets.boxes import Box
+from widgets.jupyter.boxes import Box
 from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.views.base import View, ViewState

@@ -11,8 +11,8 @@ from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
-from widgets import cell_outputs
 from widgets.assets import read_assets
+from widgets.jupyter import cell_outputs
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvent
 from widgets.play.run_checker import CheckReport

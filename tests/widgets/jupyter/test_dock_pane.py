@@ -5,7 +5,7 @@ import pytest
 from raftcore import Cluster
 from raftcore.vocabulary.errors import ControlError
 from widgets import Lab
-from widgets.dock_pane import dock_pane
+from widgets.jupyter.dock_pane import dock_pane
 
 
 def shown_model() -> str:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from widgets.boxes import Box, VBox, close_widgets
+from widgets.jupyter.boxes import Box, VBox, close_widgets
 
 
 def test_a_closed_box_leads_to_no_other_widget(monkeypatch: pytest.MonkeyPatch) -> None:

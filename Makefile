@@ -139,7 +139,7 @@ bench-publish: $(BENCH)
 	@$(HERE)/python -m bench.publish
 
 pictures: $(TOOLS)
-	@$(HERE)/python docs/make_pictures.py
+	@$(HERE)/python -m tools.make_pictures
 
 WRITE_SCHEMA = import json, msgspec; from raftcore.vocabulary.scenario import ScenarioFile; \
     print(json.dumps(msgspec.json.schema(ScenarioFile), indent=2))
@@ -164,4 +164,4 @@ build/pins/bin/python:
 
 clean:
 	rm -rf .venv node_modules build .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis ./*.egg-info
-	find raftcore widgets tests bench input_fuzz mutation labs -name __pycache__ -type d -prune -exec rm -rf {} +
+	find raftcore widgets tests tools labs -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -6,7 +6,6 @@ from functools import partial
 import numpy as np
 import pytest
 
-from input_fuzz.junk import Unprintable
 from raftcore import Cluster, Rules, diff
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending
 from raftcore.checks.linearizability.history_files import read_edn, read_jepsen, read_kv
@@ -19,6 +18,7 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
+from tools.input_fuzz.junk import Unprintable
 from widgets import ModelExplorer, Replay, figures, to_html
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command

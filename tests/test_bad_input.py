@@ -10,7 +10,6 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from input_fuzz.junk import Unprintable
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.checks.linearizability import KEY_VALUE, check
 from raftcore.course.recipes import by_hand
@@ -28,6 +27,7 @@ from raftcore.vocabulary.errors import (
     RaftLabError,
     ServerNotFound,
 )
+from tools.input_fuzz.junk import Unprintable
 
 TEN_MB = "v" * 10_000_000
 

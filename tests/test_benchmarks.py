@@ -2,9 +2,9 @@
 
 import pytest
 
-from bench.measurement import Measurement
-from bench.publish import PAGE, README, page, with_summary
-from bench.results import BASELINE, Results, read, slower_rows, summarize
+from tools.bench.measurement import Measurement
+from tools.bench.publish import PAGE, README, page, with_summary
+from tools.bench.results import BASELINE, Results, read, slower_rows, summarize
 
 
 def results(target: str, *ratios: float) -> Results:

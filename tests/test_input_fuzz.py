@@ -4,9 +4,9 @@ from random import Random
 
 import pytest
 
-from input_fuzz import inputs
-from input_fuzz.inputs import INPUT_KINDS
 from raftcore.vocabulary.errors import FileError
+from tools.input_fuzz import inputs
+from tools.input_fuzz.inputs import INPUT_KINDS
 
 CASES = {
     "command": 2_000,

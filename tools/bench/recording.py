@@ -6,11 +6,11 @@ from tempfile import TemporaryDirectory
 
 import pandas as pd
 
-from bench.measurement import Measurement, at_most, processor_s
 from raftcore import Cluster
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.commands import Get, Set
+from tools.bench.measurement import Measurement, at_most, processor_s
 
 EVENTS = 1_000_000
 SPAN_MS = 5_000

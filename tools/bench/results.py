@@ -10,9 +10,9 @@ from pathlib import Path
 import msgspec
 from msgspec import Struct
 
-from bench.measurement import Measurement, Point
+from tools.bench.measurement import Measurement, Point
 
-LATEST = Path(__file__).parents[1] / "build" / "bench.json"
+LATEST = Path(__file__).parents[2] / "build" / "bench.json"
 BASELINE = Path(__file__).with_name("baseline.json")
 TOLERANCE = 1.3
 """A ratio may be worse than the baseline by this factor, since it differs from run to run."""

@@ -1,6 +1,6 @@
 """python -m bench [--check] [NAME …]: run benchmarks, print a table, and save it as build/bench.json.
 
-A missed target is reported, and is no failure. With --check, the program fails if a ratio is 30 % worse than in bench/baseline.json.
+A missed target is reported, and is no failure. With --check, the program fails if a ratio is 30 % worse than in tools/bench/baseline.json.
 """
 
 import sys
@@ -9,8 +9,8 @@ from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 from pathlib import Path
 
-from bench.measurement import measurements_of
-from bench.results import BASELINE, LATEST, Result, Results, Row, read, slower_rows, summarize, write
+from tools.bench.measurement import measurements_of
+from tools.bench.results import BASELINE, LATEST, Result, Results, Row, read, slower_rows, summarize, write
 
 VERDICTS = {True: "met", False: "MISSED", None: ""}
 RUNS = 3

@@ -2,11 +2,11 @@
 
 import os
 
-from bench.measurement import Measurement, best_of, processor_s, timed
 from raftcore import Cluster
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.study import LocalProcesses, campaign
 from raftcore.study.failover import crash_leader, downtime
+from tools.bench.measurement import Measurement, best_of, processor_s, timed
 
 ELECTIONS, ON_ALL_CORES = 1_000, 2_000
 ROUNDS = 2

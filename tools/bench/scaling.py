@@ -6,11 +6,11 @@ from itertools import count
 from immutables import Map
 from msgspec.structs import replace
 
-from bench.growth import cost_us, with_entries
-from bench.measurement import Measurement
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.messages import Entry
+from tools.bench.growth import cost_us, with_entries
+from tools.bench.measurement import Measurement
 from widgets.play.frame import Frame
 from widgets.views.stores.kv_table import KvTable
 

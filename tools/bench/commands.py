@@ -5,12 +5,12 @@ import time
 
 from pysyncobj import SyncObj, SyncObjConf, replicated
 
-from bench.measurement import Measurement, best_of, rate
 from raftcore import Cluster, Config, Scenario
 from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Message
+from tools.bench.measurement import Measurement, best_of, rate
 
 IN_FLIGHT = 100
 COMMANDS = 10_000

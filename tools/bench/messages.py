@@ -2,9 +2,9 @@
 
 import simpy
 
-from bench.measurement import Measurement, best_of, rate
 from raftcore import Cluster
 from raftcore.vocabulary.events import MessageDelivered
+from tools.bench.measurement import Measurement, best_of, rate
 
 ROUNDS = 20
 SPAN_MS = 20_000

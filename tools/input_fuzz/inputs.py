@@ -13,10 +13,6 @@ import msgspec
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from input_fuzz.api_calls import CALLS, valid_cluster
-from input_fuzz.junk import FOLDER, broken_bytes, broken_json
-from input_fuzz.study_calls import studies
-from input_fuzz.widget_calls import SCREENS_AND_FIGURES
 from raftcore import Cluster, Config, Scenario
 from raftcore.checks.linearizability import KEY_VALUE, check
 from raftcore.checks.linearizability.history_files import read_edn, read_jepsen, read_kv
@@ -29,6 +25,10 @@ from raftcore.recording.table_schemas import TABLES
 from raftcore.recording.validation import check_columns
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.vocabulary.errors import CommandError, FileError, RaftLabError
+from tools.input_fuzz.api_calls import CALLS, valid_cluster
+from tools.input_fuzz.junk import FOLDER, broken_bytes, broken_json
+from tools.input_fuzz.study_calls import studies
+from tools.input_fuzz.widget_calls import SCREENS_AND_FIGURES
 from widgets import to_html
 
 SCRIPT = "</script><script>alert(1)</script>"

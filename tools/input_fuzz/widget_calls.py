@@ -8,12 +8,12 @@ from random import Random
 from tempfile import TemporaryDirectory
 from typing import Any, get_args
 
-from input_fuzz.api_calls import is_accepted, valid_cluster
-from input_fuzz.junk import FOLDER, junk, plain_json
 from raftcore import Cluster, diff
 from raftcore.checks.linearizability import KEY_VALUE
 from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.recording import Recording
+from tools.input_fuzz.api_calls import is_accepted, valid_cluster
+from tools.input_fuzz.junk import FOLDER, junk, plain_json
 from widgets import CommandBar, EventFeed, KvTable, Lab, LivePlot, LogGrid, ModelExplorer, Replay, Ring, StatusLine, Timeline, TransportBar
 from widgets import figures as fig
 from widgets.play.commands import ClusterCommand, PlayerCommand

@@ -4,10 +4,10 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from bench.results import BASELINE, LATEST, Result, Results, Row, read, write
+from tools.bench.results import BASELINE, LATEST, Result, Results, Row, read, write
 
-PAGE = Path(__file__).parents[1] / "docs" / "benchmarks.md"
-README = Path(__file__).parents[1] / "README.md"
+PAGE = Path(__file__).parents[2] / "docs" / "benchmarks.md"
+README = Path(__file__).parents[2] / "README.md"
 IN_README = (
     "messages/s, trace on", "commands/s, 100 in flight", "live commands/s, many in flight", "failover in ticks, median",
     "1,000 elections on one core", "1,000,000 events to tables", "5,000,000 events, loaded as a trace",

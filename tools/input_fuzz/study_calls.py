@@ -9,8 +9,6 @@ from typing import Any
 
 import pandas as pd
 
-from input_fuzz.api_calls import is_accepted
-from input_fuzz.junk import junk
 from raftcore import Cluster
 from raftcore.study import campaign, draws, grid
 from raftcore.study.failover import crash_leader, downtime
@@ -24,6 +22,8 @@ from raftcore.study.published import FIGURE_16, compare
 from raftcore.study.queries import group_failures, precedence, situation_order
 from raftcore.study.refloated import elect_leader
 from raftcore.study.workload import under_load
+from tools.input_fuzz.api_calls import is_accepted
+from tools.input_fuzz.junk import junk
 from widgets.figures import distributions, sweep
 
 TABLE = pd.DataFrame({"size": [3, 5, 3], "waited_ms": [1.5, None, 2.0], "won": [True, False, True], "name": ["a", "b", None]})

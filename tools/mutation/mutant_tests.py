@@ -21,7 +21,7 @@ from mutmut.configuration import config
 from mutmut.utils.file_utils import change_cwd
 from mutmut.utils.format_utils import mangled_name_from_mutant_name
 
-from mutation import mutant_activation
+from tools.mutation import mutant_activation
 
 SURVIVED, KILLED, NO_TESTS, TIMED_OUT = 0, 1, 33, 36  # mutmut's exit codes
 LEAST_CPU_LIMIT_S = 1.5  # a mutant may loop for ever

@@ -40,7 +40,7 @@ def timed(name: str, seconds: float, limit_s: float) -> Measurement:
 
 def measurements_of(name: str) -> list[Measurement]:
     """The rows of one benchmark."""
-    figures: list[Measurement] = importlib.import_module(f"bench.{name}").measurements()
+    figures: list[Measurement] = importlib.import_module(f"tools.bench.{name}").measurements()
     return figures
 
 

@@ -1,8 +1,8 @@
 """The cost of checking the invariants at every event: the same run with and without checks."""
 
-from bench.measurement import Measurement, best_of, rate
 from raftcore import Cluster, Config
 from raftcore.vocabulary.commands import Get, ReadMode, Set
+from tools.bench.measurement import Measurement, best_of, rate
 
 ROUNDS = 15
 IDLE_MS, BUSY_MS = 20_000, 2_000

@@ -1,7 +1,7 @@
 """States per second of the model checker on one core, for three servers, two terms and a crash."""
 
-from bench.measurement import Measurement, best_of, rate
 from raftcore.modelcheck import Bounds, explore
+from tools.bench.measurement import Measurement, best_of, rate
 
 ROUNDS = 3
 MODELS = {

@@ -10,10 +10,10 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from bench.measurement import Measurement, at_most
 from raftcore.checks.linearizability import KEY_VALUE, REGISTER, check, read_jepsen, read_kv
+from tools.bench.measurement import Measurement, at_most
 
-FOLDER = Path(os.environ.get("RAFT_LAB_DATA", Path(__file__).parents[1] / "../shared/data")) / "porcupine"
+FOLDER = Path(os.environ.get("RAFT_LAB_DATA", Path(__file__).parents[2] / "../shared/data")) / "porcupine"
 ROUNDS = 3
 SLOWEST = 3
 TOTAL_S, MEMORY_MB, TIMES_GO = 5.0, 1_000, 4.0

@@ -5,8 +5,8 @@ from collections.abc import Callable
 from random import Random
 from statistics import quantiles
 
-from bench.measurement import Measurement
 from raftcore import Cluster
+from tools.bench.measurement import Measurement
 from widgets.play.branch import Branch
 from widgets.play.frame import LabState
 from widgets.play.pane import Pane

@@ -6,7 +6,6 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from input_fuzz.junk import junk
 from raftcore import Cluster, Config, Rules, Scenario, diff
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.checks.linearizability import KEY_VALUE, check, history
@@ -21,6 +20,7 @@ from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.validation import ACTION_TYPES as ACTIONS
 from raftcore.vocabulary.validation import check_seeds
+from tools.input_fuzz.junk import junk
 from widgets import to_html
 
 VALID_ACTIONS: tuple[act.Action, ...] = (

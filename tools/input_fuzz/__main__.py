@@ -9,8 +9,8 @@ from contextlib import suppress
 from math import ceil
 from random import Random
 
-from input_fuzz.inputs import INPUT_KINDS
-from input_fuzz.widget_calls import COMMANDS_PER_CALL
+from tools.input_fuzz.inputs import INPUT_KINDS
+from tools.input_fuzz.widget_calls import COMMANDS_PER_CALL
 
 MOST_MEMORY_BYTES = 6 << 30
 CASES_PER_CALL = {"ui_commands": COMMANDS_PER_CALL}

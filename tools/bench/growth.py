@@ -5,7 +5,6 @@ from functools import partial
 from operator import call
 from random import Random
 
-from bench.measurement import Measurement, Point, processor_s
 from raftcore import Cluster, Config, Rules
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.network import SimNetwork
@@ -15,6 +14,7 @@ from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.membership import Configuration
+from tools.bench.measurement import Measurement, Point, processor_s
 
 EVENTS = (10_000, 30_000, 100_000, 300_000, 1_000_000)
 ENTRIES = (1_000, 3_000, 10_000, 30_000, 100_000)

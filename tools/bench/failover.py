@@ -8,10 +8,10 @@ from collections.abc import Callable
 from math import floor
 from random import Random
 
-from bench.measurement import Measurement
 from raftcore import Config, Scenario
 from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.basic_types import LEADER, ServerId
+from tools.bench.measurement import Measurement
 
 TRIALS = 2_000
 TICK_MS = 10.0

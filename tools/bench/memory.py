@@ -11,12 +11,12 @@ from multiprocessing import get_context
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from bench.measurement import Measurement, at_most
 from raftcore import Config, Scenario
 from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Message
+from tools.bench.measurement import Measurement, at_most
 
 ENTRIES = 1_000_000
 AT_ONCE = 5_000
@@ -50,7 +50,7 @@ def commit(entries: int, size: int = 9, snapshot_every: int = Config().snapshot_
 
 
 def save(path: Path) -> None:
-    from bench.recording import idle_and_busy  # noqa: PLC0415  # imports pandas, whose memory does not belong to the other figures
+    from tools.bench.recording import idle_and_busy  # noqa: PLC0415  # imports pandas, whose memory does not belong to the other figures
 
     idle_and_busy(EVENTS).recording.save(path)
 
@@ -91,7 +91,7 @@ def bytes_each(make: Callable[[int], object], count: int) -> float:
 
 
 def measurements() -> list[Measurement]:
-    from bench.growth import idle_servers, with_events  # noqa: PLC0415  # imports the checks, which `commit` does not use
+    from tools.bench.growth import idle_servers, with_events  # noqa: PLC0415  # imports the checks, which `commit` does not use
 
     with TemporaryDirectory() as folder:
         saved, loaded, with_trace = (peak_mb(partial(work, Path(folder, "run.parquet"))) for work in (save, load, load_trace))

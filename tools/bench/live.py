@@ -19,9 +19,6 @@ from statistics import median
 
 from msgspec.structs import replace
 
-from bench.commands import LIMIT_S, Store, free_ports
-from bench.commands import THEIR_IN_FLIGHT as IN_FLIGHT
-from bench.measurement import Measurement, at_most, best_of
 from raftcore.live import Client, LiveCluster
 from raftcore.live.benchmark import syncs
 from raftcore.live.cluster_file import DEFAULTS, open_cluster
@@ -30,6 +27,9 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
+from tools.bench.commands import LIMIT_S, Store, free_ports
+from tools.bench.commands import THEIR_IN_FLIGHT as IN_FLIGHT
+from tools.bench.measurement import Measurement, at_most, best_of
 
 COMMANDS = 20_000
 SINGLE_COMMANDS = 500

@@ -19,9 +19,9 @@ from mutmut.mutation.diff_apply import get_diff_for_mutant
 from mutmut.stats import status_by_exit_code
 from mutmut.utils.file_utils import copy_also_copy_files, copy_src_dir, setup_source_paths, walk_mutatable_files
 
-from mutation import mutant_activation, mutant_generation, mutant_tests, type_check
+from tools.mutation import mutant_activation, mutant_generation, mutant_tests, type_check
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 WORK = ROOT / "build" / "mutation"  # mutmut writes next to its sources
 PACKAGES = (
     "raftcore/consensus",

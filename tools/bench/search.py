@@ -3,12 +3,12 @@
 import sys
 from pathlib import Path
 
-from bench.measurement import Measurement, processor_s, timed
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS
 from raftcore.course.grading import grade
+from tools.bench.measurement import Measurement, processor_s, timed
 
-sys.path.append(str(Path(__file__).parents[1] / "tests"))
+sys.path.append(str(Path(__file__).parents[2] / "tests"))
 
 from helpers.figure_2_rules import FIGURE_2
 

@@ -124,19 +124,19 @@ course-check: $(TOOLS) build/course/.ready
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -m raftcore swarm --seeds $(RUNS)
-	@$(HERE)/python -m input_fuzz --cases $(CASES)
+	@$(HERE)/python -m tools.input_fuzz --cases $(CASES)
 
 mutants: $(MUTMUT)
-	@$(HERE)/python -m mutation --sample $(SAMPLE) $(if $(AGAIN),--again) $(PACKAGE)
+	@$(HERE)/python -m tools.mutation --sample $(SAMPLE) $(if $(AGAIN),--again) $(PACKAGE)
 
 bench: $(BENCH)
-	@$(HERE)/python -m bench
+	@$(HERE)/python -m tools.bench
 
 bench-check: $(BENCH)
-	@$(HERE)/python -m bench --check
+	@$(HERE)/python -m tools.bench --check
 
 bench-publish: $(BENCH)
-	@$(HERE)/python -m bench.publish
+	@$(HERE)/python -m tools.bench.publish
 
 pictures: $(TOOLS)
 	@$(HERE)/python -m tools.make_pictures

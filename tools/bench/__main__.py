@@ -1,4 +1,4 @@
-"""python -m bench [--check] [NAME …]: run benchmarks, print a table, and save it as build/bench.json.
+"""python -m tools.bench [--check] [NAME …]: run benchmarks, print a table, and save it as build/bench.json.
 
 A missed target is reported, and is no failure. With --check, the program fails if a ratio is 30 % worse than in tools/bench/baseline.json.
 """

@@ -4,7 +4,7 @@ Two labs are measured in the browser of the tests: five servers with 5 commands 
 130 messages in flight. The first is also measured beside a LivePlot. The frame rate is compared with that of the notebook without a lab,
 and the growth of the browser's heap with that of a cell that shows one slider.
 
-python -m bench.live_lab MINUTES: play for so long, and print how much memory the browser and the kernel use.
+python -m tools.bench.live_lab MINUTES: play for so long, and print how much memory the browser and the kernel use.
 """
 
 import sys

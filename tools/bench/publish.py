@@ -1,4 +1,4 @@
-"""python -m bench.publish: make the latest results the baseline, and write docs/benchmarks.md and the table in README.md."""
+"""python -m tools.bench.publish: make the latest results the baseline, and write docs/benchmarks.md and the table in README.md."""
 
 import re
 from collections.abc import Iterable

@@ -1,4 +1,4 @@
-"""python -m input_fuzz [--cases 100000] [--seconds 0] [--from 0] [kind …]: run cases of each kind, and print the failures."""
+"""python -m tools.input_fuzz [--cases 100000] [--seconds 0] [--from 0] [kind …]: run cases of each kind, and print the failures."""
 
 import argparse
 import sys
@@ -19,7 +19,7 @@ CASES_PER_CALL = {"ui_commands": COMMANDS_PER_CALL}
 
 def main() -> int:
     """Returns 1 if a case failed, otherwise 0."""
-    parser = argparse.ArgumentParser(prog="python -m input_fuzz")
+    parser = argparse.ArgumentParser(prog="python -m tools.input_fuzz")
     parser.add_argument("kinds", nargs="*", metavar="kind", help=f"one of {', '.join(INPUT_KINDS)}")
     parser.add_argument("--cases", type=int, default=100_000)
     parser.add_argument("--seconds", type=float, default=0.0, help="time limit for each kind (0: none)")

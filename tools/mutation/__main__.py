@@ -1,4 +1,4 @@
-"""python -m mutation [--sample 200] [--again] [package …]: change the code in small ways, and report the changes that no test notices.
+"""python -m tools.mutation [--sample 200] [--again] [package …]: change the code in small ways, and report the changes that no test notices.
 
 mutmut generates the mutants; pyproject.toml selects the tests. This module chooses the mutants, counts them by package and prints the
 survivors. docs/mutation_testing.md explains the figures and lists equivalent mutants.
@@ -40,7 +40,7 @@ MOST_CPU_S, MOST_CPU_AGAIN_S = 3.0, 15.0
 
 def main() -> int:
     """Test the chosen mutants. Returns 0, whatever the result."""
-    parser = argparse.ArgumentParser(prog="python -m mutation")
+    parser = argparse.ArgumentParser(prog="python -m tools.mutation")
     parser.add_argument("packages", nargs="*", metavar="package", default=PACKAGES, help=f"or file, of {', '.join(PACKAGES)}")
     parser.add_argument("--sample", type=int, default=0, help="number of viable mutants per package (0: all)")
     parser.add_argument("--again", action="store_true", help="test only the survivors of earlier runs, with more tests")

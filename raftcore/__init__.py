@@ -5,27 +5,141 @@ from raftcore import Cluster
 cluster = Cluster(size=5, seed=7)
 cluster.run_for(2_000)
 cluster.crash(cluster.leader)
+
+This module also has the messages, the commands of clients, and the actions of a scenario.
 """
 
 from typing import TYPE_CHECKING
 
 from raftcore._support.lazy_names import lazy_names
+from raftcore.vocabulary.actions import (
+    ChangeMembership,
+    Crash,
+    CreateServer,
+    DelayMessage,
+    DropMessage,
+    DuplicateMessage,
+    FlipBit,
+    Heal,
+    HoldMessage,
+    Isolate,
+    Partition,
+    Pause,
+    ReleaseMessage,
+    Reseed,
+    Restart,
+    Resume,
+    SetClockRate,
+    SetConfig,
+    SetDisk,
+    SetLink,
+    SetTimers,
+    Submit,
+    SwapRules,
+    TakeSnapshot,
+    TimeOut,
+    TransferLeadership,
+)
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.commands import Append, Cas, Delete, Get, OpenSession, ReadMode, Result, Set
 from raftcore.vocabulary.config import BASIC, FIGURE_2, Config
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    Entry,
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    RequestVote,
+    RequestVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.scenario import Scenario
 
 if TYPE_CHECKING:
     from raftcore.cluster.cluster import Cluster
     from raftcore.consensus.rule_table import Rules
+    from raftcore.custom_rules.rulebook import Rulebook
+    from raftcore.recording import Recording
+    from raftcore.server import Server
     from raftcore.trace.diff import diff
-else:  # live servers and their clients are processes that need no simulated cluster
+else:  # a live server needs no simulated cluster, and a cluster no pandas
     __getattr__ = lazy_names(
-        __name__, {"Cluster": "raftcore.cluster.cluster", "Rules": "raftcore.consensus.rule_table", "diff": "raftcore.trace.diff"}
+        __name__,
+        {
+            "Cluster": "raftcore.cluster.cluster",
+            "Rules": "raftcore.consensus.rule_table",
+            "Rulebook": "raftcore.custom_rules.rulebook",
+            "Recording": "raftcore.recording",
+            "Server": "raftcore.server",
+            "diff": "raftcore.trace.diff",
+        },
     )
 
-__all__ = ["BASIC", "FIGURE_2", "Cluster", "Config", "ReadMode", "Reason", "Role", "Rules", "Scenario", "diff"]
+__all__ = [
+    "BASIC",
+    "FIGURE_2",
+    "Append",
+    "AppendEntries",
+    "AppendEntriesReply",
+    "Cas",
+    "ChangeMembership",
+    "ClientReply",
+    "ClientRequest",
+    "Cluster",
+    "Config",
+    "Crash",
+    "CreateServer",
+    "DelayMessage",
+    "Delete",
+    "DropMessage",
+    "DuplicateMessage",
+    "Entry",
+    "FlipBit",
+    "Get",
+    "Heal",
+    "HoldMessage",
+    "InstallSnapshot",
+    "InstallSnapshotReply",
+    "Isolate",
+    "OpenSession",
+    "Partition",
+    "Pause",
+    "PreVote",
+    "PreVoteReply",
+    "ReadMode",
+    "Reason",
+    "Recording",
+    "ReleaseMessage",
+    "RequestVote",
+    "RequestVoteReply",
+    "Reseed",
+    "Restart",
+    "Result",
+    "Resume",
+    "Role",
+    "Rulebook",
+    "Rules",
+    "Scenario",
+    "Server",
+    "Set",
+    "SetClockRate",
+    "SetConfig",
+    "SetDisk",
+    "SetLink",
+    "SetTimers",
+    "Submit",
+    "SwapRules",
+    "TakeSnapshot",
+    "TimeOut",
+    "TimeoutNow",
+    "TransferLeadership",
+    "diff",
+]
 
 
 def __dir__() -> set[str]:

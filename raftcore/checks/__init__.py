@@ -7,3 +7,40 @@
 - Test quality: `coverage`, the situations that a run has reached, and `vacuity`, the properties that it has exercised.
 - `explain` answers why an entry is not committed, why there is no leader, and similar questions.
 """
+
+from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.checks.linearizability import (
+    KEY_VALUE,
+    REGISTER,
+    Model,
+    Operation,
+    Result,
+    Verdict,
+    check,
+    history,
+    read_edn,
+    read_jepsen,
+    read_kv,
+)
+from raftcore.checks.monitor import check_trace
+from raftcore.checks.violation import Violation
+
+__all__ = [
+    "KEY_VALUE",
+    "REGISTER",
+    "Model",
+    "Operation",
+    "Result",
+    "Verdict",
+    "Violation",
+    "check",
+    "check_trace",
+    "history",
+    "read_edn",
+    "read_jepsen",
+    "read_kv",
+    "why_no_leader",
+    "why_not_committed",
+    "why_pending",
+    "why_refused",
+]

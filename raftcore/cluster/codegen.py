@@ -64,12 +64,11 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     swaps = [action for action in scenario.actions if isinstance(action, act.SwapRules)]
     custom = [*scenario.rules, *(rule for action in swaps for rule in action.rules), *(rule_names.reference or ())]
     has_tables = bool(swaps) or rule_names.reference is not None or any(rule.rule != SERVER_CLASS for rule in scenario.rules)
-    used = {"Config": bool(changed), "ReadMode": "reads" in changed, "Rules": has_tables}
+    has_rulebook = rules_code(scenario.rules, rule_names).startswith("Rulebook(")
+    used = {"Config": bool(changed), "ReadMode": "reads" in changed, "Rulebook": has_rulebook, "Rules": has_tables}
     wanted = sorted([*names, *(name for name in used if used[name])])
     if wanted:
         yield f"from raftcore import {', '.join(wanted)}"
-    if rules_code(scenario.rules, rule_names).startswith("Rulebook("):
-        yield "from raftcore.custom_rules.rulebook import Rulebook"
     yield from dict.fromkeys(map(rule_names.definition, custom))
 
 

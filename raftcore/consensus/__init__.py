@@ -1,1 +1,40 @@
-"""The Raft algorithm, without clock, network, disk or threads: `node.RaftNode.step` takes one stimulus and returns what to do."""
+"""The Raft algorithm, without clock, network, disk or threads.
+
+`election` and `replication` have the rules of Figure 2, and the other modules one extension each.
+Your own rules may call them. docs/reading_the_code.md is a guide.
+"""
+
+from raftcore.consensus import election, replication
+from raftcore.consensus.extensions import membership, pre_vote, reads, snapshots, stickiness, transfer
+from raftcore.consensus.extensions.reads import await_round
+from raftcore.consensus.extensions.snapshots import install_snapshot
+from raftcore.consensus.node import RaftNode
+from raftcore.consensus.node_io import Ready
+from raftcore.consensus.state import NodeState, SnapshotTransfer
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
+from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.quorum import has_majority, is_quorum, quorum_index
+
+__all__ = [
+    "CANDIDATE",
+    "FOLLOWER",
+    "LEADER",
+    "NodeState",
+    "RaftNode",
+    "Ready",
+    "Snapshot",
+    "SnapshotTransfer",
+    "await_round",
+    "election",
+    "has_majority",
+    "install_snapshot",
+    "is_quorum",
+    "membership",
+    "pre_vote",
+    "quorum_index",
+    "reads",
+    "replication",
+    "snapshots",
+    "stickiness",
+    "transfer",
+]

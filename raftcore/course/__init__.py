@@ -1,1 +1,42 @@
-"""The course: recipes, challenges, predictions, and exercises with their points."""
+"""The course: recipes, challenges, predictions, and exercises with their points.
+
+RECIPES, CHALLENGES, QUESTIONS and EXERCISES list what there is. `grade` gives points for a rule,
+`verify` for a challenge, and `score` for predictions. The other names serve to write new ones.
+"""
+
+from raftcore.course.challenges import CHALLENGES, Challenge, cluster_with_leader, verify, with_logs
+from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report, grade, student_seed
+from raftcore.course.grading.assignment_notebooks import check_criterion
+from raftcore.course.grading.exercise import PLAIN
+from raftcore.course.predictions import QUESTIONS, Prediction, score
+from raftcore.course.predictions.answers import Answer, Number
+from raftcore.course.predictions.question import question
+from raftcore.course.predictions.situations import crash_some, leader_of, led_cluster
+from raftcore.course.recipes import RECIPES, by_hand
+
+__all__ = [
+    "CHALLENGES",
+    "EXERCISES",
+    "PLAIN",
+    "QUESTIONS",
+    "RECIPES",
+    "Answer",
+    "Challenge",
+    "Criterion",
+    "Exercise",
+    "Number",
+    "Prediction",
+    "Report",
+    "by_hand",
+    "check_criterion",
+    "cluster_with_leader",
+    "crash_some",
+    "grade",
+    "leader_of",
+    "led_cluster",
+    "question",
+    "score",
+    "student_seed",
+    "verify",
+    "with_logs",
+]

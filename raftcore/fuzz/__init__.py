@@ -7,7 +7,8 @@ its seed.
 
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.hunt import Counterexample, hunt
+from raftcore.fuzz.liveness_after_heal import why_not_live, why_not_live_after_heal
 from raftcore.fuzz.progress_line import silent
 from raftcore.fuzz.swarm import SwarmResult, swarm
 
-__all__ = ["Counterexample", "FaultMix", "SwarmResult", "hunt", "silent", "swarm"]
+__all__ = ["Counterexample", "FaultMix", "SwarmResult", "hunt", "silent", "swarm", "why_not_live", "why_not_live_after_heal"]

@@ -82,12 +82,12 @@ class Counterexample(Struct, frozen=True):
 
 _ASSERTIONS = {
     CONVERGENCE: (
-        "from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal\n",
+        "from raftcore.fuzz import why_not_live_after_heal\n",
         "assert why_not_live_after_heal(cluster) is None",
     ),
-    ANSWERED: ("from raftcore.fuzz.liveness_after_heal import why_not_live\n", "assert why_not_live(cluster) is None"),
+    ANSWERED: ("from raftcore.fuzz import why_not_live\n", "assert why_not_live(cluster) is None"),
     LINEARIZABILITY: (
-        "from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history\n",
+        "from raftcore.checks import KEY_VALUE, Verdict, check, history\n",
         "assert check(history(cluster), KEY_VALUE).verdict is not Verdict.NOT_LINEARIZABLE",
     ),
 }

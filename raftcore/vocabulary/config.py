@@ -30,7 +30,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     heartbeat_ms: interval between a leader's heartbeats.
     delay_ms: shortest and longest transmission time of a message on a healthy link.
     delay_quantiles: how the delays of every link are distributed between its shortest (0) and its longest (1), as quantiles at equal
-        distances; () is uniform. raftcore.study.networks computes them: Config(**normal(5, 3)).
+        distances; () is uniform. raftcore.study computes them: Config(**normal(5, 3)).
     reply_delays_ms: the transmission time of a reply on a link that has `delay_ms`, as quantiles at equal distances; (1, 3) is uniform
         from 1 to 3 ms, and () as for a request.
     late_replies_ms: how much longer a reply takes than a request, as quantiles at equal distances; (0, 50) is uniform up to 50 ms, and ()

@@ -106,7 +106,7 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
         command = check_command(action.command)
         return act.Submit(check_time("act at", action.at_ms) if at_ms is None else at_ms, action.client, command)
     if type(action) not in ACTION_TYPES:
-        raise ConfigError(f"{short_repr(action)} is not an action; give one of raftcore.vocabulary.actions, for example Crash(at_ms, 'S1')")
+        raise ConfigError(f"{short_repr(action)} is not an action; give one such as raftcore.Crash(at_ms, 'S1')")
     changes = _CHECKS.get(type(action), _nothing)(action)
     for field in _NAME_FIELDS[type(action)]:
         value = getattr(action, field)

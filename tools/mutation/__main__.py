@@ -1,4 +1,4 @@
-"""python -m tools.mutation [--sample 200] [--again] [package …]: change the code in small ways, and report the changes that no test notices.
+"""python -m tools.mutation [--sample 200] [--again] [package …]: change the code in small ways, and report those that no test notices.
 
 mutmut generates the mutants; pyproject.toml selects the tests. This module chooses the mutants, counts them by package and prints the
 survivors. docs/mutation_testing.md explains the figures and lists equivalent mutants.

@@ -24,7 +24,7 @@ def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     answer["source"] = _with_solution_region("".join(answer["source"]), exercise.rule)
     answer["metadata"]["nbgrader"] = _nbgrader_cell("answer", solution=True)
     grading = f"report = grade({exercise.rule}={exercise.rule})\n"
-    points = _cell("code", f"from raftcore.course.grading import grade\n\n{grading}print(report)\nreport.points")
+    points = _cell("code", f"from raftcore.course import grade\n\n{grading}print(report)\nreport.points")
     points["metadata"]["nbgrader"] = _nbgrader_cell("points", solution=False) | {"points": no_points(exercise, "").max_points}
     own = next((number for number, cell in enumerate(made["cells"]) if grading in "".join(cell["source"])), len(made["cells"]))
     made["cells"][own : own + 1] = [points]  # in place of the exercise's own, so that each submission is graded once
@@ -71,7 +71,7 @@ def _otter_test(exercise: Exercise, number: int, points: int) -> str:
     return (
         f'""" # BEGIN TEST CONFIG\npoints: {points}\n""" # END TEST CONFIG\n'
         f"def test_criterion_{number}({exercise.rule}):\n"
-        f"    from raftcore.course.grading.assignment_notebooks import check_criterion\n"
+        f"    from raftcore.course import check_criterion\n"
         f"    check_criterion({number}, {exercise.rule}={exercise.rule})"
     )
 

@@ -57,6 +57,6 @@ def find_question(text: object) -> Question:
     found = QUESTIONS.get(text) if isinstance(text, str) else None
     if found is None:
         similar = get_close_matches(text, QUESTIONS, n=1, cutoff=0.3) if isinstance(text, str) else []
-        advice = f"did you mean {similar[0]!r}?" if similar else "raftcore.course.predictions.QUESTIONS has all of them"
+        advice = f"did you mean {similar[0]!r}?" if similar else "raftcore.course.QUESTIONS has all of them"
         raise ConfigError(f"there is no question {short_repr(text)}; {advice}")
     return found

@@ -63,7 +63,7 @@ VOTERS = "an entry must be stored by a majority of {me.configuration.voter_group
 OWN_DISK = "the leader counts itself only for entries on its disk, which has them up to index {me.synced_index}"
 
 GIVEN = """
-from raftcore.vocabulary.quorum import is_quorum
+from raftcore.consensus import is_quorum
 
 
 def advance_commit_index(me):

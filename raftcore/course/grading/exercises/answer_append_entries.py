@@ -49,7 +49,7 @@ COMMITS = (DECREASED, "left me.commit_index =")
 FOLLOWS = ("left me.role =", "left me.leader_id =", TIMER)
 
 GIVEN = """
-from raftcore.vocabulary.messages import AppendEntriesReply
+from raftcore import AppendEntriesReply
 
 
 def answer_append_entries(me, request):

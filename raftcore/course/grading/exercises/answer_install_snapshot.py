@@ -49,10 +49,12 @@ UNFINISHED = "the snapshot is not complete yet"
 FINISHED = "this is the last chunk"
 
 GIVEN = """
-from raftcore.consensus.extensions.snapshots import install_snapshot
-from raftcore.consensus.state import SnapshotTransfer
-from raftcore.vocabulary.messages import InstallSnapshotReply
-from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore import InstallSnapshotReply
+from raftcore.consensus import (
+    Snapshot,
+    SnapshotTransfer,
+    install_snapshot,
+)
 
 
 def answer_install_snapshot(me, request):

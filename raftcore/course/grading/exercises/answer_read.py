@@ -26,8 +26,8 @@ ROUND = "another leader may have been elected, unless a majority answers a heart
 
 GIVEN = """
 from raftcore import Reason
-from raftcore.consensus.extensions.reads import await_round
-from raftcore.vocabulary.messages import ClientReply
+from raftcore.consensus import await_round
+from raftcore import ClientReply
 
 
 def answer_read(me, request):

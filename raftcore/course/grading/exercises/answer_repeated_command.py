@@ -29,7 +29,7 @@ NEW = "the latest command of {me.client_id} had the number {me.sequence_num}, so
 
 GIVEN = """
 from raftcore import Reason
-from raftcore.vocabulary.commands import Result
+from raftcore import Result
 
 
 def answer_repeated_command(session, entry):

@@ -46,7 +46,7 @@ ONE_VOTE = "a server votes for one candidate in a term, and must remember which 
 TIMER_RULE = "a server restarts its timer when it grants a vote, and not when it refuses one"
 
 GIVEN = """
-from raftcore.vocabulary.messages import RequestVoteReply
+from raftcore import RequestVoteReply
 
 
 def answer_request_vote(me, request):

@@ -24,7 +24,7 @@ def is_new_vote(call: RecordedCall) -> bool:
 EARLIER = "{it.voter_id} voted in term {it.term}, and {me.id} is in term {me.current_term}"
 
 GIVEN = """
-from raftcore.vocabulary.basic_types import CANDIDATE
+from raftcore.consensus import CANDIDATE
 
 
 def handle_request_vote_reply(me, reply):

@@ -1,0 +1,48 @@
+"""Notebooks, documents and the starters of exercises import only the public interface."""
+
+import json
+import re
+from importlib import import_module
+from pathlib import Path
+
+import pytest
+from helpers.paths import ROOT
+
+PACKAGES = ("consensus", "checks", "fuzz", "modelcheck", "bugs", "study", "live", "course")
+PUBLIC = ("raftcore", *(f"raftcore.{name}" for name in PACKAGES), "widgets", "widgets.figures")
+IMPORT = re.compile(r"\bfrom ((?:raftcore|widgets)[\w.]*) import (?:\(([^)]*)\)|([\w, ]+))")
+PLAIN_IMPORT = re.compile(r"^\s*import ((?:raftcore|widgets)[\w.]*)", re.MULTILINE)
+FILES = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("labs/**/*.ipynb")]
+
+
+def text_of(path: Path) -> str:
+    text = path.read_text(encoding="utf-8")
+    if path.suffix == ".md":
+        return text
+    return "\n".join("".join(cell["source"]) for cell in json.loads(text)["cells"])
+
+
+def private_imports(text: str) -> list[str]:
+    found = [module for module in PLAIN_IMPORT.findall(text) if module not in PUBLIC]
+    for module, several_lines, one_line in IMPORT.findall(text):
+        for name in re.findall(r"(?:^|,)\s*(\w+)", several_lines or one_line):
+            is_public = module in PUBLIC and name in import_module(module).__all__
+            if not is_public and f"{module}.{name}" not in PUBLIC:
+                found.append(f"{module}.{name}")
+    return found
+
+
+def test_notebooks_and_documents_import_nothing_deeper():
+    found = {path.name: private_imports(text_of(path)) for path in FILES}
+    assert {name: imports for name, imports in found.items() if imports} == {}
+
+
+def test_a_deeper_import_would_be_noticed():
+    text = "from raftcore.consensus.log import Log\nfrom raftcore import (\n    Cluster,\n    trace)"
+    assert private_imports(text) == ["raftcore.consensus.log.Log", "raftcore.trace"]
+
+
+@pytest.mark.parametrize("package", PUBLIC)
+def test_each_public_name_exists(package: str):
+    module = import_module(package)
+    assert [name for name in module.__all__ if not hasattr(module, name)] == []

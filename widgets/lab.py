@@ -147,7 +147,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         self._player.compare(run)
 
     def show_outcome(self, table: "pd.DataFrame") -> None:
-        """Show on the timeline how probable an outcome was along the selected run: the table that `when_inevitable` returned for it.
+        """Show in the tab Timeline how probable an outcome was along the selected run: the table that `when_inevitable` returned.
 
         Raises ConfigError for another table, and ControlError once the lab is closed.
         """

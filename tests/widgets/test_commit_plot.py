@@ -75,3 +75,15 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
     cluster = partitioned()
     texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
     assert {"Commit index", "0", "4", "0 ms", "200 ms", "S1 isolated", "S1: 3", "S2 S3 S4 S5: 4"} <= set(texts)
+
+
+@pytest.mark.parametrize("first_ms, then_ms", [(10_000, 59_500), (100_000, 71_000)])
+def test_in_a_long_run_the_lines_are_right_on_both_sides_of_the_moment(first_ms: float, then_ms: float):
+    cluster = Cluster(size=1, seed=1)
+    while cluster.now_ms < 130_000:
+        cluster.client("C1").set("x", "1")
+        cluster.run_for(1_000)
+    plot = plotted(cluster, first_ms)
+    plot.show(Frame(view=cluster.trace.view_at(then_ms), trace=cluster.trace, end_ms=cluster.now_ms))
+    for at_ms in (then_ms - SPAN_MS + 1_000, then_ms + SPAN_MS):
+        assert index_at(plot.drawing["lines"][0]["commits"], at_ms) == cluster.trace.view_at(at_ms).servers["S1"].commit_index

@@ -31,6 +31,7 @@ class LiveFigure:
     """Panels below each other. what: the name of one, a function for lines, or None for logs, stores and commit indexes."""
 
     def __init__(self, what: str | Measure | None) -> None:
+        self._height: float | None = None
         self._panels: list[Panel] = [Lines(what)] if callable(what) else [part() for part in PARTS if what in (None, part.name)]
         self._view = ClusterView(at_ms=0.0, servers={})  # that of the latest update
         self._latest: dict[str, Props] = {}  # what the latest update gave the layout and each trace
@@ -81,7 +82,9 @@ class LiveFigure:
         heights = [panel.height_px(servers) for panel in self._panels]
         total = sum(heights) + (AXIS_PX + TITLE_PX) * (len(heights) - 1)
         below = AXIS_PX + LEGEND_PX * isinstance(self._panels[-1], Lines)
-        layout: Props = {"height": TITLE_PX + total + below, "margin.b": below}
+        layout: Props = {"margin.b": below}
+        if self.figure.layout.height in (None, self._height):  # else the user has chosen one
+            self._height = layout["height"] = TITLE_PX + total + below
         top = total
         for panel, height in zip(self._panels, heights, strict=True):
             layout[f"yaxis{panel.number}.domain"] = [(top - height) / total, top / total]

@@ -101,8 +101,11 @@ class LivePlot(View):
     # ---- frames
 
     def player_of(self, run: Run) -> Player:
-        """That of a lab that shows this run, also as a fork."""
-        return next(iter(players_showing([run])), None) or Player.of(run)
+        """That of a lab that shows this run, also as a fork. Without one, a recording is shown at its end."""
+        player = next(iter(players_showing([run])), None) or Player.of(run)
+        if not player.playhead.observers:
+            player.playhead.go_to_end()
+        return player
 
     def follow(self, player: Player) -> Self:
         super().follow(player)

@@ -31,7 +31,7 @@ from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport, RunChecker
 from widgets.text.format import counted
 from widgets.timeline.drawing import browser_data, draw
-from widgets.timeline.series import series_of
+from widgets.timeline.series import STEP_MS, series_of
 from widgets.timeline_view import Timeline
 from widgets.views.base import View
 from widgets.views.checks.checks_panel import overdue_state
@@ -48,6 +48,8 @@ from widgets.views.transport.transport_bar import MAX_FAULTS, TransportBar, over
 VIEWS: tuple[type[View], ...] = (Ring, CommitPlot, LogGrid, KvTable, StatusLine, NarrationLine, Timeline, EventFeed, TransportBar)
 SHOWN_BEFORE_VIOLATION_MS = 50.0
 """Simulated time: enough for a message and its answer."""
+MAX_STEPS = 60_000
+"""Of each line of the commit plot: up to ten simulated minutes it is as exact as in the lab."""
 POLICY = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'"
 
 
@@ -74,7 +76,7 @@ def page_html(run: Run) -> str:
     broken = tuple(it.violation for it in checked.first_violations)
     notable = NotableEvents(run.trace)
     notable.update(run.trace.position_at(run.now_ms), checked.first_violations)
-    series = series_of(run)
+    series = series_of(run, MAX_STEPS)
     shapes = {"timeline": browser_data(draw(series, broken), 0.0), "overview": overview_of(run, notable, checked)}
     lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
     start_ms = max(min((it.at_ms for it in broken), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0)
@@ -87,7 +89,7 @@ def page_html(run: Run) -> str:
         facts=escape(" · ".join(run_facts(run))),
         broken="".join(map(violation_html, broken)),
         invariants=escape(invariants_text(checked)),
-        left_out=escape(left_out(replay_data)),
+        left_out=escape(left_out(replay_data) + coarse_steps(run)),
         again=escape(f"cluster = Cluster.from_scenario(Scenario.load('run.json')); cluster.run_to({run.now_ms!r})"),
         repeatable="hidden" if is_live else "",
         scenario=escape(run.scenario.to_json()),
@@ -144,6 +146,12 @@ def left_out(replay_data: ReplayData) -> str:
     """A sentence on what is left out; "" if nothing is."""
     missing = [f"{count:,} {what}" for what, count in replay_data["left_out"].items() if count]
     return f"The run is long: {' and '.join(missing)} are left out, evenly over its length and heartbeats first." if missing else ""
+
+
+def coarse_steps(run: Run) -> str:
+    """A sentence on the commit plot of a very long run; "" for another one."""
+    step_ms = run.now_ms / MAX_STEPS
+    return f" The commit plot may show a step up to {step_ms:,.0f} ms late." if step_ms > STEP_MS else ""
 
 
 def pack(replay_data: ReplayData) -> str:

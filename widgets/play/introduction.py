@@ -8,7 +8,7 @@ from widgets.play.commands import SubmitText
 from widgets.play.speed import DEFAULT_SPEED
 
 ELECTION_SPEED = 1 / 90
-"""From 20 ms before the first timeout to a leader it takes about 50 ms, so four to six seconds."""
+"""From 20 ms before the first timeout to a leader it takes about 50 ms, so four to six seconds; with pre-vote nine."""
 
 WRITE_SPEED = 1 / 75
 KEY, VALUE = "x", "1"
@@ -43,4 +43,4 @@ class Introduction:
 
 def has_the_write(leader: ServerView) -> bool:
     """Whether the write is in the log. The entries before it, the no-op and a session, pass at the usual speed."""
-    return leader.log[leader.log.last_index].command == Set(KEY, VALUE)
+    return len(leader.log) > 0 and leader.log[leader.log.last_index].command == Set(KEY, VALUE)

@@ -388,10 +388,10 @@ class TimelineSeries:
         forget_before(event.at_ms - self.retention.window_ms, self.completed)
 
 
-def series_of(run: Run) -> TimelineSeries:
-    """The data of a whole run's timeline, with at most FULL_STEPS steps of each index. Raises ConfigError if the argument is no run."""
+def series_of(run: Run, most_steps: int = FULL_STEPS) -> TimelineSeries:
+    """The data of a whole run's timeline, with at most so many steps of each index. Raises ConfigError if the argument is no run."""
     require_run(run)
-    whole = Retention(inf, FULL_BANDS, max(STEP_MS, run.now_ms / FULL_STEPS))
+    whole = Retention(inf, FULL_BANDS, max(STEP_MS, run.now_ms / most_steps))
     series = TimelineSeries(run.trace.server_ids, run.scenario.config, whole)
     series.absorb(*run.trace)
     return series

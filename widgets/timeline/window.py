@@ -7,6 +7,9 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.events import ClockRateChanged, ConfigurationChanged, DiskChanged
 from widgets.timeline.series import LIVE_RETENTION, WINDOW_MS, Band, Condition, Operation, ServerSeries, TimelineSeries
 
+MARGIN_MS = 6_000.0
+"""A window reaches at least so far to both sides of its moment, unless the run ends there: the commit plot draws this much."""
+
 
 class Window:
     """The series of the part of a run around `at_ms`. A window that reaches the run's end follows it.
@@ -17,7 +20,7 @@ class Window:
     def __init__(self, trace: Trace, at_ms: float, end_ms: float) -> None:
         """end_ms: the run's end."""
         latest_ms = max(0.0, end_ms - WINDOW_MS)
-        follows = at_ms >= latest_ms
+        follows = max(0.0, at_ms - MARGIN_MS) >= latest_ms
         self.begin_ms = latest_ms if follows else max(0.0, at_ms - WINDOW_MS / 2)
         self._until_ms = inf if follows else self.begin_ms + WINDOW_MS
         self._trace = trace
@@ -25,9 +28,9 @@ class Window:
         self.series = series_from(trace, self.begin_ms, self._position)
 
     def covers(self, trace: Trace, at_ms: float, end_ms: float) -> bool:
-        """Whether it contains this moment of this run, which has come to `end_ms`."""
+        """Whether it contains this moment and its margins, of this run, which has come to `end_ms`."""
         begin_ms = max(self.begin_ms, end_ms - WINDOW_MS) if self._until_ms == inf else self.begin_ms
-        return trace is self._trace and begin_ms <= at_ms <= self._until_ms
+        return trace is self._trace and begin_ms <= max(0.0, at_ms - MARGIN_MS) and at_ms + MARGIN_MS <= self._until_ms
 
     def follow(self, end_ms: float) -> None:
         """Absorb the new events of the window, up to the run's end."""

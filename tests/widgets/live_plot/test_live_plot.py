@@ -190,3 +190,14 @@ def test_other_arguments_are_refused(cluster: Cluster, what: object, said: str):
     with pytest.raises(ConfigError, match="is not a run"):
         LivePlot(what)
     assert cluster not in _players
+
+
+def test_a_recording_alone_is_shown_at_its_end(cluster: Cluster):
+    assert LivePlot(cluster.recording, "commit_index").data.at_ms.max() == cluster.now_ms
+
+
+def test_a_height_that_the_user_has_chosen_stays_when_a_server_is_added(cluster: Cluster):
+    plot = LivePlot(cluster)
+    plot.figure.update_layout(height=700)
+    cluster.create_server()
+    assert plot.figure.layout.height == 700

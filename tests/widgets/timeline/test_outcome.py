@@ -21,6 +21,7 @@ def test_a_lab_shows_how_probable_an_outcome_was_along_the_selected_run():
     run.run_for(500)
     other.run_for(500)
     with Lab(run, playing=False) as lab:
+        lab._timeline._handle_custom_msg({"type": "OpenView"}, [])  # a click on its tab
         height = lab._timeline.drawing["height"]
         lab.show_outcome(TABLE)
         assert lanes(lab) == ["S1", "S2", "S3", "outcome"]

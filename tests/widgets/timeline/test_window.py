@@ -59,8 +59,8 @@ def is_in(bar: Bar, window: Window) -> bool:
 
 def test_a_window_covers_a_minute_of_one_run(cluster: Cluster):
     window = window_at(cluster, 50_000)
-    held = [at_ms for at_ms in (19_000, 21_000, 79_000, 81_000) if window.covers(cluster.trace, at_ms, cluster.now_ms)]
-    assert held == [21_000, 79_000]
+    held = [at_ms for at_ms in (25_000, 27_000, 73_000, 75_000) if window.covers(cluster.trace, at_ms, cluster.now_ms)]
+    assert held == [27_000, 73_000], "a margin of six seconds at both ends"
     assert not window.covers(Cluster().trace, 50_000, cluster.now_ms)
 
 

@@ -170,3 +170,9 @@ def test_each_uncommitted_index_says_how_many_servers_have_its_entry():
     assert copies(cluster.view) == [(1, 1, 5, 5), (2, 2, 2, 5)], "without a leader, the most frequent entry"
     leader = replace(cluster.view.servers["S5"], role=Role.LEADER, commit_index=1)
     assert copies(replace(cluster.view, servers={**cluster.view.servers, "S5": leader})) == [(2, 3, 1, 5)]
+
+
+def test_an_entry_that_a_crash_may_have_lost_is_not_counted():
+    down = server("S2", 1, entries=terms(1, 1), alive=False, synced_index=1)
+    copies = drawn(cluster_view(server("S1", 1, entries=terms(1, 1)), down))["copies"]
+    assert [it["count"] for it in copies] == [2, 1]

@@ -59,7 +59,8 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     """A leader has learned that a majority has an entry of an earlier term. That is not enough to commit it (Figure 8)."""
     leader, index = context.after.servers[event.server], event.match_index
     is_earlier = leader.commit_index < index <= leader.log.last_index and leader.log.term_at(index) < leader.current_term
-    if not is_earlier or context.delivery(leader.id) is None:
+    is_committed = any(server.known_committed >= index for server in context.after.servers.values())  # by an earlier leader
+    if not is_earlier or is_committed or context.delivery(leader.id) is None:
         return None
     groups = quorums(leader.configuration, _known_holders(leader, index))
     if not all(group.is_met for group in groups):

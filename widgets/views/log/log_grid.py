@@ -98,12 +98,17 @@ def copies(view: ClusterView, first: Index, last: Index) -> list[CopiesState]:
     leader = view.latest_leader
     found: list[CopiesState] = []
     for index in range(first, last + 1):
-        terms = Counter(server.log[index].term for server in voters if server.log.base_index < index <= server.log.last_index)
+        terms = Counter(server.log[index].term for server in voters if server.log.base_index < index <= kept_until(server))
         if terms:
             is_leaders = leader and leader.log.base_index < index <= leader.log.last_index
             term = leader.log[index].term if leader and is_leaders else terms.most_common(1)[0][0]
             found.append({"index": index, "term": term, "count": terms[term], "voters": len(voters)})
     return found
+
+
+def kept_until(server: ServerView) -> Index:
+    """The last index that a server is sure to have. A crash may have lost what was not synced."""
+    return server.log.last_index if server.alive else min(server.synced_index, server.log.last_index)
 
 
 def evidence(checked: CheckReport, first: Index, last: Index) -> dict[ServerId, dict[str, list[str]]]:

@@ -287,12 +287,13 @@ interface LogRowState {
   sent: string;
 }
 
-/** How many of the voters have the entry with this index and term. */
+/** How many of the voters have the entry with this index and term. contested: whether others have another entry there. */
 interface CopiesState {
   index: number;
   term: number;
   count: number;
   voters: number;
+  contested: boolean;
 }
 
 /** A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.

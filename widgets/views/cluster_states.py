@@ -240,12 +240,13 @@ class LogRowState(TypedDict):
 
 
 class CopiesState(TypedDict):
-    """How many of the voters have the entry with this index and term."""
+    """How many of the voters have the entry with this index and term. contested: whether others have another entry there."""
 
     index: Index
     term: Term
     count: int
     voters: int
+    contested: bool
 
 
 class LogState(TypedDict):

@@ -168,6 +168,7 @@ def test_each_uncommitted_index_says_how_many_servers_have_its_entry():
 
     cluster = by_hand(FIGURE_8)
     assert copies(cluster.view) == [(1, 1, 5, 5), (2, 2, 2, 5)], "without a leader, the most frequent entry"
+    assert [it["contested"] for it in drawn(cluster.view)["copies"]] == [False, True]
     leader = replace(cluster.view.servers["S5"], role=Role.LEADER, commit_index=1)
     assert copies(replace(cluster.view, servers={**cluster.view.servers, "S5": leader})) == [(2, 3, 1, 5)]
 

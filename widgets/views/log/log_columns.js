@@ -1,7 +1,7 @@
 // Which columns of the logs fit into a width, in pixels.
 
 const NAME_PX = 40;
-const NOTES_PX = 46; // with matchIndex and nextIndex of one digit
+const NOTES_PX = 50; // with matchIndex and nextIndex of one digit
 const DIGIT_PX = 6;
 const SNAPSHOT_PX = 50;
 const NOTES_FROM_PX = 300;

@@ -1,6 +1,6 @@
 // The logs: one row for each server, one column for each index. The kernel sends a window of indexes, of which those that fit are drawn.
 
-import { button, html, icon, reconcile, setAttributes, setAvailability } from "../../js/nodes.js";
+import { button, html, icon, reconcile, setAttributes, setAvailability, termClass } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { LOG } from "../../text/views.js";
@@ -169,6 +169,7 @@ function updateColumnHead(head, index, state) {
   const copies = state.copies.find((one) => one.index === index);
   setAttributes(head.children[0], {
     text: copies ? `${copies.count} of ${copies.voters}` : "",
+    class: copies?.contested ? `rl-copies rl-contested ${termClass(copies.term)}` : "rl-copies",
     title: copies ? LOG.copies(copies) : null,
   });
 }

@@ -102,7 +102,7 @@ def copies(view: ClusterView, first: Index, last: Index) -> list[CopiesState]:
         if terms:
             is_leaders = leader and leader.log.base_index < index <= leader.log.last_index
             term = leader.log[index].term if leader and is_leaders else terms.most_common(1)[0][0]
-            found.append({"index": index, "term": term, "count": terms[term], "voters": len(voters)})
+            found.append({"index": index, "term": term, "count": terms[term], "voters": len(voters), "contested": terms.keys() != {term}})
     return found
 
 

@@ -135,7 +135,7 @@ def test_the_buttons_above_the_logs_reach_entries_that_do_not_fit(notebook: Page
     opened(notebook, LONG_LOG)
     last = notebook.locator("[data-log=S1] [data-index='30']")
     expect(last).not_to_be_in_viewport()
-    shown = notebook.locator(".rl-look span").first  # for example "1–12 of 30"
+    shown = notebook.locator(".rl-log .rl-index").first
     while button(notebook, "later").is_enabled():
         before = shown.inner_text()
         button(notebook, "later").click()

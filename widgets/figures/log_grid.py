@@ -73,12 +73,12 @@ def heading(server: LogRowState) -> str:
 def cells(row: int, server: LogRowState, picture: LogState) -> Iterator[dict[str, Any]]:
     """The entries of a row."""
     for index, number in enumerate(server["cells"], server["first"]):
-        term, brief, full, _ = picture["entries"][number]
+        term, brief, full, kind = picture["entries"][number]
         yield {
             "row": row,
             "index": index,
             "term": term,
-            "brief": clip(brief, FITS),
+            "brief": kind if kind == "session" else clip(brief, FITS),
             "full": full,
             "solid": index <= server["commit"],
             "server": server["id"],

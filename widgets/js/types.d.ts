@@ -354,6 +354,7 @@ interface EventFeedState {
   kinds: string[];
   servers: string[];
   lines: EventLine[];
+  playing: boolean;
 }
 
 /** A property and its verdict. at_ms: when it will be violated, if its state is "ahead". */

@@ -190,7 +190,7 @@ class ReplayController {
     models.status.show(state.status);
     models.narration.show({ ...replayData.narrationAt(now), playing });
     const servers = state.ring.servers.map((server) => server.id);
-    models.events.show({ kinds: replayData.run.kinds, servers, lines: replayData.linesAt(now) });
+    models.events.show({ kinds: replayData.run.kinds, servers, lines: replayData.linesAt(now), playing });
     this.drawn = now;
     this.showTime();
   }

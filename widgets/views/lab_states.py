@@ -29,6 +29,7 @@ class EventFeedState(TypedDict):
     kinds: list[str]
     servers: list[ServerId]
     lines: list[EventLine]
+    playing: bool
 
 
 class InvariantState(TypedDict):

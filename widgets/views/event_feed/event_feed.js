@@ -7,6 +7,7 @@ import { EVENTS } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
+const PLAYING_LINES = 12; // while lines come quickly, those out of sight would take a fifth of the browser's time
 const MAX_LINES = 120;
 
 class EventFeed {
@@ -16,6 +17,7 @@ class EventFeed {
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
+    this.isScrolled = false;
     /** @type {Set<string>} */
     this.hiddenKinds = new Set();
     this.kinds = html("div", { class: "rl-row rl-kinds", role: "group", "aria-label": "kinds of events" });
@@ -30,6 +32,9 @@ class EventFeed {
       class: "rl-mono",
       tabindex: "0",
       "aria-label": EVENTS.list,
+      onscroll: () => {
+        this.isScrolled = this.list.scrollTop > 0;
+      },
       onkeydown: (/** @type {KeyboardEvent} */ event) => this.moveFocus(event),
     });
     root.append(
@@ -56,7 +61,7 @@ class EventFeed {
     const lines = this.state.lines.filter((line) => !this.hiddenKinds.has(line.kind) && (server === "" || line.who.includes(server)));
     reconcile(
       this.list,
-      lines.slice(0, MAX_LINES),
+      lines.slice(0, this.state.playing && !this.isScrolled ? PLAYING_LINES : MAX_LINES),
       (line) => `${line.position} ${line.text}`, // another run has another event at this position
       (line) => this.makeLine(line),
     );

@@ -62,7 +62,7 @@ class EventFeed(View):
             self._lines[event_kind(event)].append(event_line(number, event))
 
     def view_state(self, frame: Frame) -> EventFeedState:
-        return {"kinds": list(KINDS), "servers": list(frame.view.servers), "lines": self._newest_first()}
+        return {"kinds": list(KINDS), "servers": list(frame.view.servers), "lines": self._newest_first(), "playing": frame.lab.playing}
 
     def _newest_first(self) -> list[EventLine]:
         return sorted((one for lines in self._lines.values() for one in lines), key=lambda one: -one["position"])

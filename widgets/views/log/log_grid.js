@@ -18,6 +18,7 @@ class LogGrid {
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
+    this.root = root;
     this.send = send;
     this.width = 0;
     /** @type {number | null} */
@@ -102,6 +103,7 @@ class LogGrid {
   /** @param {LogState} state */
   update(state) {
     this.state = state;
+    setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
     this.draw();
   }
 
@@ -115,7 +117,6 @@ class LogGrid {
     const columns = ["name", ...(fit.notes ? ["notes"] : []), ...(fit.snapshot ? ["snapshot"] : []), ...this.indexes, "rest"];
     setAttributes(this.table, {
       style: `--column: ${fit.column}px; --notes: ${fit.notes}px; --snapshot: ${fit.snapshot}px`,
-      "data-servers": state.servers.length,
       "data-compact": fit.column < ROOMY_PX,
     });
     reconcile(this.heads, columns, String, makeColumnHead, (head, index) => {

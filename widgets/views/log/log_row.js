@@ -73,6 +73,7 @@ function updateBlock(block, { snapshot }, first) {
   setAttributes(block, {
     class: `rl-entry rl-block ${termClass(snapshot.term)}${snapshot.index < first - 1 ? " rl-apart" : ""}`,
     title: snapshot.text,
+    "data-term": snapshot.term,
     "data-snapshot": snapshot.index,
   });
   const [term, range] = block.children;
@@ -109,6 +110,7 @@ function updateEntry(cell, index, server, state, first) {
   });
   const [term, label] = box.children;
   const beginsTerm = entry && (index === first || entryAt(index - 1, server, state)?.[0] !== entry[0]);
+  setAttributes(box, { "data-term": beginsTerm ? entry[0] : null });
   setAttributes(term, { text: beginsTerm ? `t${entry[0]}` : "" });
   const isNext = !entry && index === server.next && index <= state.end; // what others have and it lacks
   const text = entry ? entry[1] : isNext ? "next" : "";

@@ -19,6 +19,7 @@ class KvTable {
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
+    this.root = root;
     this.filter = html("input", {
       type: "text",
       placeholder: "filter",
@@ -28,8 +29,8 @@ class KvTable {
     });
     this.head = html("tr");
     this.body = html("tbody");
-    this.table = html("table", { class: "rl-rows" }, html("thead", {}, this.head), this.body);
-    const scroll = html("div", { class: "rl-scroll", tabindex: "0", role: "region", "aria-label": "key–value stores" }, this.table);
+    const table = html("table", { class: "rl-rows" }, html("thead", {}, this.head), this.body);
+    const scroll = html("div", { class: "rl-scroll", tabindex: "0", role: "region", "aria-label": "key–value stores" }, table);
     root.append(html("div", { class: "rl-heading" }, html("b", { title: STORES.about }, STORES.title), this.filter), scroll);
   }
 
@@ -38,7 +39,7 @@ class KvTable {
     const { servers, keys, more, filter } = state;
     const continues = this.state?.discontinuity === state.discontinuity && this.state.filter === filter;
     this.state = state;
-    setAttributes(this.table, { "data-servers": servers.length });
+    setAttributes(this.root, { style: `--servers: ${servers.length}` });
     setAttributes(this.filter, { hidden: keys.length + more < FILTER_FROM && !filter && this.filter !== document.activeElement });
     const columns = /** @type {(KeyState | "server" | "rest")[]} */ (["server", ...keys, "rest"]);
     reconcile(

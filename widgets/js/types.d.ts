@@ -287,12 +287,13 @@ interface LogRowState {
   sent: string;
 }
 
-/** How many of the voters have the entry with this index and term. */
+/** How many of the voters have the entry with this index and term. contested: whether others have another entry there. */
 interface CopiesState {
   index: number;
   term: number;
   count: number;
   voters: number;
+  contested: boolean;
 }
 
 /** A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.
@@ -353,6 +354,7 @@ interface EventFeedState {
   kinds: string[];
   servers: string[];
   lines: EventLine[];
+  playing: boolean;
 }
 
 /** A property and its verdict. at_ms: when it will be violated, if its state is "ahead". */

@@ -1,6 +1,6 @@
 // The logs: one row for each server, one column for each index. The kernel sends a window of indexes, of which those that fit are drawn.
 
-import { button, html, icon, reconcile, setAttributes, setAvailability } from "../../js/nodes.js";
+import { button, html, icon, reconcile, setAttributes, setAvailability, termClass } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { LOG } from "../../text/views.js";
@@ -18,6 +18,7 @@ class LogGrid {
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
+    this.root = root;
     this.send = send;
     this.width = 0;
     /** @type {number | null} */
@@ -102,6 +103,7 @@ class LogGrid {
   /** @param {LogState} state */
   update(state) {
     this.state = state;
+    setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
     this.draw();
   }
 
@@ -115,7 +117,6 @@ class LogGrid {
     const columns = ["name", ...(fit.notes ? ["notes"] : []), ...(fit.snapshot ? ["snapshot"] : []), ...this.indexes, "rest"];
     setAttributes(this.table, {
       style: `--column: ${fit.column}px; --notes: ${fit.notes}px; --snapshot: ${fit.snapshot}px`,
-      "data-servers": state.servers.length,
       "data-compact": fit.column < ROOMY_PX,
     });
     reconcile(this.heads, columns, String, makeColumnHead, (head, index) => {
@@ -169,6 +170,7 @@ function updateColumnHead(head, index, state) {
   const copies = state.copies.find((one) => one.index === index);
   setAttributes(head.children[0], {
     text: copies ? `${copies.count} of ${copies.voters}` : "",
+    class: copies?.contested ? `rl-copies rl-contested ${termClass(copies.term)}` : "rl-copies",
     title: copies ? LOG.copies(copies) : null,
   });
 }

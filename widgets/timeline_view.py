@@ -12,10 +12,10 @@ from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.timeline.drawing import NOTHING, browser_data, draw
 from widgets.timeline.outcome import Probability
+from widgets.timeline.state import TimelineState
 from widgets.timeline.static_timeline import timeline_svg
 from widgets.timeline.window import Window
 from widgets.views.base import View, json_dict
-from widgets.views.lab_states import TimelineState
 
 FRAMES_PER_MOMENT = 2
 FRAMES_PER_DRAWING = 4

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from math import inf
 
+from widgets.commit_plot.state import CommitLinesState, FaultState
 from widgets.timeline.drawing import ended
 from widgets.timeline.series import Condition, TimelineSeries
-from widgets.views.cluster_states import CommitLinesState, FaultState
 
 SPAN_MS = 5_000.0
 """The longest time that the plot shows. In a longer one, a follower's delay of one heartbeat would be less than a pixel."""

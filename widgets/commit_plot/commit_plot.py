@@ -8,10 +8,10 @@ from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.commit_plot.commit_lines import SPAN_MS, commit_lines
 from widgets.commit_plot.commit_svg import commit_svg
+from widgets.commit_plot.state import CommitLinesState, CommitPlotState
 from widgets.play.frame import Frame
 from widgets.timeline.window import Window
 from widgets.views.base import View, json_dict
-from widgets.views.cluster_states import CommitLinesState, CommitPlotState
 
 FRAMES_PER_UPDATE = 2
 AHEAD_MS = 1_000.0

@@ -14,8 +14,8 @@ from raftcore.vocabulary.scalars import as_int
 from widgets.figures.canvas import CLEAR, GREY, Figure, canvas, plain
 from widgets.palette import term_colours
 from widgets.text.format import clip
-from widgets.views.cluster_states import LogRowState, LogState
 from widgets.views.log.log_grid import log_state
+from widgets.views.log.state import LogRowState, LogState
 
 COLUMNS = 14
 FITS = 8  # characters in a cell

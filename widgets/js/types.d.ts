@@ -1,13 +1,13 @@
-// Written by `python -m widgets.js.write_types` from views/*_states.py and play/commands.py. Do not edit.
+// Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. Do not edit.
 
+type VerdictName = "holds" | "broken" | "idle" | "ahead" | "unknown" | "waits";
+type EntryState = [number, string, string, string];
+type AnswerKind = "choice" | "several" | "number" | "order";
 type RoleName = "follower" | "candidate" | "leader";
 type ServerPlace = "voter" | "learner" | "outsider";
 type VoteStatus = "held" | "flying" | "refused" | "none";
 type QuorumName = "old" | "new";
 type MessageKind = "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client";
-type EntryState = [number, string, string, string];
-type AnswerKind = "choice" | "several" | "number" | "order";
-type VerdictName = "holds" | "broken" | "idle" | "ahead" | "unknown" | "waits";
 
 type KernelCommand =
   | { type: "Crash"; server: string; power_loss?: boolean }
@@ -69,6 +69,334 @@ type KernelCommand =
   | { type: "AskAboutEvent"; position: number }
   | { type: "AskAboutClient"; client: string }
   | { type: "CloseAnswer" }
+
+/** A server's commit index and its log's last index, as steps: (from this moment on, the index or None while it is down). */
+interface CommitLineState {
+  server: string;
+  commits: ([number, number | null])[];
+  log_ends: ([number, number | null])[];
+}
+
+/** What was wrong in a span of time. end_ms: None while it lasts. */
+interface FaultState {
+  begin_ms: number;
+  end_ms: number | null;
+  label: string;
+}
+
+/** The lines and the faults of a part of the run. span_ms: the longest time that the plot shows. */
+interface CommitLinesState {
+  span_ms: number;
+  lines: CommitLineState[];
+  faults: FaultState[];
+}
+
+/** The moment shown, the run's end, and the running servers' commit indexes at that moment. drawing: changes with the lines. */
+interface CommitPlotState {
+  at_ms: number;
+  end_ms: number;
+  commits: Record<string, number>;
+  drawing: number;
+}
+
+/** figure: plotly's JSON. moment: the time shown, in words. problem: what went wrong in the user's function, or "". */
+interface LivePlotState {
+  figure: string;
+  moment: string;
+  problem: string;
+}
+
+/** The moment shown, the run's end, and the length of time to show. drawing: changes with each new drawing. */
+interface TimelineState {
+  at_ms: number;
+  end_ms: number;
+  span_ms: number;
+  drawing: number;
+}
+
+/** A challenge, and how the run that is shown does in it.
+
+seed: in decimal digits. points, lesson: "" until it is solved. allowed: "" from then on. */
+interface ChallengeState {
+  name: string;
+  seed: string;
+  goal: string;
+  allowed: string;
+  hints: string[];
+  status: string;
+  actions: string;
+  points: string;
+  lesson: string;
+  verdict: "open" | "solved" | "over";
+}
+
+/** A property and its verdict. at_ms: when it will be violated, if its state is "ahead". */
+interface InvariantState {
+  name: string;
+  about: string;
+  state: "holds" | "broken" | "idle" | "ahead" | "unknown" | "waits";
+  at_ms?: number;
+}
+
+/** An event that shows a violation. */
+interface EvidenceState {
+  position: number;
+  at_ms: number;
+  text: string;
+}
+
+/** A violation and the events that show it. */
+interface ViolationState {
+  property: string;
+  at_ms: number;
+  sentence: string;
+  events: EvidenceState[];
+}
+
+/** A finding that is no violation. */
+interface FindingState {
+  title: string;
+  sentence: string;
+  events: EvidenceState[];
+}
+
+/** All verdicts up to the moment shown. */
+interface ChecksState {
+  invariants: InvariantState[];
+  history: InvariantState;
+  broken: ViolationState[];
+  overdue: FindingState | null;
+  unchecked: FindingState | null;
+}
+
+/** The successors of a state of the model, and the path to it. */
+interface ChoicesState {
+  choices: string[];
+  taken: string[];
+  path: string;
+  violation: string;
+  notice: string;
+}
+
+/** A read mode to select. mode: "" stands for the configured one. */
+interface ReadModeState {
+  mode: string;
+  label: string;
+  about: string;
+}
+
+/** An operation that waits for its outcome. */
+interface PendingState {
+  client: string;
+  text: string;
+}
+
+/** An operation's outcome. ok: None if it is unknown. */
+interface OutcomeState {
+  text: string;
+  ok: boolean | null;
+}
+
+/** What clients can send, and the outcomes of what they sent. */
+interface CommandBarState {
+  servers: string[];
+  clients: string[];
+  reads: ReadModeState[];
+  pending: PendingState[];
+  outcomes: OutcomeState[];
+}
+
+/** A tab of the drawer. note: how much is behind it. */
+interface TabState {
+  title: string;
+  note: string;
+  alarming: boolean;
+}
+
+/** The tabs, in order. */
+interface DrawerState {
+  tabs: TabState[];
+}
+
+/** An event in the feed. position: in the trace. refused: whether one may ask why. */
+interface EventLine {
+  position: number;
+  at_ms: number;
+  kind: string;
+  who: string[];
+  text: string;
+  refused?: boolean;
+}
+
+/** The latest events, newest first. */
+interface EventFeedState {
+  kinds: string[];
+  servers: string[];
+  lines: EventLine[];
+  playing: boolean;
+}
+
+/** A run of the lab, from `at_ms` of its parent to `end_ms`. */
+interface BranchState {
+  number: number;
+  name: string;
+  parent: number | null;
+  at_ms: number;
+  end_ms: number;
+}
+
+/** Where two runs first differ; at_ms is None if they do not. */
+interface DifferenceState {
+  at_ms: number | null;
+  text: string;
+  events: string[];
+}
+
+/** All runs, if there are several. */
+interface ForkTreeState {
+  branches: BranchState[];
+  now_ms: number;
+  selected: number;
+  compared: number | null;
+  first_difference: DifferenceState | null;
+}
+
+/** What the dials show. loss: a share. text: whether the timing requirement is met (§5.6). */
+interface TimingState {
+  delay_ms: number[];
+  loss: number;
+  election_timeout_ms: number[];
+  heartbeat_ms: number;
+  text: string;
+  alarming: boolean;
+}
+
+/** The links between servers. links: the directions that are not healthy. leader: the latest one. timing: that of healthy links too. */
+interface LinksState {
+  servers: string[];
+  leader: string | null;
+  links: LinkState[];
+  timing: TimingState;
+}
+
+/** The compacted beginning of a log, up to `index`. */
+interface SnapshotState {
+  index: number;
+  term: number;
+  text: string;
+}
+
+/** One server's log, up to index `last`. cells: positions in the list of entries, from index `first` on.
+
+commit: its commit index; of a crashed server, the one that it had.
+match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends, in a word and in sentences. */
+interface LogRowState {
+  id: string;
+  alive: boolean;
+  halted: string;
+  paused: boolean;
+  place: "voter" | "learner" | "outsider";
+  role: "follower" | "candidate" | "leader";
+  term: number;
+  commit: number;
+  synced: number;
+  snapshot: SnapshotState | null;
+  first: number;
+  last: number;
+  cells: number[];
+  match: number | null;
+  next: number | null;
+  sending: string;
+  sent: string;
+}
+
+/** How many of the voters have the entry with this index and term. contested: whether others have another entry there. */
+interface CopiesState {
+  index: number;
+  term: number;
+  count: number;
+  voters: number;
+  contested: boolean;
+}
+
+/** A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.
+
+copies: for each index in the window that is not known to be committed. */
+interface LogState {
+  begin: number;
+  first: number;
+  last: number;
+  end: number;
+  commit: number;
+  copies: CopiesState[];
+  servers: LogRowState[];
+  entries: [number, string, string, string][];
+  can_ask?: boolean;
+  violated?: string[];
+  evidence?: Record<string, Record<string, string[]>>;
+}
+
+/** A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held.
+
+folded: why it is listed only on request, or "". */
+interface MessageState {
+  id: number;
+  source: string;
+  target: string;
+  term: number;
+  text: string;
+  deliver_ms: number | null;
+  folded: string;
+}
+
+/** The messages on their way: held ones first, then by arrival, and the folded ones last.
+
+more: how many are not listed. delay_ms: that of the slowest link. */
+interface MessagesState {
+  now_ms: number;
+  playing: boolean;
+  messages: MessageState[];
+  more: number;
+  servers: string[];
+  delay_ms: number;
+  healthy_delay_ms: number[];
+}
+
+/** What has just happened, and what that is about. message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none. */
+interface NarrationState {
+  text: string;
+  servers: string[];
+  message: number;
+  entry: number;
+  playing: boolean;
+  has_previous: boolean;
+  has_next: boolean;
+}
+
+/** Whether an answer is right, and why. solution: the right options. */
+interface VerdictState {
+  right: boolean;
+  title: string;
+  sentences: string[];
+  solution: string[];
+}
+
+/** A question, and once it is answered the verdict.
+
+seed: that of the situation; None if a cluster was given. facts: what one must know besides the picture. unit: that of a number.
+can_show: whether the run continues. */
+interface PredictionState {
+  question: string;
+  seed: number | null;
+  facts: string;
+  kind: "choice" | "several" | "number" | "order";
+  options: string[];
+  unit: string;
+  given: string | number | string[] | null;
+  verdict: VerdictState | null;
+  can_show: boolean;
+  notice: string;
+}
 
 /** A peer's vote for a candidate: held, granted and on its way, refused, or none of these. */
 interface VoteState {
@@ -227,310 +555,6 @@ interface RingState {
   available_commands?: string[] | null;
 }
 
-/** A server's commit index and its log's last index, as steps: (from this moment on, the index or None while it is down). */
-interface CommitLineState {
-  server: string;
-  commits: ([number, number | null])[];
-  log_ends: ([number, number | null])[];
-}
-
-/** What was wrong in a span of time. end_ms: None while it lasts. */
-interface FaultState {
-  begin_ms: number;
-  end_ms: number | null;
-  label: string;
-}
-
-/** The lines and the faults of a part of the run. span_ms: the longest time that the plot shows. */
-interface CommitLinesState {
-  span_ms: number;
-  lines: CommitLineState[];
-  faults: FaultState[];
-}
-
-/** The moment shown, the run's end, and the running servers' commit indexes at that moment. drawing: changes with the lines. */
-interface CommitPlotState {
-  at_ms: number;
-  end_ms: number;
-  commits: Record<string, number>;
-  drawing: number;
-}
-
-/** The compacted beginning of a log, up to `index`. */
-interface SnapshotState {
-  index: number;
-  term: number;
-  text: string;
-}
-
-/** One server's log, up to index `last`. cells: positions in the list of entries, from index `first` on.
-
-commit: its commit index; of a crashed server, the one that it had.
-match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends, in a word and in sentences. */
-interface LogRowState {
-  id: string;
-  alive: boolean;
-  halted: string;
-  paused: boolean;
-  place: "voter" | "learner" | "outsider";
-  role: "follower" | "candidate" | "leader";
-  term: number;
-  commit: number;
-  synced: number;
-  snapshot: SnapshotState | null;
-  first: number;
-  last: number;
-  cells: number[];
-  match: number | null;
-  next: number | null;
-  sending: string;
-  sent: string;
-}
-
-/** How many of the voters have the entry with this index and term. contested: whether others have another entry there. */
-interface CopiesState {
-  index: number;
-  term: number;
-  count: number;
-  voters: number;
-  contested: boolean;
-}
-
-/** A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.
-
-copies: for each index in the window that is not known to be committed. */
-interface LogState {
-  begin: number;
-  first: number;
-  last: number;
-  end: number;
-  commit: number;
-  copies: CopiesState[];
-  servers: LogRowState[];
-  entries: [number, string, string, string][];
-  can_ask?: boolean;
-  violated?: string[];
-  evidence?: Record<string, Record<string, string[]>>;
-}
-
-/** A server before its row. */
-interface StoreHeading {
-  id: string;
-  alive: boolean;
-  applied: number;
-}
-
-/** A key's column. cells: for each server a position in `values` ([short, full]), None where the key is absent. */
-interface KeyState {
-  key: string;
-  title: string;
-  cells: (number | null)[];
-  values: string[][];
-  differs: boolean[];
-}
-
-/** The key-value stores. more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run. */
-interface StoresState {
-  servers: StoreHeading[];
-  keys: KeyState[];
-  more: number;
-  filter: string;
-  discontinuity: number;
-  leader: string | null;
-}
-
-/** An event in the feed. position: in the trace. refused: whether one may ask why. */
-interface EventLine {
-  position: number;
-  at_ms: number;
-  kind: string;
-  who: string[];
-  text: string;
-  refused?: boolean;
-}
-
-/** The latest events, newest first. */
-interface EventFeedState {
-  kinds: string[];
-  servers: string[];
-  lines: EventLine[];
-  playing: boolean;
-}
-
-/** A property and its verdict. at_ms: when it will be violated, if its state is "ahead". */
-interface InvariantState {
-  name: string;
-  about: string;
-  state: "holds" | "broken" | "idle" | "ahead" | "unknown" | "waits";
-  at_ms?: number;
-}
-
-/** An event that shows a violation. */
-interface EvidenceState {
-  position: number;
-  at_ms: number;
-  text: string;
-}
-
-/** A violation and the events that show it. */
-interface ViolationState {
-  property: string;
-  at_ms: number;
-  sentence: string;
-  events: EvidenceState[];
-}
-
-/** A finding that is no violation. */
-interface FindingState {
-  title: string;
-  sentence: string;
-  events: EvidenceState[];
-}
-
-/** All verdicts up to the moment shown. */
-interface ChecksState {
-  invariants: InvariantState[];
-  history: InvariantState;
-  broken: ViolationState[];
-  overdue: FindingState | null;
-  unchecked: FindingState | null;
-}
-
-/** A fork that is being made, with the share that is done. */
-interface ForkProgressState {
-  share: number;
-  text: string;
-}
-
-/** Notices, and the cluster's state in words. past: whether an earlier moment is shown. unclear: whether one may ask why. */
-interface StatusState {
-  notice: string;
-  confirmation: string;
-  question: string;
-  forking: ForkProgressState | null;
-  past: boolean;
-  introducing: boolean;
-  text: string;
-  tone: "calm" | "notable" | "alarm";
-  unclear: boolean;
-}
-
-/** What has just happened, and what that is about. message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none. */
-interface NarrationState {
-  text: string;
-  servers: string[];
-  message: number;
-  entry: number;
-  playing: boolean;
-  has_previous: boolean;
-  has_next: boolean;
-}
-
-/** A read mode to select. mode: "" stands for the configured one. */
-interface ReadModeState {
-  mode: string;
-  label: string;
-  about: string;
-}
-
-/** An operation that waits for its outcome. */
-interface PendingState {
-  client: string;
-  text: string;
-}
-
-/** An operation's outcome. ok: None if it is unknown. */
-interface OutcomeState {
-  text: string;
-  ok: boolean | null;
-}
-
-/** What clients can send, and the outcomes of what they sent. */
-interface CommandBarState {
-  servers: string[];
-  clients: string[];
-  reads: ReadModeState[];
-  pending: PendingState[];
-  outcomes: OutcomeState[];
-}
-
-/** The latest text to be copied, and how many there have been. */
-interface ClipboardState {
-  text: string;
-  number: number;
-}
-
-/** A situation to start from, and what to watch in it. */
-interface RecipeState {
-  name: string;
-  group: string;
-  watch: string;
-}
-
-/** The moment shown, and the run around it. frame: its number.
-
-seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run began with, or "". */
-interface TransportState {
-  frame: number;
-  now_ms: number;
-  end_ms: number;
-  past: boolean;
-  can_continue: boolean;
-  playing: boolean;
-  speed: number;
-  autopilot: "off" | "mild" | "medium" | "wild";
-  seed: string;
-  recipe: string;
-  clipboard: ClipboardState;
-}
-
-/** A whole run. terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text). */
-interface OverviewState {
-  terms: ([number, number, string, number | null, number | null])[];
-  marks: ([number, "fault" | "violation", string])[];
-}
-
-/** A challenge, and how the run that is shown does in it.
-
-seed: in decimal digits. points, lesson: "" until it is solved. allowed: "" from then on. */
-interface ChallengeState {
-  name: string;
-  seed: string;
-  goal: string;
-  allowed: string;
-  hints: string[];
-  status: string;
-  actions: string;
-  points: string;
-  lesson: string;
-  verdict: "open" | "solved" | "over";
-}
-
-/** A run of the lab, from `at_ms` of its parent to `end_ms`. */
-interface BranchState {
-  number: number;
-  name: string;
-  parent: number | null;
-  at_ms: number;
-  end_ms: number;
-}
-
-/** Where two runs first differ; at_ms is None if they do not. */
-interface DifferenceState {
-  at_ms: number | null;
-  text: string;
-  events: string[];
-}
-
-/** All runs, if there are several. */
-interface ForkTreeState {
-  branches: BranchState[];
-  now_ms: number;
-  selected: number;
-  compared: number | null;
-  first_difference: DifferenceState | null;
-}
-
 /** The title of a run that is shown beside another one. */
 interface RunTitleState {
   shown: boolean;
@@ -562,104 +586,6 @@ interface SessionsState {
   more: number;
   reads: string[];
   lease: LeaseState | null;
-}
-
-/** The moment shown, the run's end, and the length of time to show. drawing: changes with each new drawing. */
-interface TimelineState {
-  at_ms: number;
-  end_ms: number;
-  span_ms: number;
-  drawing: number;
-}
-
-/** A tab of the drawer. note: how much is behind it. */
-interface TabState {
-  title: string;
-  note: string;
-  alarming: boolean;
-}
-
-/** The tabs, in order. */
-interface DrawerState {
-  tabs: TabState[];
-}
-
-/** The successors of a state of the model, and the path to it. */
-interface ChoicesState {
-  choices: string[];
-  taken: string[];
-  path: string;
-  violation: string;
-  notice: string;
-}
-
-/** Whether an answer is right, and why. solution: the right options. */
-interface VerdictState {
-  right: boolean;
-  title: string;
-  sentences: string[];
-  solution: string[];
-}
-
-/** A question, and once it is answered the verdict.
-
-seed: that of the situation; None if a cluster was given. facts: what one must know besides the picture. unit: that of a number.
-can_show: whether the run continues. */
-interface PredictionState {
-  question: string;
-  seed: number | null;
-  facts: string;
-  kind: "choice" | "several" | "number" | "order";
-  options: string[];
-  unit: string;
-  given: string | number | string[] | null;
-  verdict: VerdictState | null;
-  can_show: boolean;
-  notice: string;
-}
-
-/** What the dials show. loss: a share. text: whether the timing requirement is met (§5.6). */
-interface TimingState {
-  delay_ms: number[];
-  loss: number;
-  election_timeout_ms: number[];
-  heartbeat_ms: number;
-  text: string;
-  alarming: boolean;
-}
-
-/** The links between servers. links: the directions that are not healthy. leader: the latest one. timing: that of healthy links too. */
-interface LinksState {
-  servers: string[];
-  leader: string | null;
-  links: LinkState[];
-  timing: TimingState;
-}
-
-/** A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held.
-
-folded: why it is listed only on request, or "". */
-interface MessageState {
-  id: number;
-  source: string;
-  target: string;
-  term: number;
-  text: string;
-  deliver_ms: number | null;
-  folded: string;
-}
-
-/** The messages on their way: held ones first, then by arrival, and the folded ones last.
-
-more: how many are not listed. delay_ms: that of the slowest link. */
-interface MessagesState {
-  now_ms: number;
-  playing: boolean;
-  messages: MessageState[];
-  more: number;
-  servers: string[];
-  delay_ms: number;
-  healthy_delay_ms: number[];
 }
 
 /** A message as a line from sent_ms to end_ms. sent_at, ended_at: positions in the trace, None if unknown or in the future.
@@ -697,9 +623,83 @@ interface SpaceTimeState {
   points: EventPointState[];
 }
 
-/** figure: plotly's JSON. moment: the time shown, in words. problem: what went wrong in the user's function, or "". */
-interface LivePlotState {
-  figure: string;
-  moment: string;
-  problem: string;
+/** A fork that is being made, with the share that is done. */
+interface ForkProgressState {
+  share: number;
+  text: string;
+}
+
+/** Notices, and the cluster's state in words. past: whether an earlier moment is shown. unclear: whether one may ask why. */
+interface StatusState {
+  notice: string;
+  confirmation: string;
+  question: string;
+  forking: ForkProgressState | null;
+  past: boolean;
+  introducing: boolean;
+  text: string;
+  tone: "calm" | "notable" | "alarm";
+  unclear: boolean;
+}
+
+/** A server before its row. */
+interface StoreHeading {
+  id: string;
+  alive: boolean;
+  applied: number;
+}
+
+/** A key's column. cells: for each server a position in `values` ([short, full]), None where the key is absent. */
+interface KeyState {
+  key: string;
+  title: string;
+  cells: (number | null)[];
+  values: string[][];
+  differs: boolean[];
+}
+
+/** The key-value stores. more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run. */
+interface StoresState {
+  servers: StoreHeading[];
+  keys: KeyState[];
+  more: number;
+  filter: string;
+  discontinuity: number;
+  leader: string | null;
+}
+
+/** The latest text to be copied, and how many there have been. */
+interface ClipboardState {
+  text: string;
+  number: number;
+}
+
+/** A situation to start from, and what to watch in it. */
+interface RecipeState {
+  name: string;
+  group: string;
+  watch: string;
+}
+
+/** The moment shown, and the run around it. frame: its number.
+
+seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run began with, or "". */
+interface TransportState {
+  frame: number;
+  now_ms: number;
+  end_ms: number;
+  past: boolean;
+  can_continue: boolean;
+  playing: boolean;
+  speed: number;
+  autopilot: "off" | "mild" | "medium" | "wild";
+  seed: string;
+  recipe: string;
+  clipboard: ClipboardState;
+}
+
+/** A whole run. terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text). */
+interface OverviewState {
+  terms: ([number, number, string, number | null, number | null])[];
+  marks: ([number, "fault" | "violation", string])[];
 }

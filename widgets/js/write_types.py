@@ -1,6 +1,7 @@
 """Writes the types of the views' states and of the browser's commands as TypeScript, so that the JavaScript is checked against them."""
 
 import inspect
+from importlib import import_module
 from pathlib import Path
 from types import NoneType, UnionType
 from typing import Any, Literal, NotRequired, Union, get_args, get_origin, get_type_hints, is_typeddict
@@ -9,10 +10,9 @@ from msgspec import Struct, UnsetType
 from msgspec.structs import fields
 
 from widgets.play.commands import ACTION_TYPES, ClusterCommand, PlayerCommand
-from widgets.views import cluster_states, lab_states, panel_states
 
 TYPES = Path(__file__).with_name("types.d.ts")
-HEADER = "// Written by `python -m widgets.js.write_types` from views/*_states.py and play/commands.py. Do not edit.\n"
+HEADER = "// Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. Do not edit.\n"
 SIMPLE: dict[Any, str] = {str: "string", int: "number", float: "number", bool: "boolean", NoneType: "null", Any: "any"}
 
 
@@ -66,9 +66,11 @@ def command_text(kind: type[Struct]) -> str:
 
 def types_text() -> str:
     """The whole file."""
-    modules = (cluster_states, lab_states, panel_states)
+    root = Path(__file__).parents[2]
+    files = sorted(root.glob("widgets/**/state.py"))
+    modules = [import_module(".".join(file.relative_to(root).with_suffix("").parts)) for file in files]
     kinds = [kind for module in modules for kind in vars(module).values() if is_typeddict(kind) and kind.__module__ == module.__name__]
-    aliases = [f"type {name} = {type_text(vars(module)[name])};" for module in modules for name in module.__annotations__]
+    aliases = [f"type {name} = {type_text(vars(module)[name])};" for module in modules for name in inspect.get_annotations(module)]
     commands = [f"  | {command_text(kind)}" for kind in get_args(ClusterCommand | PlayerCommand)]
     return "\n".join([HEADER, *aliases, "", "type KernelCommand =", *commands, "", *map(interface_text, kinds)])
 

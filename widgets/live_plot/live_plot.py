@@ -17,13 +17,13 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from widgets.assets import read_assets
 from widgets.live_plot.samples import Measure, Span
+from widgets.live_plot.state import LivePlotState
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.pacer import start_pacer
 from widgets.play.player import LIFECYCLE_LOCK, Player, players_showing
 from widgets.text.error_text import error_text
 from widgets.views.base import View
-from widgets.views.panel_states import LivePlotState
 
 if TYPE_CHECKING:
     import pandas as pd

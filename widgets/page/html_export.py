@@ -36,13 +36,13 @@ from widgets.timeline_view import Timeline
 from widgets.views.base import View
 from widgets.views.checks.checks_panel import overdue_state
 from widgets.views.event_feed.event_feed import EventFeed
-from widgets.views.lab_states import OverviewState
 from widgets.views.log.log_grid import LogGrid
 from widgets.views.narration.narration import NarrationLine
 from widgets.views.ring.ring import Ring
 from widgets.views.status.status_line import StatusLine
 from widgets.views.stores.kv_table import KvTable
 from widgets.views.transport.overview import Overview
+from widgets.views.transport.state import OverviewState
 from widgets.views.transport.transport_bar import MAX_FAULTS, TransportBar, overview_state
 
 VIEWS: tuple[type[View], ...] = (Ring, CommitPlot, LogGrid, KvTable, StatusLine, NarrationLine, Timeline, EventFeed, TransportBar)

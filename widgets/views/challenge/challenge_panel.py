@@ -6,7 +6,7 @@ from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.views.base import View
-from widgets.views.lab_states import ChallengeState
+from widgets.views.challenge.state import ChallengeState
 
 
 class ChallengePanel(View):

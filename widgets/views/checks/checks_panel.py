@@ -15,7 +15,7 @@ from widgets.text.events import event_text
 from widgets.text.format import clip, counted
 from widgets.text.tooltips import LINEARIZABILITY
 from widgets.views.base import View
-from widgets.views.lab_states import ChecksState, EvidenceState, FindingState, InvariantState, VerdictName, ViolationState
+from widgets.views.checks.state import ChecksState, EvidenceState, FindingState, InvariantState, VerdictName, ViolationState
 
 MAX_SHOWN = 3
 

@@ -9,7 +9,7 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.text.error_text import violation_text
 from widgets.views.base import View
-from widgets.views.lab_states import ChoicesState
+from widgets.views.choices.state import ChoicesState
 
 SERVER_CHOICES = {"TimeOut": "times out", "Crash": "crashes", "Restart": "restarts"}
 MESSAGE_CHOICES = {"ReleaseMessage": DELIVER, "DropMessage": DROP, "DuplicateMessage": DUPLICATE}

@@ -7,7 +7,7 @@ from widgets.play.frame import Frame
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.tooltips import READ_MODES
 from widgets.views.base import View
-from widgets.views.lab_states import CommandBarState, ReadModeState
+from widgets.views.commands.state import CommandBarState, ReadModeState
 
 CLIENTS = ("C1", "C2", "C3")
 OUTCOMES = 4

@@ -9,8 +9,8 @@ from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.views.base import View, ViewState
 from widgets.views.checks.checks_panel import ChecksPanel, checked_properties
+from widgets.views.drawer.state import DrawerState, TabState
 from widgets.views.event_feed.event_feed import FRAMES_PER_UPDATE, EventFeed
-from widgets.views.lab_states import DrawerState, TabState
 from widgets.views.links.links_panel import LinksPanel
 from widgets.views.messages.messages_panel import MessagesPanel
 from widgets.views.sessions.sessions import Sessions

@@ -21,7 +21,7 @@ from widgets.play.frame import Frame
 from widgets.text.events import event_kind, event_participants, event_text
 from widgets.text.format import clip
 from widgets.views.base import View
-from widgets.views.lab_states import EventFeedState, EventLine
+from widgets.views.event_feed.state import EventFeedState, EventLine
 from widgets.views.svg import text_svg
 
 MAX_LINES_PER_KIND = 40

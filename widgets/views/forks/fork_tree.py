@@ -11,7 +11,7 @@ from widgets.play.frame import BranchInfo, Frame
 from widgets.text.events import event_text
 from widgets.text.format import clip
 from widgets.views.base import View
-from widgets.views.lab_states import BranchState, DifferenceState, ForkTreeState
+from widgets.views.forks.state import BranchState, DifferenceState, ForkTreeState
 
 MAX_EVENT_LENGTH = 90
 

@@ -6,7 +6,7 @@ from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.text.timing import timing_requirement_text
 from widgets.views.base import View
-from widgets.views.panel_states import LinksState, TimingState
+from widgets.views.links.state import LinksState, TimingState
 from widgets.views.ring.ring import links
 
 

@@ -22,8 +22,8 @@ from widgets.text.commands import command_label, entry_text
 from widgets.text.format import counted
 from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
 from widgets.views.base import View
-from widgets.views.cluster_states import CopiesState, EntryState, LogRowState, LogState, SnapshotState
 from widgets.views.log.log_svg import log_svg
+from widgets.views.log.state import CopiesState, EntryState, LogRowState, LogState, SnapshotState
 from widgets.views.ring.servers import place
 
 COLUMNS = 40

@@ -7,7 +7,7 @@ from widgets.play.frame import Frame
 from widgets.text.messages import message_text
 from widgets.views.base import View
 from widgets.views.messages.folding import fold_reasons
-from widgets.views.panel_states import MessagesState, MessageState
+from widgets.views.messages.state import MessagesState, MessageState
 from widgets.views.ring.ring import term_of
 
 MAX_ROWS = 60

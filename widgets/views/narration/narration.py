@@ -8,7 +8,7 @@ from widgets.text.error_text import violation_text
 from widgets.text.format import clip
 from widgets.text.narration import BEGINNING, Narration, narrate
 from widgets.views.base import View
-from widgets.views.lab_states import NarrationState
+from widgets.views.narration.state import NarrationState
 
 LONGEST = 200
 

@@ -8,7 +8,7 @@ from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.views.base import View
-from widgets.views.lab_states import AnswerKind, PredictionState, VerdictState
+from widgets.views.prediction.state import AnswerKind, PredictionState, VerdictState
 
 KINDS: Mapping[type, AnswerKind] = {Choice: "choice", Several: "several", Number: "number", Order: "order"}
 

@@ -32,9 +32,9 @@ from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.messages import message_text
 from widgets.text.quorums import current_quorums
 from widgets.views.base import View
-from widgets.views.cluster_states import ClusterState, DropState, FlightState, LinkState, MessageKind, RingState
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.ring.servers import membership_state, server_state, sides
+from widgets.views.ring.state import ClusterState, DropState, FlightState, LinkState, MessageKind, RingState
 
 MAX_FLIGHTS = 200
 MAX_DROPS = 40

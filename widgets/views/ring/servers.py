@@ -7,12 +7,21 @@ from raftcore.vocabulary.messages import PreVoteReply, RequestVoteReply
 from widgets.text.cluster_status import can_commit
 from widgets.text.faults import connected_groups, disk_fault_texts
 from widgets.text.quorums import Quorum, current_quorums, quorums, tally
-from widgets.views import cluster_states
+from widgets.views.ring.state import (
+    DiskState,
+    MembershipState,
+    ProgressState,
+    QuorumMember,
+    QuorumName,
+    QuorumState,
+    ServerPlace,
+    ServerState,
+    VoteState,
+    VoteStatus,
+)
 
 
-def server_state(
-    view: ClusterView, server: ServerView, configuration: Configuration, healthy_sync_ms: float, syncs: bool
-) -> cluster_states.ServerState:
+def server_state(view: ClusterView, server: ServerView, configuration: Configuration, healthy_sync_ms: float, syncs: bool) -> ServerState:
     """One server. A leader has a lease instead of an election timer."""
     leads = server.alive and server.role is Role.LEADER
     timed = server.alive and server.timer_ms is not None and not leads
@@ -61,12 +70,12 @@ def vote_tally(server: ServerView) -> str:
     return " and ".join(f"{min(len(group.counted), group.majority)} of {group.majority}" for group in groups)
 
 
-def votes(view: ClusterView, candidate: ServerView) -> list[cluster_states.VoteState]:
+def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:
     """For each other voter, the status of its vote or pre-vote."""
     held = held_votes(candidate)
     flying = {sent.source for sent in view.messages.values() if sent.target == candidate.id and is_granted(sent.message, candidate)}
 
-    def state(peer: ServerId) -> cluster_states.VoteStatus:
+    def state(peer: ServerId) -> VoteStatus:
         if peer in held:
             return "held"
         if peer in flying:
@@ -91,14 +100,14 @@ def lease_span(server: ServerView) -> list[float] | None:
     return [server.quorum_heard_ms, server.lease_until_ms]
 
 
-def followed(view: ClusterView, server: ServerView) -> cluster_states.ProgressState | None:
+def followed(view: ClusterView, server: ServerView) -> ProgressState | None:
     """The latest leader's progress for this server, or None."""
     leader = view.latest_leader
     known = leader.progress.get(server.id) if leader and leader.id != server.id else None
     return {"state": known.state.value, "match": known.match_index, "next": known.next_index} if known else None
 
 
-def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> cluster_states.DiskState:
+def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> DiskState:
     """The faults of a server's disk, and whether it is syncing."""
     disk = server.disk
     faults = [*(["has not synced"] if syncs else []), *disk_fault_texts(disk, healthy_sync_ms)]
@@ -120,7 +129,7 @@ def sides(view: ClusterView) -> list[list[ServerId]]:
 # ---- membership
 
 
-def place(name: ServerId, configuration: Configuration) -> cluster_states.ServerPlace:
+def place(name: ServerId, configuration: Configuration) -> ServerPlace:
     """A server's place in the configuration. An outsider was not added yet, or was removed."""
     if name in configuration.learners:
         return "learner"
@@ -133,10 +142,10 @@ def groups_of(name: ServerId, configuration: Configuration) -> list[str]:
     return [group for group, voters in groups if configuration.is_joint and name in voters]
 
 
-def membership_state(view: ClusterView) -> cluster_states.MembershipState:
+def membership_state(view: ClusterView) -> MembershipState:
     """The two groups of a joint configuration, which each need a majority, and who counts now (§6)."""
     configuration, verb, groups = current_quorums(view)
-    names: tuple[cluster_states.QuorumName, ...] = ("old", "new") if configuration.is_joint else ()
+    names: tuple[QuorumName, ...] = ("old", "new") if configuration.is_joint else ()
     leader = view.latest_leader
     return {
         "groups": [quorum_state(name, group, verb) for name, group in zip(names, groups, strict=False)],
@@ -144,6 +153,6 @@ def membership_state(view: ClusterView) -> cluster_states.MembershipState:
     }
 
 
-def quorum_state(name: cluster_states.QuorumName, group: Quorum, verb: str) -> cluster_states.QuorumState:
-    servers: list[cluster_states.QuorumMember] = [{"id": voter, "counts": voter in group.counted} for voter in group.voters]
+def quorum_state(name: QuorumName, group: Quorum, verb: str) -> QuorumState:
+    servers: list[QuorumMember] = [{"id": voter, "counts": voter in group.counted} for voter in group.voters]
     return {"name": name, "servers": servers, "is_met": group.is_met, "tally": f"{tally([group])} {verb}", "text": group.text(verb)}

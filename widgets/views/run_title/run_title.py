@@ -4,7 +4,7 @@ from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.views.base import View
-from widgets.views.lab_states import RunTitleState
+from widgets.views.run_title.state import RunTitleState
 
 
 class RunTitle(View):

@@ -11,7 +11,7 @@ from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.text.tooltips import SERVED_READS
 from widgets.views.base import View
-from widgets.views.lab_states import LeaseState, SessionsState, SessionState
+from widgets.views.sessions.state import LeaseState, SessionsState, SessionState
 
 MAX_ROWS = 6
 MAX_SESSIONS_READ = 200

@@ -8,8 +8,8 @@ from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.text.format import clip
 from widgets.views.base import View
-from widgets.views.panel_states import EventPointState, SentMessageState, SpaceTimeState
 from widgets.views.space_time.scene import BEFORE, EventPoint, MessageFlight, scene_of
+from widgets.views.space_time.state import EventPointState, SentMessageState, SpaceTimeState
 
 MAX_EVENTS = 300
 SPANS_MS = (1_000.0, 500.0, 200.0, 100.0, 50.0, 20.0, 10.0)

@@ -6,7 +6,7 @@ from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
 from widgets.text.cluster_status import cluster_status
 from widgets.views.base import View
-from widgets.views.lab_states import StatusState
+from widgets.views.status.state import StatusState
 from widgets.views.svg import text_svg
 
 

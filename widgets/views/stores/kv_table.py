@@ -17,7 +17,7 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.text.format import clip
 from widgets.views.base import View
-from widgets.views.cluster_states import KeyState, StoreHeading, StoresState
+from widgets.views.stores.state import KeyState, StoreHeading, StoresState
 from widgets.views.stores.stores_svg import stores_svg
 
 MAX_KEYS = 50

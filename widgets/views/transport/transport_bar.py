@@ -18,8 +18,8 @@ from widgets.play.notable_events import NotableEvent
 from widgets.play.run_checker import CheckReport
 from widgets.text.events import event_text
 from widgets.views.base import View, json_dict
-from widgets.views.lab_states import OverviewState, RecipeState, TransportState
 from widgets.views.transport.overview import Overview
+from widgets.views.transport.state import OverviewState, RecipeState, TransportState
 
 FRAMES_PER_OVERVIEW = 5
 """While time passes, a changed overview is sent with every fifth frame only."""

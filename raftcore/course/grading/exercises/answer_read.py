@@ -25,9 +25,8 @@ EARLY = "{me.id} has not committed an entry of term {me.current_term} yet, and m
 ROUND = "another leader may have been elected, unless a majority answers a heartbeat that is sent after the read has arrived"
 
 GIVEN = """
-from raftcore import Reason
+from raftcore import ClientReply, Reason
 from raftcore.consensus import await_round
-from raftcore import ClientReply
 
 
 def answer_read(me, request):

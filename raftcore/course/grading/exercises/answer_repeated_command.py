@@ -28,8 +28,7 @@ OLDER = "{me.client_id} has gone on to command {me.sequence_num}, and the result
 NEW = "the latest command of {me.client_id} had the number {me.sequence_num}, so command {it.sequence_num} is new"
 
 GIVEN = """
-from raftcore import Reason
-from raftcore import Result
+from raftcore import Reason, Result
 
 
 def answer_repeated_command(session, entry):

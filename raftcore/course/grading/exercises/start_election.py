@@ -24,8 +24,8 @@ VOTERS = "the voters in me.configuration are {me.configuration.all_voters}"
 NOTHING_ELSE = "an election changes nothing else"
 
 GIVEN = """
-from raftcore.consensus import CANDIDATE
 from raftcore import RequestVote
+from raftcore.consensus import CANDIDATE
 
 
 def start_election(me):

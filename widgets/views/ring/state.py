@@ -1,7 +1,6 @@
-"""The states of ring, commit plot, logs and stores, which are sent to the browser.
+"""What the browser gets to draw the ring.
 
-`python -m widgets.js.write_types` writes them for the JavaScript. What is NotRequired is absent in an exported page.
-Times are simulated milliseconds.
+What is NotRequired is absent in an exported page.
 """
 
 from typing import Literal, NotRequired, TypeAlias, TypedDict
@@ -13,10 +12,6 @@ ServerPlace: TypeAlias = Literal["voter", "learner", "outsider"]
 VoteStatus: TypeAlias = Literal["held", "flying", "refused", "none"]
 QuorumName: TypeAlias = Literal["old", "new"]
 MessageKind: TypeAlias = Literal["append", "vote", "prevote", "snapshot", "timeout", "client"]
-EntryState: TypeAlias = tuple[Term, str, str, str]
-"""An entry: its term, a label that fits its box, the full text, and "configuration", "session" or ""."""
-
-# ---- the ring
 
 
 class VoteState(TypedDict):
@@ -164,134 +159,3 @@ class RingState(ClusterState):
     violated: NotRequired[list[ServerId]]
     can_add_server: NotRequired[bool]
     available_commands: NotRequired[list[str] | None]
-
-
-# ---- the commit plot
-
-
-class CommitLineState(TypedDict):
-    """A server's commit index and its log's last index, as steps: (from this moment on, the index or None while it is down)."""
-
-    server: ServerId
-    commits: list[tuple[float, Index | None]]
-    log_ends: list[tuple[float, Index | None]]
-
-
-class FaultState(TypedDict):
-    """What was wrong in a span of time. end_ms: None while it lasts."""
-
-    begin_ms: float
-    end_ms: float | None
-    label: str
-
-
-class CommitLinesState(TypedDict):
-    """The lines and the faults of a part of the run. span_ms: the longest time that the plot shows."""
-
-    span_ms: float
-    lines: list[CommitLineState]
-    faults: list[FaultState]
-
-
-class CommitPlotState(TypedDict):
-    """The moment shown, the run's end, and the running servers' commit indexes at that moment. drawing: changes with the lines."""
-
-    at_ms: float
-    end_ms: float
-    commits: dict[ServerId, Index]
-    drawing: int
-
-
-# ---- the logs and the stores
-
-
-class SnapshotState(TypedDict):
-    """The compacted beginning of a log, up to `index`."""
-
-    index: Index
-    term: Term
-    text: str
-
-
-class LogRowState(TypedDict):
-    """One server's log, up to index `last`. cells: positions in the list of entries, from index `first` on.
-
-    commit: its commit index; of a crashed server, the one that it had.
-    match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends, in a word and in sentences.
-    """
-
-    id: ServerId
-    alive: bool
-    halted: str
-    paused: bool
-    place: ServerPlace
-    role: RoleName
-    term: Term
-    commit: Index
-    synced: Index
-    snapshot: SnapshotState | None
-    first: Index
-    last: Index
-    cells: list[int]
-    match: Index | None
-    next: Index | None
-    sending: str
-    sent: str
-
-
-class CopiesState(TypedDict):
-    """How many of the voters have the entry with this index and term. contested: whether others have another entry there."""
-
-    index: Index
-    term: Term
-    count: int
-    voters: int
-    contested: bool
-
-
-class LogState(TypedDict):
-    """A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.
-
-    copies: for each index in the window that is not known to be committed.
-    """
-
-    begin: Index
-    first: Index
-    last: Index
-    end: Index
-    commit: Index
-    copies: list[CopiesState]
-    servers: list[LogRowState]
-    entries: list[EntryState]
-    can_ask: NotRequired[bool]
-    violated: NotRequired[list[ServerId]]
-    evidence: NotRequired[dict[ServerId, dict[str, list[str]]]]
-
-
-class StoreHeading(TypedDict):
-    """A server before its row."""
-
-    id: ServerId
-    alive: bool
-    applied: Index
-
-
-class KeyState(TypedDict):
-    """A key's column. cells: for each server a position in `values` ([short, full]), None where the key is absent."""
-
-    key: str
-    title: str
-    cells: list[int | None]
-    values: list[list[str]]
-    differs: list[bool]
-
-
-class StoresState(TypedDict):
-    """The key-value stores. more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run."""
-
-    servers: list[StoreHeading]
-    keys: list[KeyState]
-    more: int
-    filter: str
-    discontinuity: int
-    leader: ServerId | None

@@ -1,0 +1,38 @@
+"""What the browser gets to draw the commit plot."""
+
+from typing import TypedDict
+
+from raftcore.vocabulary.basic_types import Index, ServerId
+
+
+class CommitLineState(TypedDict):
+    """A server's commit index and its log's last index, as steps: (from this moment on, the index or None while it is down)."""
+
+    server: ServerId
+    commits: list[tuple[float, Index | None]]
+    log_ends: list[tuple[float, Index | None]]
+
+
+class FaultState(TypedDict):
+    """What was wrong in a span of time. end_ms: None while it lasts."""
+
+    begin_ms: float
+    end_ms: float | None
+    label: str
+
+
+class CommitLinesState(TypedDict):
+    """The lines and the faults of a part of the run. span_ms: the longest time that the plot shows."""
+
+    span_ms: float
+    lines: list[CommitLineState]
+    faults: list[FaultState]
+
+
+class CommitPlotState(TypedDict):
+    """The moment shown, the run's end, and the running servers' commit indexes at that moment. drawing: changes with the lines."""
+
+    at_ms: float
+    end_ms: float
+    commits: dict[ServerId, Index]
+    drawing: int

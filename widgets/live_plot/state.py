@@ -1,0 +1,11 @@
+"""What the browser gets to draw a live plot."""
+
+from typing import TypedDict
+
+
+class LivePlotState(TypedDict):
+    """figure: plotly's JSON. moment: the time shown, in words. problem: what went wrong in the user's function, or ""."""
+
+    figure: str
+    moment: str
+    problem: str

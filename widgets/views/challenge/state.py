@@ -1,0 +1,21 @@
+"""What the browser gets to draw a challenge."""
+
+from typing import Literal, TypedDict
+
+
+class ChallengeState(TypedDict):
+    """A challenge, and how the run that is shown does in it.
+
+    seed: in decimal digits. points, lesson: "" until it is solved. allowed: "" from then on.
+    """
+
+    name: str
+    seed: str
+    goal: str
+    allowed: str
+    hints: list[str]
+    status: str
+    actions: str
+    points: str
+    lesson: str
+    verdict: Literal["open", "solved", "over"]

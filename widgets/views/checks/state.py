@@ -1,0 +1,49 @@
+"""What the browser gets to draw the checks."""
+
+from typing import Literal, NotRequired, TypeAlias, TypedDict
+
+VerdictName: TypeAlias = Literal["holds", "broken", "idle", "ahead", "unknown", "waits"]
+
+
+class InvariantState(TypedDict):
+    """A property and its verdict. at_ms: when it will be violated, if its state is "ahead"."""
+
+    name: str
+    about: str
+    state: VerdictName
+    at_ms: NotRequired[float]
+
+
+class EvidenceState(TypedDict):
+    """An event that shows a violation."""
+
+    position: int
+    at_ms: float
+    text: str
+
+
+class ViolationState(TypedDict):
+    """A violation and the events that show it."""
+
+    property: str
+    at_ms: float
+    sentence: str
+    events: list[EvidenceState]
+
+
+class FindingState(TypedDict):
+    """A finding that is no violation."""
+
+    title: str
+    sentence: str
+    events: list[EvidenceState]
+
+
+class ChecksState(TypedDict):
+    """All verdicts up to the moment shown."""
+
+    invariants: list[InvariantState]
+    history: InvariantState
+    broken: list[ViolationState]
+    overdue: FindingState | None
+    unchecked: FindingState | None

@@ -1,0 +1,17 @@
+"""What the browser gets to draw the drawer."""
+
+from typing import TypedDict
+
+
+class TabState(TypedDict):
+    """A tab of the drawer. note: how much is behind it."""
+
+    title: str
+    note: str
+    alarming: bool
+
+
+class DrawerState(TypedDict):
+    """The tabs, in order."""
+
+    tabs: list[TabState]

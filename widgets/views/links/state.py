@@ -1,0 +1,26 @@
+"""What the browser gets to draw the links."""
+
+from typing import TypedDict
+
+from raftcore.vocabulary.basic_types import ServerId
+from widgets.views.ring.state import LinkState
+
+
+class TimingState(TypedDict):
+    """What the dials show. loss: a share. text: whether the timing requirement is met (§5.6)."""
+
+    delay_ms: list[float]
+    loss: float
+    election_timeout_ms: list[float]
+    heartbeat_ms: float
+    text: str
+    alarming: bool
+
+
+class LinksState(TypedDict):
+    """The links between servers. links: the directions that are not healthy. leader: the latest one. timing: that of healthy links too."""
+
+    servers: list[ServerId]
+    leader: ServerId | None
+    links: list[LinkState]
+    timing: TimingState

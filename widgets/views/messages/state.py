@@ -1,0 +1,35 @@
+"""What the browser gets to draw the messages."""
+
+from typing import TypedDict
+
+from raftcore.vocabulary.basic_types import Address, ServerId, Term
+
+
+class MessageState(TypedDict):
+    """A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held.
+
+    folded: why it is listed only on request, or "".
+    """
+
+    id: int
+    source: Address
+    target: Address
+    term: Term
+    text: str
+    deliver_ms: float | None
+    folded: str
+
+
+class MessagesState(TypedDict):
+    """The messages on their way: held ones first, then by arrival, and the folded ones last.
+
+    more: how many are not listed. delay_ms: that of the slowest link.
+    """
+
+    now_ms: float
+    playing: bool
+    messages: list[MessageState]
+    more: int
+    servers: list[ServerId]
+    delay_ms: float
+    healthy_delay_ms: list[float]

@@ -1,0 +1,44 @@
+"""What the browser gets to draw the space-time diagram."""
+
+from typing import TypedDict
+
+from raftcore.vocabulary.basic_types import Address
+
+
+class SentMessageState(TypedDict):
+    """A message as a line from sent_ms to end_ms. sent_at, ended_at: positions in the trace, None if unknown or in the future.
+
+    way: the share of the distance that it covers until end_ms. lost: why it never arrives, or "".
+    """
+
+    id: int
+    source: Address
+    target: Address
+    sent_ms: float
+    end_ms: float
+    sent_at: int | None
+    ended_at: int | None
+    way: float
+    lost: str
+    text: str
+
+
+class EventPointState(TypedDict):
+    """Events of one server at one time. position: that of the first one in the trace."""
+
+    position: int
+    at_ms: float
+    place: Address
+    text: str
+
+
+class SpaceTimeState(TypedDict):
+    """A window of the run around the moment shown. lanes: servers, then clients."""
+
+    now_ms: float
+    end_ms: float
+    from_ms: float
+    to_ms: float
+    lanes: list[Address]
+    messages: list[SentMessageState]
+    points: list[EventPointState]

@@ -1,0 +1,26 @@
+"""What the browser gets to draw the status line."""
+
+from typing import TypedDict
+
+from widgets.text.cluster_status import Tone
+
+
+class ForkProgressState(TypedDict):
+    """A fork that is being made, with the share that is done."""
+
+    share: float
+    text: str
+
+
+class StatusState(TypedDict):
+    """Notices, and the cluster's state in words. past: whether an earlier moment is shown. unclear: whether one may ask why."""
+
+    notice: str
+    confirmation: str
+    question: str
+    forking: ForkProgressState | None
+    past: bool
+    introducing: bool
+    text: str
+    tone: Tone
+    unclear: bool

@@ -11,9 +11,10 @@ from typing import SupportsFloat, TypeAlias
 
 from msgspec import Struct
 
+from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 from widgets.text.format import clip
 
@@ -37,6 +38,8 @@ class Sampler:
 
     def __init__(self, measure: Measure) -> None:
         self._measure = measure
+        self._limited = limited(self._call, RULE_TIMEOUT_S, "the function")
+        self._endless = ""  # the error, once the function has not returned; it is not called again
         self._trace: Trace | None = None
         self._known: dict[float, Sample] = {}
 
@@ -57,6 +60,16 @@ class Sampler:
         self._trace, self._known = None, {}
 
     def _sample(self, view: ClusterView) -> Sample:
+        if not self._endless:
+            try:
+                sample: Sample = self._limited(view)
+            except RuleError as error:
+                self._endless = str(error)
+            else:
+                return sample
+        return Sample(view.at_ms, {}, self._endless)
+
+    def _call(self, view: ClusterView) -> Sample:
         try:
             return Sample(view.at_ms, _numbers(self._measure(view)))
         except Exception as error:  # noqa: BLE001  the user's function may raise anything

@@ -202,3 +202,18 @@ def test_a_height_that_the_user_has_chosen_stays_when_a_server_is_added(cluster:
     plot.figure.update_layout(height=700)
     cluster.create_server()
     assert plot.figure.layout.height == 700
+
+
+def test_an_endless_function_is_stopped_and_not_called_again(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr("widgets.live_plot.samples.RULE_TIMEOUT_S", 0.1)
+    calls = []
+
+    def endless(view):
+        calls.append(view)
+        while True:
+            pass
+
+    plot = LivePlot(cluster, endless)
+    wait_until(lambda: plot.state)
+    assert "does not return" in plot.state["problem"]
+    assert len(calls) == 1

@@ -41,7 +41,16 @@ from raftcore.vocabulary.actions import (
     TransferLeadership,
 )
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.commands import Append, Cas, Delete, Get, OpenSession, ReadMode, Result, Set
+from raftcore.vocabulary.commands import (
+    Append,
+    Cas,
+    Delete,
+    Get,
+    OpenSession,
+    ReadMode,
+    Result,
+    Set,
+)
 from raftcore.vocabulary.config import BASIC, FIGURE_2, Config
 from raftcore.vocabulary.messages import (
     AppendEntries,

@@ -13,17 +13,36 @@ LIVE = "raftcore.live.command_line"
 """It can't be imported on Windows."""
 
 COMMANDS = {
-    LIVE: ("serve", "create", "server", "status", "set", "get", "delete", "append", "cas", "watch", "bench", "members"),
+    LIVE: (
+        "serve",
+        "create",
+        "server",
+        "status",
+        "set",
+        "get",
+        "delete",
+        "append",
+        "cas",
+        "watch",
+        "bench",
+        "members",
+    ),
     "raftcore.fuzz.command_line": ("swarm",),
     "raftcore.course.grading.submissions.commands": ("grade", "assignment"),
     "raftcore.course.predictions.class_scores": ("score",),
 }
-"""The commands of each module. Only the module of the wanted one is imported, since servers and clients must start quickly."""
+"""The commands of each module.
+
+Only the module of the wanted one is imported, since servers and clients must start quickly.
+"""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a command and return its exit code: 2 after invalid input or a file that can't be read or written, and 130 after an interrupt."""
-    if isinstance(sys.stdout, TextIOWrapper):  # on Windows, a file or a pipe can't hold every student's name
+    """Run a command and return its exit code: 2 after invalid input or a file that can't be read or
+    written, and 130 after an interrupt.
+    """
+    # on Windows, a file or a pipe can't hold every student's name
+    if isinstance(sys.stdout, TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
     try:
         return _run(sys.argv[1:] if arguments is None else arguments)
@@ -38,7 +57,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 def _run(words: Sequence[str]) -> int:
     parser = argparse.ArgumentParser(
-        prog="python -m raftcore", description="Run Raft on this machine, test it in simulated time, and grade exercises."
+        prog="python -m raftcore",
+        description="Run Raft on this machine, test it in simulated time, and grade exercises.",
     )
     commands = parser.add_subparsers(required=True, metavar="command")
     wanted = [module for module, names in COMMANDS.items() if words and words[0] in names]

@@ -1,8 +1,11 @@
-"""One server: a Raft node, its write-ahead log and its key-value store, on a simulated or a real clock and disk.
+"""One server: a Raft node, its write-ahead log and its key-value store, on a simulated or a real
+clock and disk.
 
 - Each step of the node returns a Ready, which is carried out in order: save, then send, then apply.
-- Nothing is sent or applied before the disk has synced what the step saved (Figure 2: "before responding to RPCs").
-- Messages that arrive during a sync wait, and are then processed together, so that one sync serves many.
+- Nothing is sent or applied before the disk has synced what the step saved (Figure 2: "before
+  responding to RPCs").
+- Messages that arrive during a sync wait, and are then processed together, so that one sync serves
+  many.
 - A server that can't trust its disk halts and says why.
 """
 
@@ -13,7 +16,15 @@ from math import inf
 from typing import final
 
 from raftcore.consensus.node import RaftNode
-from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, ProposeConfChange, Ready, Saved, SnapshotReady, Stimulus
+from raftcore.consensus.node_io import (
+    DeadlineReached,
+    ProposalBatch,
+    ProposeConfChange,
+    Ready,
+    Saved,
+    SnapshotReady,
+    Stimulus,
+)
 from raftcore.consensus.rule_table import Rules
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.storage.disk import Disk
@@ -23,7 +34,15 @@ from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import Get, ReadMode, Result
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import DiskFullError, RuleError
-from raftcore.vocabulary.events import Applied, Event, MembershipChangeEnded, ReadServed, SessionExpired, Synced, TimerSet
+from raftcore.vocabulary.events import (
+    Applied,
+    Event,
+    MembershipChangeEnded,
+    ReadServed,
+    SessionExpired,
+    Synced,
+    TimerSet,
+)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Envelope
 from raftcore.vocabulary.persistent_state import Checkpoint, Snapshot, is_snapshot_data
@@ -35,12 +54,15 @@ _SAVED, _DEADLINE_REACHED = Saved(), DeadlineReached()
 class Server:
     """A server, started from the contents of its disk.
 
-    Raises CorruptLogError if they can't be trusted, DiskReadError if they can't be read, and DiskFullError if they can't be rewritten. Data
-    that was read may not be synced, so recovery writes it again, and nothing is answered before that is synced.
+    Raises CorruptLogError if they can't be trusted, DiskReadError if they can't be read, and
+    DiskFullError if they can't be rewritten. Data that was read may not be synced, so recovery
+    writes it again, and nothing is answered before that is synced.
 
-    bootstrap: the configuration until the disk contains one. draw: returns a random number in [0, 1) for each election timeout. send: sends
-    messages from this server. emit: receives events, or None. on_halt: called with a reason when the server stops by itself. Call `start`
-    once; after `stop`, the server does nothing. Subclasses may replace the log (`wal_type`) and the state machine (`machine_type`).
+    bootstrap: the configuration until the disk contains one. draw: returns a random number in [0,
+    1) for each election timeout. send: sends messages from this server. emit: receives events, or
+    None. on_halt: called with a reason when the server stops by itself. Call `start` once; after
+    `stop`, the server does nothing. Subclasses may replace the log (`wal_type`) and the state
+    machine (`machine_type`).
     Views and checks read snapshots, so those must remain a SnapshotData.
     """
 
@@ -68,7 +90,16 @@ class Server:
         self._on_halt = on_halt
         self._wal = self.wal_type(disk)
         recovered = self._wal.recover()
-        self.node = RaftNode(server_id, bootstrap, config, draw, rules, recovered.hard_state, recovered.snapshot, recovered.entries)
+        self.node = RaftNode(
+            server_id,
+            bootstrap,
+            config,
+            draw,
+            rules,
+            recovered.hard_state,
+            recovered.snapshot,
+            recovered.entries,
+        )
         self._machine = self.machine_type(config.session_timeout_ms)
         self.use_rules(rules)
         self.applied_index: Index = 0
@@ -77,10 +108,14 @@ class Server:
         self.alive = True
         self.paused = False
         self.reports_applied = True
-        """Whether there is an event for each applied entry. These take as long as applying the entries."""
+        """Whether there is an event for each applied entry.
+
+        These take as long as applying the entries.
+        """
 
         self._inbox: deque[Stimulus] = deque(maxlen=MAX_INBOX)
-        self._unsaved = bool(disk.names())  # written data is not synced; recovery writes, unless the disk is new
+        # written data is not synced; recovery writes, unless the disk is new
+        self._unsaved = bool(disk.names())
         self._syncing = False
         self._held: list[Ready] = []  # wait for the next sync
         self._just_saved = False  # the disk has synced, and _held was not carried out yet
@@ -97,14 +132,23 @@ class Server:
         self._schedule()
 
     def stop(self) -> None:
-        """Stop, as in a crash of the process. Nobody else knows of a membership change that has only been asked for."""
+        """Stop, as in a crash of the process.
+
+        Nobody else knows of a membership change that has only been asked for.
+        """
         if not self.alive:
             return
         self.alive = False
         leader_state = self.node.state.leader_state
-        was_asked = (leader_state and leader_state.change) or any(isinstance(it, ProposeConfChange) for it in self._inbox)
+        was_asked = (leader_state and leader_state.change) or any(
+            isinstance(it, ProposeConfChange) for it in self._inbox
+        )
         if was_asked and self._emit:
-            self._emit(MembershipChangeEnded(self._clock.now_ms, self.id, f"{self.id} has stopped; ask the next leader"))
+            self._emit(
+                MembershipChangeEnded(
+                    self._clock.now_ms, self.id, f"{self.id} has stopped; ask the next leader"
+                )
+            )
 
     def pause(self) -> None:
         """Pause. Messages to this server wait."""
@@ -117,7 +161,10 @@ class Server:
 
     @property
     def inbox(self) -> deque[Stimulus]:
-        """What waits for the disk or for the end of a pause. The network drops messages while it has its `maxlen`."""
+        """What waits for the disk or for the end of a pause.
+
+        The network drops messages while it has its `maxlen`.
+        """
         return self._inbox
 
     @final
@@ -136,14 +183,18 @@ class Server:
             self._schedule()
 
     def time_out(self) -> None:
-        """Let the election timer run out now, before the messages that wait for the disk are processed."""
+        """Let the election timer run out now, before the messages that wait for the disk are
+        processed.
+        """
         if self._syncing:
             self._inbox.appendleft(_DEADLINE_REACHED)
         else:
             self.receive(_DEADLINE_REACHED)
 
     def compact(self) -> None:
-        """Take a snapshot of what is applied and compact the log, as soon as the disk is idle (§7)."""
+        """Take a snapshot of what is applied and compact the log, as soon as the disk
+        is idle (§7).
+        """
         self._snapshot_due = True
         self._schedule()
 
@@ -153,12 +204,17 @@ class Server:
         self._machine.answer_repeated = rules.answer_repeated_command
 
     def set_clock_rate(self, rate: float) -> None:
-        """Count `rate` milliseconds for each of the simulated clock from now on. The current deadline moves accordingly."""
+        """Count `rate` milliseconds for each of the simulated clock from now on.
+
+        The current deadline moves accordingly.
+        """
         self.node.state.set_clock_rate(rate, self._clock.now_ms)
         self._use_new_deadline()
 
     def set_election_timer(self, remaining_ms: float) -> None:
-        """Let the election timer run out after this simulated time, unless a new timeout starts before."""
+        """Let the election timer run out after this simulated time, unless a new timeout starts
+        before.
+        """
         self.node.state.set_election_timer(remaining_ms, self._clock.now_ms)
         self._use_new_deadline()
 
@@ -203,7 +259,8 @@ class Server:
     def _save(self, ready: Ready) -> None:
         self._unsaved = True
         if ready.install:
-            for earlier in self._held:  # the snapshot contains these entries; reads may wait for them (thesis 6.4)
+            # the snapshot contains these entries; reads may wait for them (thesis 6.4)
+            for earlier in self._held:
                 earlier.apply = ()
                 ready.reads, earlier.reads = (*earlier.reads, *ready.reads), ()
         try:
@@ -216,7 +273,9 @@ class Server:
             self._halt(str(error))
 
     def _halt(self, reason: str) -> None:
-        """Stop, because the disk can't be trusted: data that was not kept must not be acknowledged."""
+        """Stop, because the disk can't be trusted: data that was not kept must not be
+        acknowledged.
+        """
         self.stop()
         self._on_halt(self.id, reason)
 
@@ -240,9 +299,20 @@ class Server:
         assert isinstance(request.command, Get)
         mode = request.command.mode or ReadMode.LOG
         if self._emit:
-            self._emit(ReadServed(self._clock.now_ms, self.id, request.client_id, request.sequence_num, mode, self.applied_index))
+            self._emit(
+                ReadServed(
+                    self._clock.now_ms,
+                    self.id,
+                    request.client_id,
+                    request.sequence_num,
+                    mode,
+                    self.applied_index,
+                )
+            )
         value = self._machine.read(request.command.key)
-        reply = ClientReply(request.client_id, request.sequence_num, self.id, True, value, self.applied_index)
+        reply = ClientReply(
+            request.client_id, request.sequence_num, self.id, True, value, self.applied_index
+        )
         self._send(self.id, [(request.client_id, reply)])
 
     def _apply(self, first_index: Index, entries: tuple[Entry, ...]) -> None:
@@ -261,7 +331,16 @@ class Server:
         for index, entry in enumerate(entries, first_index):
             if entry.term == state.current_term and entry.client_id:
                 result = results[index - first_index]
-                reply = ClientReply(entry.client_id, entry.sequence_num, self.id, result.ok, result.value, index, None, result.reason)
+                reply = ClientReply(
+                    entry.client_id,
+                    entry.sequence_num,
+                    self.id,
+                    result.ok,
+                    result.value,
+                    index,
+                    None,
+                    result.reason,
+                )
                 replies.append((entry.client_id, reply))
         self._send(self.id, replies)
 
@@ -269,7 +348,11 @@ class Server:
         assert self._emit
         now_ms = self._clock.now_ms
         for index, result in enumerate(results, first_index):
-            self._emit(Applied(now_ms, self.id, index, result.changed_key, result.new_value, result.repeated))
+            self._emit(
+                Applied(
+                    now_ms, self.id, index, result.changed_key, result.new_value, result.repeated
+                )
+            )
             for client_id, session_id in result.expired:
                 self._emit(SessionExpired(now_ms, self.id, client_id, session_id))
 
@@ -282,25 +365,36 @@ class Server:
         """
         if self._snapshot_due and self.alive and not self._syncing and not self.paused:
             self._snapshot_due = False
-            self._process_ready(self.node.step(SnapshotReady(self.applied_index, self._snapshot_data()), self._clock.now_ms))
+            self._process_ready(
+                self.node.step(
+                    SnapshotReady(self.applied_index, self._snapshot_data()), self._clock.now_ms
+                )
+            )
         if not self.alive:
             return
         if self._unsaved:
             self._unsaved, self._syncing = False, True
             self._wal.sync(self._disk_synced)
         wake_ms, now_ms = self._deadline_ms, self._clock.now_ms
-        if wake_ms < now_ms or (self._inbox and not self._syncing):  # after a long sync or a pause; after an error in a rule
+        # after a long sync or a pause; after an error in a rule
+        if wake_ms < now_ms or (self._inbox and not self._syncing):
             wake_ms = now_ms
         if wake_ms < self._wake_ms:
             self._wake_ms = wake_ms
             self._clock.call_at(wake_ms, self._wake, wake_ms)
 
     def _snapshot_data(self) -> bytes:
-        """The state machine's snapshot. Raises RuleError if views and checks could not read that of a custom one."""
+        """The state machine's snapshot.
+
+        Raises RuleError if views and checks could not read that of a custom one.
+        """
         machine = self._machine
         data = machine.snapshot_data()
         if self._emit and type(machine) is not StateMachine and not is_snapshot_data(data):
-            sentence = f"the state machine {type(machine).__name__} made a snapshot that views and checks can't read"
+            sentence = (
+                f"the state machine {type(machine).__name__} made a snapshot that views and "
+                "checks can't read"
+            )
             advice = "return a SnapshotData as MessagePack, as super().snapshot_data() does"
             place = definition_place(machine.snapshot_data)
             raise RuleError(f"{sentence}; {advice} (defined in {place})")
@@ -311,14 +405,24 @@ class Server:
             return
         if not kept:
             self._halt(
-                "its disk failed to sync (fsync reported an error): what was written may be lost, and a later sync could report success "
-                "without storing it. Repair the disk and restart the server; it writes everything again"
+                "its disk failed to sync (fsync reported an error): what was written may be lost, "
+                "and a later sync could report success "
+                "without storing it. Repair the disk and restart the server; "
+                "it writes everything again"
             )
             return
         self._syncing, self._just_saved = False, True
         if self._emit:
             state = self.node.state
-            self._emit(Synced(self._clock.now_ms, self.id, state.current_term, state.voted_for, state.log.last_index))
+            self._emit(
+                Synced(
+                    self._clock.now_ms,
+                    self.id,
+                    state.current_term,
+                    state.voted_for,
+                    state.log.last_index,
+                )
+            )
         self._process_waiting()
 
     def _wake(self, at_ms: float) -> None:
@@ -341,7 +445,9 @@ class Server:
             self._schedule()
 
     def _catch_up(self, now_ms: float) -> None:
-        """Carry out the Readys that waited for the disk, process the queue, and only then check the deadline."""
+        """Carry out the Readys that waited for the disk, process the queue, and only then check the
+        deadline.
+        """
         if self._just_saved:
             self._just_saved = False
             held, self._held = self._held, []
@@ -363,7 +469,9 @@ MAX_INBOX = 10_000
 
 
 def batch_requests(stimuli: Iterable[Stimulus]) -> list[Stimulus]:
-    """The stimuli in the same order, with consecutive client requests combined into one ProposalBatch."""
+    """The stimuli in the same order, with consecutive client requests combined into one
+    ProposalBatch.
+    """
     batched: list[Stimulus] = []
     for kind, run in groupby(stimuli, type):
         if kind is ClientRequest:

@@ -14,7 +14,8 @@ from xdist.scheduler import LoadScopeScheduling
 settings.register_profile("steady", deadline=None, derandomize=True)
 settings.load_profile("steady")
 
-# A shell that starts the tests in the background lets them ignore interrupts, and some of them send interrupts.
+# A shell that starts the tests in the background lets them ignore interrupts, and some of them send
+# interrupts.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
@@ -22,7 +23,10 @@ gc.disable()  # until all tests are collected
 
 
 def pytest_collection_finish() -> None:
-    """Leave the thousands of collected tests out of each garbage collection. This saves a fifth of the tests' time."""
+    """Leave the thousands of collected tests out of each garbage collection.
+
+    This saves a fifth of the tests' time.
+    """
     gc.collect()
     gc.freeze()
     gc.enable()
@@ -31,7 +35,9 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(autouse=True)
 def _labs_end_with_their_test() -> Iterator[None]:
-    """A lab that goes on, or a pane that stays open, would disturb the next tests of this process."""
+    """A lab that goes on, or a pane that stays open, would disturb the next tests of
+    this process.
+    """
     yield
     if "widgets.play.player" in sys.modules:  # most tests need no widgets
         for player in list(sys.modules["widgets.play.player"]._players.values()):
@@ -41,13 +47,17 @@ def _labs_end_with_their_test() -> Iterator[None]:
 
 
 class FixturesMadeOnce(LoadScopeScheduling):
-    """Gives each file to the next process that is free, and those with most tests first: the tests of a file share fixtures.
+    """Gives each file to the next process that is free, and those with most tests first: the tests
+    of a file share fixtures.
 
     So do all tests that need a browser, and all of live clusters.
     """
 
     def _split_scope(self, nodeid: str) -> str:
-        return next((folder for folder in ("tests/browser/", "tests/live/") if nodeid.startswith(folder)), nodeid.partition("::")[0])
+        return next(
+            (folder for folder in ("tests/browser/", "tests/live/") if nodeid.startswith(folder)),
+            nodeid.partition("::")[0],
+        )
 
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> FixturesMadeOnce:

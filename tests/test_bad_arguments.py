@@ -1,4 +1,6 @@
-"""What can't be asked of a run, a file, an explanation, a figure or a lab gets a sentence; numbers are numbers."""
+"""What can't be asked of a run, a file, an explanation, a figure or a lab gets a sentence; numbers
+are numbers.
+"""
 
 from collections.abc import Callable
 from functools import partial
@@ -34,9 +36,20 @@ def run() -> Cluster:
 WRITERS = ("save", "to_edn", "to_shiviz", "to_csv", "save_tables")
 
 
-@pytest.mark.parametrize("path", [5, None, Unprintable(), b"bytes", "x\0", "\ud800", np.array([1, 2])], ids=lambda it: type(it).__name__)
+@pytest.mark.parametrize(
+    "path",
+    [5, None, Unprintable(), b"bytes", "x\0", "\ud800", np.array([1, 2])],
+    ids=lambda it: type(it).__name__,
+)
 def test_what_is_no_path_gets_a_sentence(run: Cluster, path: object) -> None:
-    calls = [*(getattr(run.recording, name) for name in WRITERS), run.scenario.save, partial(to_html, run), read_edn, read_kv, read_jepsen]
+    calls = [
+        *(getattr(run.recording, name) for name in WRITERS),
+        run.scenario.save,
+        partial(to_html, run),
+        read_edn,
+        read_kv,
+        read_jepsen,
+    ]
     for call in calls:
         with pytest.raises(RaftLabError, match="is not a path"):
             call(path)
@@ -71,7 +84,9 @@ QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [
 
 
 @pytest.mark.parametrize("ask, said", QUESTIONS, ids=[said for _, said in QUESTIONS])
-def test_a_question_that_has_no_answer_gets_a_short_sentence(run: Cluster, ask: Callable[[Cluster], object], said: str) -> None:
+def test_a_question_that_has_no_answer_gets_a_short_sentence(
+    run: Cluster, ask: Callable[[Cluster], object], said: str
+) -> None:
     with pytest.raises(RaftLabError, match=said) as refused:
         ask(run)
     assert len(str(refused.value)) < 400
@@ -82,13 +97,19 @@ SAID: list[tuple[dict[str, object], str]] = [
     ({"type": "SetSpeed", "speed": None}, "speed=None must be a number"),
     ({"type": "GoToTime"}, "missing required field `at_ms`"),
     ({"type": "GoToTime", "at_ms": -1}, "at_ms=-1.0 is not a time"),
-    ({"type": "GoToEvent", "position": "x" * 10_000}, "Expected `int`, got `str` - at `$.position`"),
+    (
+        {"type": "GoToEvent", "position": "x" * 10_000},
+        "Expected `int`, got `str` - at `$.position`",
+    ),
     ({"type": "GoToEvent", "position": 10**9}, "there is no event 1000000000"),
     ({"type": "SelectRun", "run": True}, "Expected `int`, got `bool` - at `$.run`"),
     ({"type": "SelectRun", "run": 7}, "this lab has no run 7"),
     ({"type": "Partition", "groups": 5}, "Expected `array`, got `int` - at `$.groups`"),
     ({"type": "SetMembership", "become": "voter"}, "missing required field `servers`"),
-    ({"type": "SetLink", "source": "S1", "target": "S2", "delay_ms": 3}, "Expected `array`, got `int` - at `$.delay_ms`"),
+    (
+        {"type": "SetLink", "source": "S1", "target": "S2", "delay_ms": 3},
+        "Expected `array`, got `int` - at `$.delay_ms`",
+    ),
     ({"type": "AskAboutEntry", "server": "S1"}, "missing required field `index`"),
     ({"type": ["Crash"]}, "is not a command of the lab: Expected `str`"),
     ({"type": "x" * 10_000}, "is not a command of the lab: Invalid value 'xxx"),
@@ -97,7 +118,9 @@ SAID: list[tuple[dict[str, object], str]] = [
 
 
 @pytest.mark.parametrize("command, said", SAID, ids=[said for _, said in SAID])
-def test_what_a_browser_leaves_out_gets_a_short_sentence(command: dict[str, object], said: str) -> None:
+def test_what_a_browser_leaves_out_gets_a_short_sentence(
+    command: dict[str, object], said: str
+) -> None:
     player = Player.of(Cluster(size=3, seed=1))
     handle_command(player, command)
     answer = player.notice or player.why.answer

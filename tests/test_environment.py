@@ -1,4 +1,6 @@
-"""environment.yml lists the dependencies of pyproject.toml, and constraints.txt pins them, including indirect ones."""
+"""environment.yml lists the dependencies of pyproject.toml, and constraints.txt pins them,
+including indirect ones.
+"""
 
 import re
 import tomllib
@@ -22,7 +24,10 @@ def by_name(lines: list[str]) -> dict[str, Requirement]:
 
 RUNTIME = by_name(PROJECT["dependencies"])
 EXTRAS = by_name([line for lines in PROJECT["optional-dependencies"].values() for line in lines])
-PINS = {name: next(iter(pin.specifier)) for name, pin in by_name(re.findall(r"^[^#\n].*$", CONSTRAINTS, re.MULTILINE)).items()}
+PINS = {
+    name: next(iter(pin.specifier))
+    for name, pin in by_name(re.findall(r"^[^#\n].*$", CONSTRAINTS, re.MULTILINE)).items()
+}
 
 
 def needed_by(name: str) -> dict[str, Requirement]:
@@ -31,19 +36,35 @@ def needed_by(name: str) -> dict[str, Requirement]:
         needs = [Requirement(line) for line in requires(name) or []]
     except PackageNotFoundError:
         return {}
-    return {canonicalize_name(need.name): need for need in needs if need.marker is None or need.marker.evaluate({"extra": ""})}
+    return {
+        canonicalize_name(need.name): need
+        for need in needs
+        if need.marker is None or need.marker.evaluate({"extra": ""})
+    }
 
 
 def test_conda_environment_has_the_same_dependencies_and_bounds():
     own = {"python", "pip"}
-    packages = by_name([line for line in ENVIRONMENT["dependencies"] if isinstance(line, str) and re.split("[<>=]", line)[0] not in own])
+    packages = by_name(
+        [
+            line
+            for line in ENVIRONMENT["dependencies"]
+            if isinstance(line, str) and re.split("[<>=]", line)[0] not in own
+        ]
+    )
 
-    assert {name: str(need.specifier) for name, need in packages.items()} == {name: str(need.specifier) for name, need in RUNTIME.items()}
+    assert {name: str(need.specifier) for name, need in packages.items()} == {
+        name: str(need.specifier) for name, need in RUNTIME.items()
+    }
 
 
 def test_conda_environment_suits_binder():
     assert ENVIRONMENT["channels"] == ["conda-forge", "nodefaults"]
-    [python] = [line for line in ENVIRONMENT["dependencies"] if isinstance(line, str) and line.startswith("python")]
+    [python] = [
+        line
+        for line in ENVIRONMENT["dependencies"]
+        if isinstance(line, str) and line.startswith("python")
+    ]
     exact = re.fullmatch(r"python=(3\.\d+)", python)
     assert exact, f"Binder needs a version such as python=3.12, not {python}"
     assert Requirement(f"python{PROJECT['requires-python']}").specifier.contains(exact[1])

@@ -6,9 +6,14 @@ import re
 import pytest
 from helpers.paths import ROOT
 
-ROW = re.compile(r"^\| (?P<term>[^|]+) \| (?P<meaning>[^|]+) \| (?P<section>[^|]*) \| \[`(?P<name>\w+)`\]\((?P<file>[^)]+)\) \|$")
+ROW = re.compile(
+    r"^\| (?P<term>[^|]+) \| (?P<meaning>[^|]+) \| (?P<section>[^|]*) \| "
+    r"\[`(?P<name>\w+)`\]\((?P<file>[^)]+)\) \|$"
+)
 LINES = (ROOT / "docs" / "glossary.md").read_text(encoding="utf-8").splitlines()
-TERMS = [line for line in LINES if line.startswith("| ") and not line.startswith(("| term |", "| --- |"))]
+TERMS = [
+    line for line in LINES if line.startswith("| ") and not line.startswith(("| term |", "| --- |"))
+]
 
 
 def defined_names(code: str) -> set[str]:

@@ -1,4 +1,6 @@
-"""A sample of `make fuzz`: whatever the input, only documented errors come of it, and what is refused changes nothing."""
+"""A sample of `make fuzz`: whatever the input, only documented errors come of it, and what is
+refused changes nothing.
+"""
 
 from random import Random
 
@@ -30,8 +32,12 @@ def test_junk_gets_documented_errors(kind: str) -> None:
 
 
 @pytest.mark.parametrize("kind", ["recording", "page"])
-@pytest.mark.parametrize("function", ["recording.parquet_file.check_columns", "recording.recording.outages_frame"])
-def test_an_error_with_a_sound_recording_is_a_failure(kind: str, function: str, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(
+    "function", ["recording.parquet_file.check_columns", "recording.recording.outages_frame"]
+)
+def test_an_error_with_a_sound_recording_is_a_failure(
+    kind: str, function: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     def refuse(*_: object) -> None:
         raise FileError("it is damaged")
 

@@ -1,4 +1,7 @@
-"""Interrupts of all else that takes time: a lab, a search, tables and files. What comes after is as if nobody had interrupted."""
+"""Interrupts of all else that takes time: a lab, a search, tables and files.
+
+What comes after is as if nobody had interrupted.
+"""
 
 import gc
 import multiprocessing
@@ -11,7 +14,15 @@ from random import Random
 
 import pyarrow as pa
 import pytest
-from helpers.interrupt_at_line import at_call, at_line, fail, functions_of, handler, interrupt, lines_of
+from helpers.interrupt_at_line import (
+    at_call,
+    at_line,
+    fail,
+    functions_of,
+    handler,
+    interrupt,
+    lines_of,
+)
 from helpers.replayed import is_repeatable
 from helpers.waiting import wait_until
 
@@ -37,8 +48,8 @@ def moments(work: Callable[[], object], most: int) -> list[int]:
 class Alarm:
     """Interrupts this thread once, so many seconds after it is called; 0: not any more.
 
-    rang: whether it has. Who waits for it asks that, too: where Python can't raise, as in a destructor, it reports the interrupt and
-    goes on.
+    rang: whether it has. Who waits for it asks that, too: where Python can't raise, as in a
+    destructor, it reports the interrupt and goes on.
     """
 
     rang = False
@@ -56,8 +67,9 @@ class Alarm:
 def timer() -> Iterator[Alarm]:
     """Lets a function interrupt this thread.
 
-    A lock that is not held before `with` is entered is not held after an interrupt either, but a tracer can come between its last line
-    and its end, where no signal can. So where locks matter, interrupts come from a clock. Garbage is not collected
+    A lock that is not held before `with` is entered is not held after an interrupt either, but a
+    tracer can come between its last line and its end, where no signal can. So where locks matter,
+    interrupts come from a clock. Garbage is not collected
     meanwhile: Hypothesis is called before and after that, where Python can't raise.
     """
     alarm = Alarm()
@@ -103,7 +115,9 @@ def test_interrupts_of_cells_beside_a_lab_that_plays_change_no_run():
             lambda: (lab.pause(), lab.play()),
             lambda: cluster.violations,
             lambda: cluster.recording.events,
-            lambda: handle_command(lab._player, {"type": "SubmitText", "client": "C2", "text": "SET y 2"}),
+            lambda: handle_command(
+                lab._player, {"type": "SubmitText", "client": "C2", "text": "SET y 2"}
+            ),
         ]
         for _ in range(200):
             with suppress(KeyboardInterrupt):
@@ -133,7 +147,13 @@ def test_a_lab_whose_making_was_interrupted_makes_room_for_the_next_one():
 
 
 @pytest.mark.parametrize(
-    "act", [Player.pause, Player.play, Player.close, lambda player: handle_command(player, {"type": "GoToTime", "at_ms": 100})]
+    "act",
+    [
+        Player.pause,
+        Player.play,
+        Player.close,
+        lambda player: handle_command(player, {"type": "GoToTime", "at_ms": 100}),
+    ],
 )
 def test_a_player_that_is_interrupted_can_be_closed(act: Callable[[Player], object]):
     cluster, chance = Cluster(3, 4), Random(4)
@@ -209,7 +229,9 @@ def run() -> Cluster:
 
 
 @pytest.mark.parametrize("break_off, error", [(interrupt, KeyboardInterrupt), (fail, MemoryError)])
-def test_tables_are_complete_after_one_was_broken_off(run: Cluster, break_off: Callable[[], None], error: type[BaseException]):
+def test_tables_are_complete_after_one_was_broken_off(
+    run: Cluster, break_off: Callable[[], None], error: type[BaseException]
+):
     tables = ("events", "messages", "servers", "log", "operations", "elections", "violations")
     expected = {name: getattr(run.recording, name) for name in tables}
 
@@ -235,12 +257,15 @@ SAVES: dict[str, Callable[[Cluster, Path], object]] = {
 
 
 @pytest.mark.parametrize("name", SAVES)
-def test_a_save_that_was_interrupted_leaves_the_old_file_or_the_new(run: Cluster, tmp_path: Path, name: str):
+def test_a_save_that_was_interrupted_leaves_the_old_file_or_the_new(
+    run: Cluster, tmp_path: Path, name: str
+):
     path, save = tmp_path / name, SAVES[name]
     run.recording.events  # noqa: B018  what tables are made of is there
     save(run, path)
     whole = path.read_bytes()
-    for line in moments(lambda: save(run, path), 10):  # test_atomic_files.py interrupts each line of the writing
+    # test_atomic_files.py interrupts each line of the writing
+    for line in moments(lambda: save(run, path), 10):
         path.write_bytes(b"old")
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
             save(run, path)
@@ -262,7 +287,9 @@ def test_tables_whose_saving_was_interrupted_are_whole_or_absent(run: Cluster, t
         for file in (tmp_path / folder).glob("*.parquet"):
             assert file.read_bytes() == whole[file.name], f"{file.name}, interrupted at line {line}"
         save(folder)
-        assert {file.name: file.read_bytes() for file in (tmp_path / folder).glob("*.parquet")} == whole
+        assert {
+            file.name: file.read_bytes() for file in (tmp_path / folder).glob("*.parquet")
+        } == whole
 
 
 PARQUET_WRITERS: dict[str, Callable[[Recording, Path], object]] = {
@@ -273,17 +300,25 @@ PARQUET_WRITERS: dict[str, Callable[[Recording, Path], object]] = {
 
 
 @pytest.mark.parametrize("name", PARQUET_WRITERS)
-def test_an_interrupt_inside_the_parquet_writer_is_neither_lost_nor_another_error(run: Cluster, tmp_path: Path, name: str):
+def test_an_interrupt_inside_the_parquet_writer_is_neither_lost_nor_another_error(
+    run: Cluster, tmp_path: Path, name: str
+):
     write = partial(PARQUET_WRITERS[name], run.recording, tmp_path)
     write()
-    functions = [code for code in functions_of(write) if code.co_qualname.startswith(("ParquetWriter.", "SpooledTemporaryFile."))]
+    functions = [
+        code
+        for code in functions_of(write)
+        if code.co_qualname.startswith(("ParquetWriter.", "SpooledTemporaryFile."))
+    ]
     assert functions
     for function in functions:
         with pytest.raises(KeyboardInterrupt), at_call(function, interrupt):
             write()
 
 
-def test_violations_of_state_invariants_survive_an_interrupted_check(monkeypatch: pytest.MonkeyPatch):
+def test_violations_of_state_invariants_survive_an_interrupted_check(
+    monkeypatch: pytest.MonkeyPatch,
+):
     cluster = Cluster(size=3, seed=1, checks="full")
     cluster.run_until(lambda view: view.leader)
     cluster._world.servers[cluster.leader].node.state.voted_for = None

@@ -1,4 +1,6 @@
-"""What the import contracts in pyproject.toml cannot say: what consensus may use, and what a bare import loads."""
+"""What the import contracts in pyproject.toml cannot say: what consensus may use, and what a bare
+import loads.
+"""
 
 import ast
 import re
@@ -38,11 +40,17 @@ TABLES_AND_PLOTS = {"pandas", "pyarrow", "plotly", "numpy"}
 
 
 @pytest.mark.parametrize(
-    "package, heavy", [("raftcore", {*TABLES_AND_PLOTS, "ipywidgets", "anywidget", "IPython"}), ("widgets", TABLES_AND_PLOTS)]
+    "package, heavy",
+    [
+        ("raftcore", {*TABLES_AND_PLOTS, "ipywidgets", "anywidget", "IPython"}),
+        ("widgets", TABLES_AND_PLOTS),
+    ],
 )
 def test_an_import_loads_no_tables_and_no_plots(package: str, heavy: set[str]):
     program = f"import sys, {package}; print(sorted({heavy} & set(sys.modules)))"
-    said = subprocess.run([sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    said = subprocess.run(
+        [sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True
+    ).stdout
     assert said.strip() == "[]"
 
 
@@ -58,7 +66,11 @@ def test_no_test_module_imports_another():
 
 
 @pytest.mark.parametrize(
-    "command, module, needless", [("server", "server_process", "checks|cluster.cluster|trace"), ("get", "client", "server|consensus")]
+    "command, module, needless",
+    [
+        ("server", "server_process", "checks|cluster.cluster|trace"),
+        ("get", "client", "server|consensus"),
+    ],
 )
 def test_live_processes_load_only_what_they_need(command: str, module: str, needless: str):
     """Each server is a process, and so is each command of the client."""
@@ -68,6 +80,10 @@ def test_live_processes_load_only_what_they_need(command: str, module: str, need
         f"except SystemExit: import raftcore.live.{module}\n"
         "print(*sys.modules, file=sys.stderr)"
     )
-    loaded = subprocess.run([sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True).stderr.split()
+    loaded = subprocess.run(
+        [sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True
+    ).stderr.split()
     assert f"raftcore.live.{module}" in loaded
-    assert [name for name in loaded if re.match(rf"raftcore\.({needless}|fuzz|course)(\.|$)", name)] == []
+    assert [
+        name for name in loaded if re.match(rf"raftcore\.({needless}|fuzz|course)(\.|$)", name)
+    ] == []

@@ -1,4 +1,7 @@
-"""Long inputs take little memory. An error names what was wrong with one, and does not repeat all of it."""
+"""Long inputs take little memory.
+
+An error names what was wrong with one, and does not repeat all of it.
+"""
 
 import tracemalloc
 from collections.abc import Callable
@@ -30,12 +33,18 @@ INPUTS: dict[str, Callable[[], object]] = {
     "a value in a file": lambda: Scenario.from_json(changed('"reads": "', f'"reads": "{LONG}')),
     "a version": lambda: Scenario.from_json(changed('"version": 1', f'"version": {"1" * 4_000}')),
     "the name of a rule": lambda: Cluster.from_scenario(
-        Scenario(size=3, seed=1, rules=(CustomRule(None, "start_election", f"{LONG}:{LONG}", importable=True),))
+        Scenario(
+            size=3,
+            seed=1,
+            rules=(CustomRule(None, "start_election", f"{LONG}:{LONG}", importable=True),),
+        )
     ),
 }
 HISTORIES = {
     "a verb": CALL.replace("write", LONG),
-    "a value": f"{CALL.replace('1', repr(LONG).replace(chr(39), chr(34)))}\n{CALL.replace('invoke', 'ok')}",
+    "a value": (
+        f"{CALL.replace('1', repr(LONG).replace(chr(39), chr(34)))}\n{CALL.replace('invoke', 'ok')}"
+    ),
 }
 
 

@@ -1,4 +1,6 @@
-"""What is sent to other processes, as by joblib and Dask, comes back as it was: runs, their data, what was found. A cluster does not."""
+"""What is sent to other processes, as by joblib and Dask, comes back as it was: runs, their data,
+what was found. A cluster does not.
+"""
 
 import copy
 import pickle
@@ -36,7 +38,9 @@ def assert_same_run(one: Recording, other: Recording) -> None:
 
 
 @pytest.mark.parametrize("how", [sent, copy.copy, copy.deepcopy])
-def test_a_recording_comes_back_with_all_its_data(how: Callable[[Recording], Recording], tmp_path) -> None:
+def test_a_recording_comes_back_with_all_its_data(
+    how: Callable[[Recording], Recording], tmp_path
+) -> None:
     run = run_of(5).recording
     assert_same_run(run, how(run))
     run.save(tmp_path / "run.parquet")
@@ -59,7 +63,9 @@ def test_the_recording_of_a_run_that_goes_on_comes_back_as_it_was_when_it_was_se
 def test_violations_come_along() -> None:
     cluster = VOTE_TWICE.reproduce()
     assert cluster.violations
-    assert sent(cluster.recording).violations["sentence"].tolist() == [violation.sentence for violation in cluster.violations]
+    assert sent(cluster.recording).violations["sentence"].tolist() == [
+        violation.sentence for violation in cluster.violations
+    ]
     assert sent(cluster.violations) == cluster.violations
 
 
@@ -86,19 +92,34 @@ def test_what_a_hunt_a_swarm_and_an_exploration_find_comes_back() -> None:
     assert sent(swarmed) == swarmed
 
 
-def test_what_was_found_with_a_rule_that_was_written_here_goes_by_cloudpickle_as_joblib_and_dask_send_it() -> None:
+def test_what_was_found_with_a_rule_that_was_written_here_goes_by_cloudpickle_as_joblib_and_dask_send_it() -> (
+    None
+):
     def vote_twice(me, request):
         me.voted_for = None
         return election.answer_request_vote(me, request)
 
     config = Config(pre_vote=False, leader_guard=False)
-    found = hunt(Rules(answer_request_vote=vote_twice), seeds=300, cores=1, config=config, on_progress=silent)
+    found = hunt(
+        Rules(answer_request_vote=vote_twice), seeds=300, cores=1, config=config, on_progress=silent
+    )
     assert found is not None
     back = pickle.loads(cloudpickle.dumps(found))
-    assert (back.seed, back.scenario, back.violation) == (found.seed, found.scenario, found.violation)
+    assert (back.seed, back.scenario, back.violation) == (
+        found.seed,
+        found.scenario,
+        found.violation,
+    )
 
 
-@pytest.mark.parametrize("kind", [kind for kind in vars(errors).values() if isinstance(kind, type) and issubclass(kind, Exception)])
+@pytest.mark.parametrize(
+    "kind",
+    [
+        kind
+        for kind in vars(errors).values()
+        if isinstance(kind, type) and issubclass(kind, Exception)
+    ],
+)
 def test_an_error_comes_back_with_its_sentence(kind: type[Exception]) -> None:
     assert str(sent(kind("a sentence"))) == "a sentence"
 
@@ -109,7 +130,10 @@ def test_a_cluster_says_what_to_send_instead(how: Callable[[object], object]) ->
     for value in (cluster, [cluster], cluster.client("C1")):
         if how is copy.copy and value is not cluster:
             continue  # the copy of a list has the cluster itself
-        with pytest.raises(errors.NotSendableError, match=r"can't be pickled or copied; send cluster\.scenario, .*, or cluster\.recording"):
+        with pytest.raises(
+            errors.NotSendableError,
+            match=r"can't be pickled or copied; send cluster\.scenario, .*, or cluster\.recording",
+        ):
             how(value)
     cluster.run_for(100)  # and goes on
 
@@ -120,6 +144,9 @@ def test_a_lab_and_its_parts_say_what_to_send_instead(how: Callable[[object], ob
     cluster.run_for(500)
     with Lab(cluster) as lab:
         for screen in (lab, Ring(cluster), ModelExplorer(ModelPath(Bounds()))):
-            sentence = f"a {type(screen).__name__} can't be pickled or copied: .* cluster.scenario, .* cluster.recording"
+            sentence = (
+                f"a {type(screen).__name__} can't be pickled or copied: .* cluster.scenario, "
+                ".* cluster.recording"
+            )
             with pytest.raises(errors.NotSendableError, match=sentence):
                 how(screen)

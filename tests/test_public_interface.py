@@ -38,7 +38,9 @@ def test_notebooks_and_documents_import_nothing_deeper():
 
 
 def test_a_deeper_import_would_be_noticed():
-    text = "from raftcore.consensus.log import Log\nfrom raftcore import (\n    Cluster,\n    trace)"
+    text = (
+        "from raftcore.consensus.log import Log\nfrom raftcore import (\n    Cluster,\n    trace)"
+    )
     assert private_imports(text) == ["raftcore.consensus.log.Log", "raftcore.trace"]
 
 

@@ -44,7 +44,11 @@ def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     assert f"print(broken.violations[0])  # {capsys.readouterr().out}" in rule
 
     exec(search, names)
-    assert names["found"].violation.property == names["explored"].violation.property == "Votes Match Role"
+    assert (
+        names["found"].violation.property
+        == names["explored"].violation.property
+        == "Votes Match Role"
+    )
     assert len(names["found"].scenario.actions) <= 4
     assert len(names["explored"].path) == 3
 
@@ -78,7 +82,9 @@ def test_studies_page_examples_run(tmp_path, monkeypatch):
 
 
 def test_challenges_page_examples_run():
-    opened, checked, written = examples((ROOT / "docs" / "challenges.md").read_text(encoding="utf-8"))
+    opened, checked, written = examples(
+        (ROOT / "docs" / "challenges.md").read_text(encoding="utf-8")
+    )
     names: dict[str, object] = {}
     exec(opened, names)
     names["cluster"] = CHALLENGES["Three split votes"].start(7)
@@ -103,18 +109,35 @@ def test_challenges_page_lists_all():
 
 def test_every_make_command_exists():
     makefile = (ROOT / "Makefile").read_text(encoding="utf-8")
-    documents = [README, *((ROOT / name).read_text(encoding="utf-8") for name in ("CONTRIBUTING.md", "ARCHITECTURE.md"))]
-    wanted = {target for text in documents for target in re.findall(r"(?:`|^    )make ([a-z-]+)", text, re.MULTILINE)}
+    documents = [
+        README,
+        *(
+            (ROOT / name).read_text(encoding="utf-8")
+            for name in ("CONTRIBUTING.md", "ARCHITECTURE.md")
+        ),
+    ]
+    wanted = {
+        target
+        for text in documents
+        for target in re.findall(r"(?:`|^    )make ([a-z-]+)", text, re.MULTILINE)
+    }
 
     assert wanted >= {"lab", "test"}
     assert wanted <= set(re.findall(r"^([a-z-]+):", makefile, re.MULTILINE))
 
 
 def test_links_lead_to_files():
-    pages = [*ROOT.glob("*.md"), *ROOT.glob("labs/**/*.ipynb"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("tests/transcripts/*.md")]
+    pages = [
+        *ROOT.glob("*.md"),
+        *ROOT.glob("labs/**/*.ipynb"),
+        *ROOT.glob("docs/**/*.md"),
+        *ROOT.glob("tests/transcripts/*.md"),
+    ]
     for page in pages:
         for target in re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8")):
-            assert target.startswith("https:") or (page.parent / target).exists(), f"{page.name}: {target}"
+            assert target.startswith("https:") or (page.parent / target).exists(), (
+                f"{page.name}: {target}"
+            )
 
 
 def test_buttons_have_the_names_that_the_documents_use():
@@ -122,7 +145,9 @@ def test_buttons_have_the_names_that_the_documents_use():
     tabs = ROOT / "widgets" / "views" / "drawer" / "drawer.py"
     code = "\n".join(path.read_text(encoding="utf-8") for path in (*scripts, tabs))
     texts = [README, *(path.read_text(encoding="utf-8") for path in ROOT.glob("labs/**/*.ipynb"))]
-    buttons = {name for text in texts for name in re.findall(r"\*\*([A-Z][a-z]+(?: [a-z]+)*\??)\*\*", text)}
+    buttons = {
+        name for text in texts for name in re.findall(r"\*\*([A-Z][a-z]+(?: [a-z]+)*\??)\*\*", text)
+    }
 
     assert buttons >= {"Crash", "Cut both directions", "Why?"}
     assert sorted(name for name in buttons if f'"{name}"' not in code) == []

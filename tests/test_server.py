@@ -58,7 +58,10 @@ def test_synced_vote_survives_a_crash() -> None:
     stage.receive(RequestVote(1, "S3", 0, 0), RequestVote(1, "S2", 0, 0))
     stage.run_to(2 * SYNC_MS)
     answers = [message for _, _, message in stage.sent[1:]]
-    assert answers == [RequestVoteReply(1, "S1", vote_granted=False, reason=Reason.ALREADY_VOTED), granted(1)]
+    assert answers == [
+        RequestVoteReply(1, "S1", vote_granted=False, reason=Reason.ALREADY_VOTED),
+        granted(1),
+    ]
 
 
 @pytest.mark.parametrize("crash_ms", [0.0, 2.5, 4.9, 5.0, 7.5, 10.0, 12.0])
@@ -84,14 +87,22 @@ def test_messages_during_a_sync_share_the_next_one() -> None:
     stage.receive(AppendEntries(1, "S2", 0, 0, (first,), 0))
     stage.run_to(1)
     stage.receive(
-        AppendEntries(1, "S2", 1, 1, (second,), 0), AppendEntries(1, "S2", 2, 1, (third,), 3), AppendEntries(1, "S2", 3, 1, (), 3)
+        AppendEntries(1, "S2", 1, 1, (second,), 0),
+        AppendEntries(1, "S2", 2, 1, (third,), 3),
+        AppendEntries(1, "S2", 3, 1, (), 3),
     )
     stage.run_to(20)
 
     accepted = [(at_ms, message.match_index) for at_ms, _, message in stage.sent]
     assert accepted == [(5.0, 1), (10.0, 2), (10.0, 3), (10.0, 3)]
-    assert [(event.at_ms, event.last_index) for event in stage.events if isinstance(event, Synced)] == [(5.0, 1), (10.0, 3)]
-    assert [(event.at_ms, event.index) for event in stage.events if isinstance(event, Applied)] == [(10.0, 1), (10.0, 2), (10.0, 3)]
+    assert [
+        (event.at_ms, event.last_index) for event in stage.events if isinstance(event, Synced)
+    ] == [(5.0, 1), (10.0, 3)]
+    assert [(event.at_ms, event.index) for event in stage.events if isinstance(event, Applied)] == [
+        (10.0, 1),
+        (10.0, 2),
+        (10.0, 3),
+    ]
 
 
 def test_replies_keep_their_order_during_a_sync() -> None:
@@ -108,7 +119,9 @@ def test_entries_truncated_within_one_sync_are_not_recovered() -> None:
     old, new = log_of("1 1 1"), log_of("2")
     stage.receive(RequestVote(1, "S2", 0, 0))
     stage.run_to(1)
-    stage.receive(AppendEntries(1, "S2", 0, 0, tuple(old), 0), AppendEntries(2, "S3", 0, 0, tuple(new), 1))
+    stage.receive(
+        AppendEntries(1, "S2", 0, 0, tuple(old), 0), AppendEntries(2, "S3", 0, 0, tuple(new), 1)
+    )
     stage.run_to(20)
 
     assert stage.on_disk() == (HardState(2, None), list(new))
@@ -143,12 +156,17 @@ def test_leader_sends_and_counts_an_entry_after_its_own_sync() -> None:
 def test_client_gets_the_result_when_its_command_is_applied() -> None:
     stage = SingleServer()
     stage.lead()
-    stage.receive(ClientRequest("C1", 1, Set("x", "1")), ClientRequest("C2", 1, Get("x", ReadMode.LOG)))
+    stage.receive(
+        ClientRequest("C1", 1, Set("x", "1")), ClientRequest("C2", 1, Get("x", ReadMode.LOG))
+    )
     stage.run_to(262)
     stage.take_sent()
     stage.receive(AppendEntriesReply(1, "S2", True, 3))
     replies = [message for _, target, message in stage.sent if target.startswith("C")]
-    assert replies == [ClientReply("C1", 1, "S1", ok=True, index=2), ClientReply("C2", 1, "S1", ok=True, value="1", index=3)]
+    assert replies == [
+        ClientReply("C1", 1, "S1", ok=True, index=2),
+        ClientReply("C2", 1, "S1", ok=True, value="1", index=3),
+    ]
 
 
 def test_follower_applies_without_answering() -> None:
@@ -156,7 +174,9 @@ def test_follower_applies_without_answering() -> None:
     stage.receive(AppendEntries(1, "S2", 0, 0, tuple(log_of("1")), 1))
     stage.run_to(20)
     assert [target for _, target, _ in stage.sent] == ["S2"]
-    assert [(event.changed_key, event.new_value) for event in stage.events if isinstance(event, Applied)] == [("x1", "1")]
+    assert [
+        (event.changed_key, event.new_value) for event in stage.events if isinstance(event, Applied)
+    ] == [("x1", "1")]
 
 
 def test_waiting_requests_share_one_record_and_one_message() -> None:
@@ -164,14 +184,20 @@ def test_waiting_requests_share_one_record_and_one_message() -> None:
     stage.lead()
     stage.receive(*[ClientRequest(f"C{number}", 1, Set("x", str(number))) for number in (1, 2, 3)])
     stage.run_to(249 + 2 * SYNC_MS)
-    sent = [(target, [entry.client_id for entry in message.entries]) for _, target, message in stage.sent]
+    sent = [
+        (target, [entry.client_id for entry in message.entries])
+        for _, target, message in stage.sent
+    ]
     assert sent == [("S2", ["C1"]), ("S3", ["C1"]), ("S2", ["C2", "C3"]), ("S3", ["C2", "C3"])]
 
 
 def test_requests_waiting_at_a_follower_are_each_redirected() -> None:
     stage = SingleServer()
     stage.receive(AppendEntries(1, "S2", 0, 0, (), 0))
-    stage.receive(*[ClientRequest(f"C{number}", 1, Set("x", "1")) for number in (1, 2)], RequestVote(0, "S3", 0, 0))
+    stage.receive(
+        *[ClientRequest(f"C{number}", 1, Set("x", "1")) for number in (1, 2)],
+        RequestVote(0, "S3", 0, 0),
+    )
     stage.receive(ClientRequest("C3", 1, Set("x", "1")))
     stage.run_to(20)
     assert [target for _, target, _ in stage.sent] == ["S2", "C1", "C2", "S3", "C3"]
@@ -192,7 +218,8 @@ def test_resumed_server_processes_messages_before_its_timer() -> None:
 
     stage.server.resume()
     stage.run_to(1_200)
-    assert [(target, message.success) for _, target, message in stage.sent] == [("S2", True)]  # and no election
+    # and no election
+    assert [(target, message.success) for _, target, message in stage.sent] == [("S2", True)]
     stage.run_to(1_100 + SYNC_MS + 225)
     assert stage.server.node.state.current_term == 2
 
@@ -203,11 +230,15 @@ def test_resumed_server_without_messages_starts_an_election() -> None:
     stage.run_to(1_000)
     stage.server.resume()
     stage.run_to(1_000 + SYNC_MS)
-    assert [(at_ms, type(message)) for at_ms, _, message in stage.sent] == [(1_005.0, RequestVote)] * 2
+    assert [(at_ms, type(message)) for at_ms, _, message in stage.sent] == [
+        (1_005.0, RequestVote)
+    ] * 2
 
 
 @pytest.mark.parametrize("pause_ms, resume_ms, sent_ms", [(2, 3, 5), (2, 30, 30)])
-def test_sync_during_a_pause_sends_nothing_before_the_end_of_the_pause(pause_ms: float, resume_ms: float, sent_ms: float) -> None:
+def test_sync_during_a_pause_sends_nothing_before_the_end_of_the_pause(
+    pause_ms: float, resume_ms: float, sent_ms: float
+) -> None:
     stage = SingleServer()
     stage.receive(RequestVote(1, "S2", 0, 0))
     stage.run_to(pause_ms)
@@ -273,7 +304,9 @@ def test_error_in_a_rule_loses_only_one_message() -> None:
         return Rules().answer_request_vote(me, request)
 
     stage = SingleServer(rules=Rules(answer_request_vote=answer))
-    stage.receive(RequestVote(1, "S3", 0, 0), RequestVote(1, "S2", 0, 0), RequestVote(2, "S3", 0, 0))
+    stage.receive(
+        RequestVote(1, "S3", 0, 0), RequestVote(1, "S2", 0, 0), RequestVote(2, "S3", 0, 0)
+    )
     with pytest.raises(RuleError):
         stage.run_to(2 * SYNC_MS)
     stage.run_to(4 * SYNC_MS)

@@ -39,7 +39,9 @@ def test_messages_to_a_paused_server_wait_up_to_a_limit() -> None:
     assert len(stage.server.inbox) == MAX_INBOX
 
 
-def test_messages_beyond_that_limit_are_reported_as_dropped(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_messages_beyond_that_limit_are_reported_as_dropped(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr("raftcore.server.MAX_INBOX", 5)
     cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
@@ -61,11 +63,15 @@ def test_messages_beyond_that_limit_are_reported_as_dropped(monkeypatch: pytest.
     [
         lambda cluster, name: cluster.remove_server(name),
         lambda cluster, name: cluster.transfer_leadership(name),
-        lambda cluster, _: cluster.change_membership(cluster.server_ids[:2], learners=cluster.server_ids[2:]),
+        lambda cluster, _: cluster.change_membership(
+            cluster.server_ids[:2], learners=cluster.server_ids[2:]
+        ),
     ],
     ids=["removal", "transfer", "change"],
 )
-def test_full_leader_refuses_requests(act: Callable[[Cluster, str], object], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_leader_refuses_requests(
+    act: Callable[[Cluster, str], object], monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("raftcore.server.MAX_INBOX", 5)
     cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
@@ -76,7 +82,10 @@ def test_full_leader_refuses_requests(act: Callable[[Cluster, str], object], mon
         cluster.submit(f"C{number + 1}", "SET x 1", through=leader)
     cluster.run_for(100)
     before = cluster.scenario
-    with pytest.raises(ControlError, match=f"{leader} waits for its disk, and its inbox is full; run the cluster until"):
+    with pytest.raises(
+        ControlError,
+        match=f"{leader} waits for its disk, and its inbox is full; run the cluster until",
+    ):
         act(cluster, other)
     assert cluster.scenario == before
     cluster.run_for(2_000)
@@ -197,7 +206,9 @@ def test_restarted_server_keeps_its_term_and_vote() -> None:
 # ---- replacing a halted server
 
 
-@pytest.mark.parametrize("fault", [{"sync_fails": True}, {"capacity_bytes": 0}, {"reads_fail": True}], ids=str)
+@pytest.mark.parametrize(
+    "fault", [{"sync_fails": True}, {"capacity_bytes": 0}, {"reads_fail": True}], ids=str
+)
 def test_server_with_a_repaired_disk_restarts_and_catches_up(fault: dict[str, Any]) -> None:
     cluster = Cluster(size=3, seed=2)
     cluster.run_for(1_000)
@@ -212,7 +223,9 @@ def test_server_with_a_repaired_disk_restarts_and_catches_up(fault: dict[str, An
     cluster.set_disk(name, sync_fails=False, capacity_bytes=None, reads_fail=False)
     cluster.restart(name)
     cluster.run_for(500)
-    assert cluster.view.servers[name].commit_index == max(server.commit_index for server in cluster.view.servers.values())
+    assert cluster.view.servers[name].commit_index == max(
+        server.commit_index for server in cluster.view.servers.values()
+    )
     assert not cluster.violations
 
 
@@ -235,7 +248,10 @@ def test_damaged_server_can_be_replaced_as_its_message_says() -> None:
 
 
 def test_read_that_waits_for_the_disk_sees_a_snapshot_installed_meanwhile() -> None:
-    """Thesis 6.4: the read must see everything committed when it arrived. All messages here wait for the same sync."""
+    """Thesis 6.4: the read must see everything committed when it arrived.
+
+    All messages here wait for the same sync.
+    """
     stage = SingleServer(config=replace(FIGURE_2_CONFIG, leader_guard=True, max_clock_drift=0.0))
     stage.lead()
     leader_state = stage.server.node.state.leader_state
@@ -250,11 +266,21 @@ def test_read_that_waits_for_the_disk_sees_a_snapshot_installed_meanwhile() -> N
         ClientRequest("C3", 1, Set("z", "1")),
         AppendEntriesReply(1, "S2", True, 2, round=leader_state.round),
         ClientRequest("C4", 1, Get("x", ReadMode.LEASE)),
-        InstallSnapshot(2, "S2", 3, 2, Configuration(stage.members), 0, image.snapshot_data(), done=True),
+        InstallSnapshot(
+            2, "S2", 3, 2, Configuration(stage.members), 0, image.snapshot_data(), done=True
+        ),
     )
     stage.take_sent()
     stage.run_to(stage.clock.now_ms + 3 * SYNC_MS)
-    answers = [(target, message.value) for _, target, message in stage.sent if isinstance(message, ClientReply)]
+    answers = [
+        (target, message.value)
+        for _, target, message in stage.sent
+        if isinstance(message, ClientReply)
+    ]
     assert answers == [("C4", "1")]
-    installed = next(at for at, event in enumerate(stage.events) if isinstance(event, SnapshotInstalled))
-    assert not any(isinstance(event, Applied) for event in stage.events[installed:]), "the snapshot has these entries"
+    installed = next(
+        at for at, event in enumerate(stage.events) if isinstance(event, SnapshotInstalled)
+    )
+    assert not any(isinstance(event, Applied) for event in stage.events[installed:]), (
+        "the snapshot has these entries"
+    )

@@ -10,7 +10,9 @@ from helpers.paths import ROOT
 
 NOTES_TO_SELF = re.compile("|".join([r"\bTO" + "DO", r"\bFIX" + "ME", r"\bX" + r"XX\b"]))
 LAB_LINE = 65
-"""So many characters of a code cell are visible beside a docked lab, in a window of 1366 pixels without the file browser."""
+"""So many characters of a code cell are visible beside a docked lab, in a window of 1366 pixels
+without the file browser.
+"""
 
 CELL_LINES = 18
 """What students read before they run a cell."""
@@ -21,7 +23,9 @@ NOT_OURS = {"build", "node_modules", "__pycache__"}
 def files(*endings: str) -> Iterator[Path]:
     for folder, folders, names in os.walk(ROOT):
         folders[:] = sorted(
-            name for name in folders if name not in NOT_OURS and not name.startswith(".") and not name.endswith(".egg-info")
+            name
+            for name in folders
+            if name not in NOT_OURS and not name.startswith(".") and not name.endswith(".egg-info")
         )
         yield from (Path(folder, name) for name in sorted(names) if name.endswith(endings))
 
@@ -53,8 +57,14 @@ def test_code_of_labs_fits_beside_a_docked_lab():
         for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]
         if cell["cell_type"] == "code"
     ]
-    long = [f"{name}: {line.strip()}" for name, lines in cells for line in lines if len(line) > LAB_LINE]
-    long += [f"{name}: the cell with {lines[-1]} has {len(lines)} lines" for name, lines in cells if len(lines) > CELL_LINES]
+    long = [
+        f"{name}: {line.strip()}" for name, lines in cells for line in lines if len(line) > LAB_LINE
+    ]
+    long += [
+        f"{name}: the cell with {lines[-1]} has {len(lines)} lines"
+        for name, lines in cells
+        if len(lines) > CELL_LINES
+    ]
     assert not long, listed(long)
 
 

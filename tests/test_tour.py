@@ -1,4 +1,6 @@
-"""The tour's cells are right whatever a person did before in the lab, and in any order: each shows what the text around it says."""
+"""The tour's cells are right whatever a person did before in the lab, and in any order: each shows
+what the text around it says.
+"""
 
 import random
 from collections.abc import Callable, Iterator
@@ -47,13 +49,24 @@ def three_servers_store_the_command_before_the_answer(cluster: Cluster, _: Names
     assert stores(cluster.view) == [{"x": "1"}] * 5
     cluster.submit("C1", "SET x 2")
     cluster.run_until(lambda view: {"x": "2"} in stores(view), limit_ms=100)
-    assert [name for name, server in cluster.view.servers.items() if server.kv_store["x"] == "2"] == [cluster.leader]
+    assert [
+        name for name, server in cluster.view.servers.items() if server.kv_store["x"] == "2"
+    ] == [cluster.leader]
     leader = cluster.view.servers[cluster.leader]
-    assert sum(server.log.last_index >= leader.commit_index for server in cluster.view.servers.values()) >= 3
+    assert (
+        sum(
+            server.log.last_index >= leader.commit_index for server in cluster.view.servers.values()
+        )
+        >= 3
+    )
 
 
 def the_shortest_timer_wins_and_nothing_is_lost(cluster: Cluster, _: Names) -> None:
-    timers = {server.timer_ms[1]: name for name, server in cluster.view.servers.items() if server.alive and server.timer_ms}
+    timers = {
+        server.timer_ms[1]: name
+        for name, server in cluster.view.servers.items()
+        if server.alive and server.timer_ms
+    }
     assert timers[min(timers)] == "S1"
     cluster.run_for(400)
     assert (cluster.leader, cluster.view.servers["S1"].current_term) == ("S1", 2)
@@ -83,8 +96,13 @@ def another_server_wins_in_the_fork(cluster: Cluster, names: Names) -> None:
 
 def two_servers_lead_one_term(cluster: Cluster, _: Names) -> None:
     cluster.run_until(lambda view: len(view.leaders) == 2, limit_ms=100)
-    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [("S1", 1), ("S2", 1)]
-    assert {"Vote Once", "Election Safety"} <= {violation.property for violation in cluster.violations}
+    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [
+        ("S1", 1),
+        ("S2", 1),
+    ]
+    assert {"Vote Once", "Election Safety"} <= {
+        violation.property for violation in cluster.violations
+    }
 
 
 def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Names) -> None:
@@ -97,7 +115,9 @@ def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Name
 def votes_are_printed(cluster: Cluster, names: Names) -> None:
     elections = cluster.recording.elections
     printed = names["printed"].splitlines()
-    assert printed == [f"{won.winner} won with {won.votes} of 5 votes" for won in elections.itertuples()]
+    assert printed == [
+        f"{won.winner} won with {won.votes} of 5 votes" for won in elections.itertuples()
+    ]
     assert [int(line.split()[3]) >= 3 for line in printed] == [True, True]
     assert stores(cluster.view)
 
@@ -142,8 +162,12 @@ def close_the_lab(_: Cluster, lab: Lab) -> None:
     lab.close()
 
 
-@pytest.mark.parametrize("clicks", [crash_all, split_and_remove, look_at_the_past, fork_and_undo, close_the_lab])
-def test_the_cells_show_what_the_text_says_after_any_clicks(clicks: Callable[[Cluster, Lab], None], names: Names, capsys):
+@pytest.mark.parametrize(
+    "clicks", [crash_all, split_and_remove, look_at_the_past, fork_and_undo, close_the_lab]
+)
+def test_the_cells_show_what_the_text_says_after_any_clicks(
+    clicks: Callable[[Cluster, Lab], None], names: Names, capsys
+):
     order = list(zip(CODE, CLAIMS, strict=True))
     random.Random(clicks.__name__).shuffle(order)
     for code, holds in order:

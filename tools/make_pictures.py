@@ -1,4 +1,7 @@
-"""Makes the pictures of README.md in a real browser: `make pictures`. They show what `make lab` opens at 1366 x 768."""
+"""Makes the pictures of README.md in a real browser: `make pictures`.
+
+They show what `make lab` opens at 1366 x 768.
+"""
 
 import sys
 import tempfile
@@ -14,7 +17,8 @@ ROOT = Path(__file__).parents[1]
 PICTURES = ROOT / "docs" / "pictures"
 sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
 
-from browser.jupyter_server import FLAGS, Jupyter, find_browser, run_jupyter  # noqa: E402  needs the path above
+# needs the path above
+from browser.jupyter_server import FLAGS, Jupyter, find_browser, run_jupyter  # noqa: E402
 from browser.notebook_page import DARK, EXECUTE, open_as_make_lab, run_cell, use_theme  # noqa: E402
 
 STORY = [
@@ -32,7 +36,9 @@ FRAME_MS = 90
 @contextmanager
 def jupyterlab() -> Iterator[tuple[Jupyter, Browser]]:
     with ExitStack() as stack:
-        server = stack.enter_context(run_jupyter(Path(stack.enter_context(tempfile.TemporaryDirectory()))))
+        server = stack.enter_context(
+            run_jupyter(Path(stack.enter_context(tempfile.TemporaryDirectory())))
+        )
         playwright = stack.enter_context(sync_playwright())
         browser = playwright.chromium.launch(executable_path=find_browser(), args=FLAGS)
         stack.callback(browser.close)
@@ -40,7 +46,9 @@ def jupyterlab() -> Iterator[tuple[Jupyter, Browser]]:
 
 
 def open_tour(server: Jupyter, browser: Browser) -> Page:
-    page = browser.new_context(base_url=server.url, viewport={"width": 1366, "height": 768}, device_scale_factor=1.25).new_page()
+    page = browser.new_context(
+        base_url=server.url, viewport={"width": 1366, "height": 768}, device_scale_factor=1.25
+    ).new_page()
     page.emulate_media(reduced_motion="reduce")  # the picture shows a moment, not the way to it
     open_as_make_lab(page, server)
     return page
@@ -64,13 +72,28 @@ def photograph_first_minute(page: Page) -> None:
 
 def animate(page: Page) -> None:
     """An election, a command and a failover."""
-    execute(page, "lab.close(); cluster = Cluster(seed=2, config=BASIC); lab = Lab(cluster, playing=False).dock()", 3_000)
+    execute(
+        page,
+        (
+            "lab.close(); cluster = Cluster(seed=2, config=BASIC); lab = Lab(cluster, "
+            "playing=False).dock()"
+        ),
+        3_000,
+    )
     clip = page.locator(".rl-lab").bounding_box()
     frames = []
     for code in STORY:
         execute(page, code, 280)
         frames.append(Image.open(BytesIO(page.screenshot(clip=clip, scale="css"))).convert("RGB"))
-    frames[0].save(PICTURES / "failover.webp", save_all=True, append_images=frames[1:], duration=FRAME_MS, loop=0, quality=70, method=4)
+    frames[0].save(
+        PICTURES / "failover.webp",
+        save_all=True,
+        append_images=frames[1:],
+        duration=FRAME_MS,
+        loop=0,
+        quality=70,
+        method=4,
+    )
 
 
 def photograph_partition(page: Page) -> None:

@@ -11,10 +11,11 @@ from widgets.views.challenge.challenge_panel import ChallengePanel
 
 
 class Challenge(Lab):
-    """The lab of a challenge: it begins paused at the start, with the goal and the status above everything else.
+    """The lab of a challenge: it begins paused at the start, with the goal and the status above
+    everything else.
 
-    seed: decides the variant, such as who leads at first. student: a name that decides the seed. Raises ConfigError for an unknown name,
-    and lists the known ones.
+    seed: decides the variant, such as who leads at first. student: a name that decides the seed.
+    Raises ConfigError for an unknown name, and lists the known ones.
 
     Challenge("Three split votes").dock()
     """
@@ -30,4 +31,5 @@ class Challenge(Lab):
     def _create_views(self, run: Run) -> None:
         super()._create_views(run)
         panel = ChallengePanel(self._start).follow(self._player)
-        self.children = (Box([panel], "rl-lab-row"), *self.children)  # type: ignore[has-type]  # ipywidgets has no types
+        # ipywidgets has no types
+        self.children = (Box([panel], "rl-lab-row"), *self.children)  # type: ignore[has-type]

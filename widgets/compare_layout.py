@@ -15,18 +15,39 @@ from widgets.views.stores.kv_table import KvTable
 
 
 class RunViews:
-    """The views of one run. `box` has them under the run's title: the servers beside the commit plot, then the logs beside the stores."""
+    """The views of one run.
+
+    `box` has them under the run's title: the servers beside the commit plot, then the logs beside
+    the stores.
+    """
 
     def __init__(self, available_commands: tuple[str, ...] | None) -> None:
         ring = Ring(available_commands=available_commands)
-        title, self.ring, self.plot, logs, stores = self.all = RunTitle(), ring, CommitPlot(), LogGrid(), KvTable()
-        self.box = VBox([title, Box([self.ring, self.plot], "rl-lab-plots"), Box([logs, stores], "rl-lab-servers")], "rl-lab-run")
+        title, self.ring, self.plot, logs, stores = self.all = (
+            RunTitle(),
+            ring,
+            CommitPlot(),
+            LogGrid(),
+            KvTable(),
+        )
+        self.box = VBox(
+            [
+                title,
+                Box([self.ring, self.plot], "rl-lab-plots"),
+                Box([logs, stores], "rl-lab-servers"),
+            ],
+            "rl-lab-run",
+        )
 
 
 class CompareLayout(FrameObserver):
-    """`box` holds the views of the selected run, and those of the compared run while there is one; they are created when first needed."""
+    """`box` holds the views of the selected run, and those of the compared run while there is one;
+    they are created when first needed.
+    """
 
-    def __init__(self, player: Player, first: Box, available_commands: tuple[str, ...] | None) -> None:
+    def __init__(
+        self, player: Player, first: Box, available_commands: tuple[str, ...] | None
+    ) -> None:
         self._player = player
         self._first = first
         self._available_commands = available_commands
@@ -46,7 +67,9 @@ class CompareLayout(FrameObserver):
             (self.box.add_class if two else self.box.remove_class)("rl-lab-comparing")
 
     def end(self, _reason: str) -> None:
-        """Close the views of a comparison that is over: they are in no box, so nothing else would."""
+        """Close the views of a comparison that is over: they are in no box, so
+        nothing else would.
+        """
         if self._second is not None and self._second not in self.box.children:
             close_widgets([self._second])
 

@@ -44,31 +44,39 @@ CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is i
 
 
 class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
-    """The interactive lab of a cluster. It plays at once, unless `playing=False` or the run has a violation already, until `close`.
+    """The interactive lab of a cluster.
 
-    A new cluster's time passes at once up to 20 ms before its first election timeout, so that a leader appears within a few seconds.
-    introduction: the lab plays the first election slowly, lets a client set x to 1, and then invites to crash the leader. Any click or
-    action ends this. It needs a new cluster, else ConfigError.
+    It plays at once, unless `playing=False` or the run has a violation already, until `close`.
 
-    lab = Lab(cluster).dock()  # beside the notebook; `lab` at the end of a cell shows it below the cell
-    lab.pause()
+    A new cluster's time passes at once up to 20 ms before its first election timeout, so that a
+    leader appears within a few seconds. introduction: the lab plays the first election slowly, lets
+    a client set x to 1, and then invites to crash the leader. Any click or action ends this. It
+    needs a new cluster, else ConfigError.
+
+    # beside the notebook; `lab` at the end of a cell shows it below the cell lab.pause()
+    lab = Lab(cluster).dock()
     lab.speed = 1 / 10
     lab.play()
     """
 
-    _available_commands: tuple[str, ...] | None = None  # the actions that the ring offers; None: all
+    # the actions that the ring offers; None: all
+    _available_commands: tuple[str, ...] | None = None
 
     @checks_keywords
     def __init__(self, run: Run, playing: bool = True, *, introduction: bool = False) -> None:
         require_run(run)
         if introduction and not (playing and isinstance(run, Cluster) and run.now_ms == 0):
-            raise ConfigError("introduction=True needs a new cluster, and a lab that plays: Lab(Cluster(), introduction=True)")
+            raise ConfigError(
+                "introduction=True needs a new cluster, and a lab that plays: Lab(Cluster(), "
+                "introduction=True)"
+            )
         run.trace.subscribe()  # refuses a cluster without a trace, before another lab is closed
         self._closed = False
         self._cells: set[str | None] = set()  # that have displayed it
         self._docked_by: str | None = None  # the execution that has docked it
         self._is_watched = False  # it is open in a browser
-        self._is_hidden = False  # it was open in a browser, is so no longer, and has not been displayed since
+        # it was open in a browser, is so no longer, and has not been displayed since
+        self._is_hidden = False
         self._left_cell: str | None = None  # the cell that has another lab by now
         try:
             with LIFECYCLE_LOCK:
@@ -78,7 +86,8 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
                 open_run(self._player, run, playing=playing)
                 if introduction:
                     self._player.introduce()
-                    self._player.note_shown(not cell_outputs.has_kernel())  # it begins when the browser shows it
+                    # it begins when the browser shows it
+                    self._player.note_shown(not cell_outputs.has_kernel())
         except BaseException:  # nobody has this lab, so nobody could close it
             self.close()
             raise
@@ -88,7 +97,13 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         if isinstance(run, Cluster):
             player.guard(partial(skip_to_first_election, run))
         views = RunViews(self._available_commands)
-        bar, forks, narration, status, commands = controls = TransportBar(), ForkTree(), NarrationLine(), StatusLine(), CommandBar()
+        bar, forks, narration, status, commands = controls = (
+            TransportBar(),
+            ForkTree(),
+            NarrationLine(),
+            StatusLine(),
+            CommandBar(),
+        )
         for view in (*views.all, *controls):
             view.follow(player)
         views.ring.on_watch(self._watch)
@@ -98,13 +113,22 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         drawer = make_drawer(player, self._timeline)
         self._picture = StaticOutput(self._static_svg, "The lab")
         player.attach(self._picture)
-        rows = [Box([bar]), Box([narration, status], "rl-lab-narration"), runs.box, Box([commands, forks]), drawer]
+        rows = [
+            Box([bar]),
+            Box([narration, status], "rl-lab-narration"),
+            runs.box,
+            Box([commands, forks]),
+            drawer,
+        ]
         super().__init__([row.add_class("rl-lab-row") for row in rows])
         self.add_class("rl-lab")
 
     @property
     def cluster(self) -> Cluster:
-        """The selected run, if it is a cluster: after a fork or a recipe, the new one. ControlError for a recording, and once closed."""
+        """The selected run, if it is a cluster: after a fork or a recipe, the new one.
+
+        ControlError for a recording, and once closed.
+        """
         return self._player.cluster
 
     @property
@@ -117,7 +141,8 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     @property
     def playing(self) -> bool:
         """Whether time passes."""
-        return self._player.playing and not self._player.closed  # a click on Play may come while it closes
+        # a click on Play may come while it closes
+        return self._player.playing and not self._player.closed
 
     @property
     def speed(self) -> float:
@@ -134,26 +159,36 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         return self._player.notice
 
     def play(self) -> None:
-        """Let time pass. Another lab that plays the same cluster pauses. ControlError once the lab is closed."""
+        """Let time pass.
+
+        Another lab that plays the same cluster pauses. ControlError once the lab is closed.
+        """
         self._player.play()
 
     def pause(self) -> None:
-        """Stop time. When this returns, no time passes any more, also if the lab is opened in a browser again."""
+        """Stop time.
+
+        When this returns, no time passes any more, also if the lab is opened in a browser again.
+        """
         self._player.pause()
 
     def compare(self, run: Run) -> None:
-        """Show this run beside the selected one at the same time, with the first event in which they differ. Raises ConfigError."""
+        """Show this run beside the selected one at the same time, with the first event in which
+        they differ. Raises ConfigError.
+        """
         self._player.compare(run)
 
     def show_outcome(self, table: "pd.DataFrame") -> None:
-        """Show in the tab Timeline how probable an outcome was along the selected run: the table that `when_inevitable` returned.
+        """Show in the tab Timeline how probable an outcome was along the selected run: the table
+        that `when_inevitable` returned.
 
         Raises ConfigError for another table, and ControlError once the lab is closed.
         """
         self._timeline.show_outcome(self.run.trace, probabilities(table))
 
     def show(self, run: Run, at_ms: float, *, playing: bool = True) -> None:
-        """Select this run, which may be new to the lab, at this moment, and let time pass if `playing`.
+        """Select this run, which may be new to the lab, at this moment, and let time pass if
+        `playing`.
 
         Raises ConfigError, and ControlError once closed.
         """
@@ -181,14 +216,20 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         self._player.undo_now()
 
     def snapshot(self) -> StaticPicture:
-        """A static picture of this moment, for any viewer of notebooks. ControlError once the lab is closed."""
+        """A static picture of this moment, for any viewer of notebooks.
+
+        ControlError once the lab is closed.
+        """
         return StaticPicture(self._static_svg(self._player.playhead.view))
 
     def _static_svg(self, view: ClusterView) -> str:
         return lab_svg(view, self._plot.static_svg(view))
 
     def close(self) -> None:
-        """Stop the lab, and release its run. The last frame stays. The cluster can continue in code, or in a new lab."""
+        """Stop the lab, and release its run.
+
+        The last frame stays. The cluster can continue in code, or in a new lab.
+        """
         if getattr(self, "_closed", True):  # also if its __init__ raised, and it is being collected
             return
         with LIFECYCLE_LOCK:
@@ -200,31 +241,49 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
         self.close()
 
     # ---- in a notebook
 
     def dock(self) -> Self:
-        """Show the lab beside the notebook, in a pane of JupyterLab, and return it. Raises ControlError once it is closed.
+        """Show the lab beside the notebook, in a pane of JupyterLab, and return it.
+
+        Raises ControlError once it is closed.
 
         There is one such pane. If you close it, time stops; `dock` opens it again.
         """
         view = self._player.playhead.view
-        if isinstance(replaced := dock_pane.shown, Lab):  # if no browser has opened it yet, none will report that it is closed
+        # if no browser has opened it yet, none will report that it is closed
+        if isinstance(replaced := dock_pane.shown, Lab):
             replaced._is_hidden = not replaced._is_watched  # noqa: SLF001  of the same class
         dock_pane.show(self)
         self._is_hidden = False
         cell, self._docked_by = cell_outputs.current_execution()
         self._cells.add(cell)
-        if cell_outputs.has_kernel():  # JupyterLab shows the first line of a collapsed output, so that is no markup
-            display({"text/html": f'{DOCKED_TEXT}\n<span class="rl-docked"></span>', "text/plain": DOCKED_TEXT}, raw=True)
+        # JupyterLab shows the first line of a collapsed output, so that is no markup
+        if cell_outputs.has_kernel():
+            display(
+                {
+                    "text/html": f'{DOCKED_TEXT}\n<span class="rl-docked"></span>',
+                    "text/plain": DOCKED_TEXT,
+                },
+                raw=True,
+            )
             self._picture.display(view)
             self._timeline.reserve_figure()
         return self
 
     def leave_cell(self, cell: str) -> None:
-        """Stop the lab, since its cell runs again. Unless another cell shows it too, its widgets end in the kernel and in the browser."""
+        """Stop the lab, since its cell runs again.
+
+        Unless another cell shows it too, its widgets end in the kernel and in the browser.
+        """
         (self.remove if self._cells <= {cell} else self.close)()
 
     def remove(self) -> None:
@@ -235,7 +294,10 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         super().close()
 
     def leave_other_page(self, cell: str) -> None:
-        """Its cell ran in another page, which may show a copy of the notebook. So the lab stops only once it is open in no browser."""
+        """Its cell ran in another page, which may show a copy of the notebook.
+
+        So the lab stops only once it is open in no browser.
+        """
         if self._is_watched:
             self._left_cell = cell
         else:
@@ -250,9 +312,12 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         self._player.note_shown(watched)
 
     def _ipython_display_(self) -> None:
-        """Display the lab and then a static picture, which the lab's style hides while a kernel runs."""
+        """Display the lab and then a static picture, which the lab's style hides while a kernel
+        runs.
+        """
         cell, execution = cell_outputs.current_execution()
-        if execution is not None and execution == self._docked_by:  # Lab(cluster).dock() is the last line of the cell
+        # Lab(cluster).dock() is the last line of the cell
+        if execution is not None and execution == self._docked_by:
             return
         self._cells.add(cell)
         display(super()._repr_mimebundle_() | {"text/plain": NO_KERNEL_TEXT}, raw=True)

@@ -1,4 +1,6 @@
-"""Explores a model by hand: a person chooses each next transition, and sees the servers and their logs."""
+"""Explores a model by hand: a person chooses each next transition, and sees the servers and their
+logs.
+"""
 
 from typing import cast
 
@@ -23,7 +25,8 @@ from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 
 
 class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
-    """The enabled transitions of a ModelPath, to be chosen and taken back, beside the ring and the logs.
+    """The enabled transitions of a ModelPath, to be chosen and taken back, beside the ring and the
+    logs.
 
     ModelExplorer(explore(Bounds(rules=mine)).model_path())
     """
@@ -31,10 +34,17 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
     def __init__(self, model_path: ModelPath) -> None:
         """Raises ConfigError if it is not a ModelPath."""
         if not isinstance(model_path, ModelPath):
-            raise ConfigError(f"{short_repr(model_path)} is not a ModelPath; give one, for example ModelPath(Bounds(terms=2))")
+            raise ConfigError(
+                f"{short_repr(model_path)} is not a ModelPath; give one, "
+                "for example ModelPath(Bounds(terms=2))"
+            )
         self.model_path = model_path
         self._choices = Choices(model_path)
-        self._views = (Ring(available_commands=(*SERVER_CHOICES, *MESSAGE_CHOICES)), LogGrid(), self._choices)
+        self._views = (
+            Ring(available_commands=(*SERVER_CHOICES, *MESSAGE_CHOICES)),
+            LogGrid(),
+            self._choices,
+        )
         self._frame_number = 0
         self._static_output = StaticOutput(lab_svg, "The model")
         ring, logs, _ = self._views
@@ -58,7 +68,10 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
         self._show()
 
     def _show(self) -> None:
-        """Show the latest state. Each frame is a discontinuity: a choice also decides when an earlier message arrives."""
+        """Show the latest state.
+
+        Each frame is a discontinuity: a choice also decides when an earlier message arrives.
+        """
         model_path, self._frame_number = self.model_path, self._frame_number + 1
         frame = Frame(
             view=model_path.view,
@@ -81,6 +94,8 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
         super().close()
 
     def _ipython_display_(self) -> None:
-        """Display the views and then a static picture, which their style hides while a kernel runs."""
+        """Display the views and then a static picture, which their style hides while
+        a kernel runs.
+        """
         display(super()._repr_mimebundle_() | {"text/plain": NO_KERNEL_TEXT}, raw=True)
         self._static_output.display(self.model_path.view)

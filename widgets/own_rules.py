@@ -21,13 +21,18 @@ SOON_MS = 1_000.0
 
 
 def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
-    """Use your own rules in the lab, on all servers or only on one. The lab pauses where they first do something else than Raft's own.
+    """Use your own rules in the lab, on all servers or only on one.
 
-    Each call forks the run; after such a difference, just before it. If the rules of earlier calls can't repeat their past, the fork
-    begins where the first call did. Without an open lab, this opens one beside the notebook.
-    If all servers use the rule of an exercise, and the lab's run shows no difference within a second, this looks for one in random runs
-    with faults, and goes to the moment before it. So the rule is called more often than the lab shows.
-    Raises ConfigError for an unknown rule or a function that does not accept its arguments, and ServerNotFound.
+    The lab pauses where they first do something else than Raft's own.
+
+    Each call forks the run; after such a difference, just before it. If the rules of earlier calls
+    can't repeat their past, the fork begins where the first call did. Without an open lab, this
+    opens one beside the notebook.
+    If all servers use the rule of an exercise, and the lab's run shows no difference within a
+    second, this looks for one in random runs with faults, and goes to the moment before it. So the
+    rule is called more often than the lab shows.
+    Raises ConfigError for an unknown rule or a function that does not accept its arguments, and
+    ServerNotFound.
 
     try_it(answer_request_vote=mine)
     try_it(answer_request_vote=mine, server="S2")
@@ -45,19 +50,31 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     other = None if server else Discarded(inf).during(_other_run, run, table)
     if other is None:
         who = f"Only {server} follows" if server else "All servers follow"
-        text = f"{who} your {', '.join(rules)} from {run.now_ms:,.0f} ms on, in the run with seed {run.scenario.seed}."
+        text = (
+            f"{who} your {', '.join(rules)} from {run.now_ms:,.0f} ms on, "
+            f"in the run with seed {run.scenario.seed}."
+        )
     else:
         run = other
-        text = f"Your {', '.join(rules)} does the same as Raft in this run, so the lab shows another one, in which it does not."
+        text = (
+            f"Your {', '.join(rules)} does the same as Raft in this run, "
+            "so the lab shows another one, in which it does not."
+        )
     lab.show(run, run.now_ms, playing=playing)
     text = f"{text} The lab pauses at the first difference from Raft."
-    display({"text/markdown": text, "text/plain": text}, raw=True)  # as Markdown, it breaks between words
+    # as Markdown, it breaks between words
+    display({"text/markdown": text, "text/plain": text}, raw=True)
 
 
 def _other_run(run: Cluster, rules: Rules) -> Cluster | None:
-    """Another run, shortly before the rules differ from Raft's own. None if they soon do so in this run, or in no random one."""
+    """Another run, shortly before the rules differ from Raft's own.
+
+    None if they soon do so in this run, or in no random one.
+    """
     exercise = next((it for it in EXERCISES.values() if it.rule in rules.custom), None)
-    return None if exercise is None or _differs_soon(run) else run_before_difference(exercise, rules)
+    return (
+        None if exercise is None or _differs_soon(run) else run_before_difference(exercise, rules)
+    )
 
 
 def _differs_soon(run: Cluster) -> bool:
@@ -73,15 +90,27 @@ def _fork_for_try(cluster: Cluster) -> Cluster:
     """A fork that compares custom rules with Raft's own."""
     difference = cluster.rule_difference
     try:
-        return cluster.fork(max(0.0, nextafter(difference.at_ms, 0.0)) if difference else None, reference=Rules())
+        return cluster.fork(
+            max(0.0, nextafter(difference.at_ms, 0.0)) if difference else None, reference=Rules()
+        )
     except RuleError:  # an earlier rule depends on a variable or a function that has changed since
-        first_try_ms = next((action.at_ms for action in cluster.scenario.actions if isinstance(action, SwapRules)), 0.0)
+        first_try_ms = next(
+            (action.at_ms for action in cluster.scenario.actions if isinstance(action, SwapRules)),
+            0.0,
+        )
         return cluster.fork(first_try_ms, reference=Rules())
 
 
 def _open_lab() -> Lab:
-    """The latest open lab that shows a cluster. Without one, dock the latest whose pane was closed, or else a new one."""
-    labs = [it for it in reversed(cell_outputs.all_outputs()) if isinstance(it, Lab) and not it.is_closed and isinstance(it.run, Cluster)]
+    """The latest open lab that shows a cluster.
+
+    Without one, dock the latest whose pane was closed, or else a new one.
+    """
+    labs = [
+        it
+        for it in reversed(cell_outputs.all_outputs())
+        if isinstance(it, Lab) and not it.is_closed and isinstance(it.run, Cluster)
+    ]
     if not labs:
         return Lab(Cluster(config=FIGURE_2), playing=False).dock()
     return next((lab for lab in labs if lab.is_open), None) or labs[0].dock()

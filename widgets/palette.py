@@ -10,7 +10,9 @@ from widgets.assets import read_assets
 
 STYLE = read_assets("js/runtime.css")
 
-NO_TERM, *TERMS = re.findall(r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*--term-ink: (#\w{6});\s*\}", STYLE)
+NO_TERM, *TERMS = re.findall(
+    r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*--term-ink: (#\w{6});\s*\}", STYLE
+)
 SERVERS = re.findall(r"--server: (#\w{6});", STYLE)
 
 
@@ -25,6 +27,9 @@ def term_colours(term: Term) -> tuple[str, str]:
 
 
 def server_colour(position: int) -> str:
-    """The colour of a server's line in a plot. position: its place among the servers of the cluster, from 0."""
+    """The colour of a server's line in a plot.
+
+    position: its place among the servers of the cluster, from 0.
+    """
     colour: str = SERVERS[position]
     return colour

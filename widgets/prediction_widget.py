@@ -27,8 +27,12 @@ from widgets.views.ring.ring import Ring
 from widgets.views.static_output import StaticOutput
 
 
-class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
-    """A prediction, and above it the situation, unless a lab or the question shows that. The answer is saved in the notebook's folder."""
+# ipywidgets has no types
+class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]
+    """A prediction, and above it the situation, unless a lab or the question shows that.
+
+    The answer is saved in the notebook's folder.
+    """
 
     def __init__(self, prediction: Prediction) -> None:
         self._cell, execution = cell_outputs.current_execution()
@@ -50,12 +54,16 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
         self.prediction, notice = _with_saved_answer(prediction, self._file, self._cell or "")
         self._view.ask(self.prediction, notice)
         is_shown = self.prediction.question.in_words or _lab_with(self.prediction.cluster)
-        # JupyterLab keeps the next cell in view, so the question stays in view only at the end of the output.
+        # JupyterLab keeps the next cell in view, so the question stays in view only at the end of
+        # the output.
         self._arrange([self._view] if is_shown else [situation(self.prediction), self._view])
 
     def _arrange(self, children: list[ipywidgets.DOMWidget]) -> None:
         """Show these, and remove what was with the question before."""
-        before, self._others = self._others, [child for child in children if child is not self._view]
+        before, self._others = (
+            self._others,
+            [child for child in children if child is not self._view],
+        )
         self.children = children
         _remove(before)
 
@@ -74,13 +82,17 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
                 case {"type": "ShowContinuation"}:
                     self.show_continuation()
                 case {"type": "AskAgain"} if self.prediction.seed is not None:
-                    self.ask(Prediction(self.prediction.question.text, seed=self.prediction.seed + 1))
+                    self.ask(
+                        Prediction(self.prediction.question.text, seed=self.prediction.seed + 1)
+                    )
         except (RaftLabError, OSError) as error:
             self._view.notice = str(error)
         self._view.update_state()
 
     def show_continuation(self) -> None:
-        """Play how the run continues: in the lab that shows it, in the docked one unless that is a challenge, or below the question."""
+        """Play how the run continues: in the lab that shows it, in the docked one unless that is a
+        challenge, or below the question.
+        """
         docked = None if isinstance(dock_pane.shown, Challenge) else dock_pane.shown
         candidates = (_lab_with(self.prediction.cluster), docked, self._lab)
         lab = next((one for one in candidates if isinstance(one, Lab) and one.is_open), None)
@@ -91,7 +103,9 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
 
     def close(self) -> None:
         """Stop the lab below the question, and remove all from the browser."""
-        if self.comm is None:  # closed already; the garbage collector calls this in any thread, which must not wait for the lock
+        # closed already; the garbage collector calls this in any thread, which must not wait for
+        # the lock
+        if self.comm is None:
             return
         with LIFECYCLE_LOCK:
             self.children = []  # when Python ends, it may have closed them before this
@@ -100,11 +114,14 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ip
             self._view.close()
             self.layout.close()
             super().close()
-        for owner in (self, self._view):  # IPython keeps the results of all cells, and a prediction has two runs
+        # IPython keeps the results of all cells, and a prediction has two runs
+        for owner in (self, self._view):
             owner.__dict__.pop("prediction", None)
 
     def _ipython_display_(self) -> None:
-        """Display the question and then a static picture, which the question's style hides while a kernel runs."""
+        """Display the question and then a static picture, which the question's style hides while a
+        kernel runs.
+        """
         display(super()._repr_mimebundle_() | {"text/plain": repr(self.prediction)}, raw=True)
         if not self.prediction.question.in_words:
             StaticOutput(moment_svg, "The situation").display(self.prediction.view)
@@ -125,13 +142,24 @@ def situation(prediction: Prediction) -> VBox:
 
 def _lab_with(cluster: Cluster | None) -> Lab | None:
     """The open lab that has this run."""
-    return next((lab for lab in cell_outputs.all_outputs() if isinstance(lab, Lab) and lab.is_open and lab.has(cluster)), None)
+    return next(
+        (
+            lab
+            for lab in cell_outputs.all_outputs()
+            if isinstance(lab, Lab) and lab.is_open and lab.has(cluster)
+        ),
+        None,
+    )
 
 
 def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[Prediction, str]:
-    """The prediction as it was answered earlier, or this one; and why the saved answers can't be read, or ""."""
+    """The prediction as it was answered earlier, or this one; and why the saved answers can't be
+    read, or "".
+    """
     try:
-        saved = next((answer for answer in load_answers(file) if answer.answers(prediction, cell)), None)
+        saved = next(
+            (answer for answer in load_answers(file) if answer.answers(prediction, cell)), None
+        )
         if saved is None:
             return prediction, ""
         if (saved.at_ms, saved.scenario) != (prediction.at_ms, prediction.scenario):
@@ -143,7 +171,9 @@ def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[P
 
 
 class Predict:
-    """Asks a question about a cluster as it is now. Without a cluster, the question makes its own one, from a seed or a student's name.
+    """Asks a question about a cluster as it is now.
+
+    Without a cluster, the question makes its own one, from a seed or a student's name.
 
     predict("Who can win the election?", cluster)
     predict("Who can win the election?", seed=3)
@@ -153,11 +183,16 @@ class Predict:
 
     @checks_keywords
     def __call__(
-        self, question: str, cluster: Cluster | None = None, seed: int | None = None, student: str | None = None
+        self,
+        question: str,
+        cluster: Cluster | None = None,
+        seed: int | None = None,
+        student: str | None = None,
     ) -> PredictionWidget:
         """A lab that plays the cluster pauses, so that it does not show the answer.
 
-        Raises ConfigError for an unknown question, and ControlError if the cluster is in another situation than it needs.
+        Raises ConfigError for an unknown question, and ControlError if the cluster is in another
+        situation than it needs.
         """
         for player in players_showing([cluster]):
             player.pause()

@@ -8,14 +8,21 @@ from widgets.play.run_adapter import adapt_run
 
 
 class Replay(Lab):
-    """The lab on a recording, or on what a cluster has recorded so far. It plays from the beginning to the end.
+    """The lab on a recording, or on what a cluster has recorded so far.
+
+    It plays from the beginning to the end.
 
     Replay(Recording.load("run.parquet"))
     """
 
     def __init__(self, run: Run) -> None:
-        """Raises ConfigError for what is no run, and FileError if the recording's file is damaged."""
+        """Raises ConfigError for what is no run, and FileError if the recording's
+        file is damaged.
+        """
         if not all(hasattr(run, what) for what in ("trace", "scenario", "now_ms")):
-            raise ConfigError(f'{short_repr(run)} can\'t be replayed; give a recording or a cluster: Replay(Recording.load("run.parquet"))')
+            raise ConfigError(
+                f"{short_repr(run)} can't be replayed; give a recording or a cluster: "
+                'Replay(Recording.load("run.parquet"))'
+            )
         adapter = adapt_run(run)
         super().__init__(adapter.recording if adapter.cluster else run)

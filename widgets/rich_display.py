@@ -1,6 +1,8 @@
-"""Shows a cluster, a recording or a view as a small picture where it is the last expression of a notebook cell. Terminals show text.
+"""Shows a cluster, a recording or a view as a small picture where it is the last expression of a
+notebook cell. Terminals show text.
 
-A sentence comes first, as an output of its own: JupyterLab shows the first line of a collapsed output, and that of an SVG is markup.
+A sentence comes first, as an output of its own: JupyterLab shows the first line of a collapsed
+output, and that of an SVG is markup.
 """
 
 from IPython.core.getipython import get_ipython

@@ -22,7 +22,9 @@ FRAMES_PER_DRAWING = 4
 """While time passes, shapes are sent with every fourth frame only: in a busy run they are many."""
 
 SPANS_MS = (1_000.0, 2_000.0, 5_000.0, 10_000.0, 20_000.0)
-"""What the timeline shows by default: the shortest of these that holds the whole run, or else the latest 20 s."""
+"""What the timeline shows by default: the shortest of these that holds the whole run, or else the
+latest 20 s.
+"""
 
 
 class Timeline(View):
@@ -33,7 +35,9 @@ class Timeline(View):
     _css = read_assets("timeline/timeline.css")
 
     def __init__(self, run: Run | None = None) -> None:
-        """With a run, a cluster or a recording, the timeline follows it; without one it shows what it is given."""
+        """With a run, a cluster or a recording, the timeline follows it; without one it shows what
+        it is given.
+        """
         self._window: Window | None = None
         self._shapes = NOTHING
         self._drawn: object = None
@@ -44,7 +48,9 @@ class Timeline(View):
         super().__init__(run)
 
     def show(self, frame: Frame) -> None:
-        """Send the moment, and new shapes if there are any: in every second frame while the run plays."""
+        """Send the moment, and new shapes if there are any: in every second frame while the run
+        plays.
+        """
         if not self.is_due(frame, FRAMES_PER_MOMENT, turn=1):
             return
         with self._lock, self.hold_sync():  # one message
@@ -63,7 +69,9 @@ class Timeline(View):
         self._window = self._latest_frame = self._drawn = self._outcome = None
 
     def view_state(self, frame: Frame) -> TimelineState:
-        """The moment shown, the run's end, and the length of time that is shown unless the person has zoomed."""
+        """The moment shown, the run's end, and the length of time that is shown unless the person
+        has zoomed.
+        """
         return {
             "at_ms": frame.view.at_ms,
             "end_ms": frame.end_ms,
@@ -113,7 +121,9 @@ class Timeline(View):
         self._window.follow(frame.end_ms)
         violations = tuple(it.violation for it in frame.check_report.visible_violations)
         outcome = self._outcome[1] if self._outcome and self._outcome[0] is frame.trace else ()
-        if self._drawn != (drawn := (self._window, self._window.series.changes, violations, outcome)):
+        if self._drawn != (
+            drawn := (self._window, self._window.series.changes, violations, outcome)
+        ):
             self._drawn, self._next_number = drawn, frame.number + FRAMES_PER_DRAWING
             self._shapes = draw(self._window.series, violations, outcome)
             self.drawing = browser_data(self._shapes, self._window.begin_ms)

@@ -1,4 +1,6 @@
-"""Atomic file writes: a reader finds the old contents or the new, never a part, even after a power loss."""
+"""Atomic file writes: a reader finds the old contents or the new, never a part, even after a power
+loss.
+"""
 
 import os
 import stat
@@ -18,19 +20,21 @@ LEFT_AFTER_S = 3_600
 def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
     """Call `write` with the path of a temporary file, sync that file and rename it to `path`.
 
-    A symbolic link stays, and the file that it leads to is replaced. The new file has the permissions of the old one. Also removes
-    temporary files that killed processes left over for the same `path`. Raises OSError that names `path`, and then leaves the old file as
-    it was.
+    A symbolic link stays, and the file that it leads to is replaced. The new file has the
+    permissions of the old one. Also removes temporary files that killed processes left over for the
+    same `path`. Raises OSError that names `path`, and then leaves the old file as it was.
     """
     target = _file_to_replace(Path(path))
-    made = target.parent / f"{_beginning(target)}{os.urandom(_RANDOM_BYTES).hex()}{_SUFFIX}"  # `secrets` would load OpenSSL, 3 MB
+    # `secrets` would load OpenSSL, 3 MB
+    made = target.parent / f"{_beginning(target)}{os.urandom(_RANDOM_BYTES).hex()}{_SUFFIX}"
     try:
         try:
             _save(target, made, write)
         except OSError as error:
             if error.errno is None or error.filename not in (None, str(made)):
                 raise
-            raise OSError(error.errno, error.strerror, str(target)) from None  # else a full disk would name no file, or the temporary one
+            # else a full disk would name no file, or the temporary one
+            raise OSError(error.errno, error.strerror, str(target)) from None
         finally:
             _remove(made)
     finally:
@@ -49,13 +53,20 @@ def _save(target: Path, made: Path, write: Callable[[Path], object]) -> None:
 
 
 def _copy_permissions(target: Path, made: Path) -> None:
-    """Give a new file the permissions of the one that it will replace. Call it before anything is written that others could read."""
-    with suppress(OSError):  # there is no old file, or the file system has no permissions, as on a memory stick
+    """Give a new file the permissions of the one that it will replace.
+
+    Call it before anything is written that others could read.
+    """
+    # there is no old file, or the file system has no permissions, as on a memory stick
+    with suppress(OSError):
         made.chmod(stat.S_IMODE(target.stat().st_mode))
 
 
 def _file_to_replace(path: Path) -> Path:
-    """The path, or where it leads as a symbolic link. Raises OSError if that is a directory, a device, a pipe, or write-protected."""
+    """The path, or where it leads as a symbolic link.
+
+    Raises OSError if that is a directory, a device, a pipe, or write-protected.
+    """
     try:
         mode = path.stat().st_mode
     except (FileNotFoundError, NotADirectoryError):
@@ -64,14 +75,23 @@ def _file_to_replace(path: Path) -> Path:
         if stat.S_ISDIR(mode):
             raise IsADirectoryError(EISDIR, os.strerror(EISDIR), str(path))
         if not stat.S_ISREG(mode):
-            raise FileExistsError(EEXIST, "a device or a pipe has this path, which no file may replace; choose another path", str(path))
+            raise FileExistsError(
+                EEXIST,
+                "a device or a pipe has this path, which no file may replace; choose another path",
+                str(path),
+            )
         if not mode & _ANY_WRITE:  # else the rename would replace what somebody wants to keep
-            raise PermissionError(EACCES, "this file is write-protected; choose another path", str(path))
+            raise PermissionError(
+                EACCES, "this file is write-protected; choose another path", str(path)
+            )
     return Path(os.path.realpath(path)) if path.is_symlink() else path
 
 
 def _beginning(target: Path) -> str:
-    """How the names of temporary files for this target begin. No name may be longer than 255 bytes."""
+    """How the names of temporary files for this target begin.
+
+    No name may be longer than 255 bytes.
+    """
     return f".{target.name[:50]}."
 
 
@@ -81,9 +101,14 @@ def _remove(made: Path) -> None:
 
 
 def _remove_left(target: Path, made: Path) -> None:
-    """Remove left-over temporary files of this target. `made` provides the current time of that file system."""
+    """Remove left-over temporary files of this target.
+
+    `made` provides the current time of that file system.
+    """
     now_s = made.stat().st_mtime
-    for left in target.parent.glob(f"{escape(_beginning(target))}{'[0-9a-f]' * (2 * _RANDOM_BYTES)}{_SUFFIX}"):
+    for left in target.parent.glob(
+        f"{escape(_beginning(target))}{'[0-9a-f]' * (2 * _RANDOM_BYTES)}{_SUFFIX}"
+    ):
         with suppress(OSError):  # another process has removed it, or owns it
             if now_s - left.stat().st_mtime > LEFT_AFTER_S:
                 left.unlink()
@@ -92,8 +117,8 @@ def _remove_left(target: Path, made: Path) -> None:
 def sync_directory(folder: Path) -> None:
     """Make the names in a folder survive a power loss, where that is possible.
 
-    Windows and some network file systems have no call for it, and a folder that may not be listed, as one for submissions, can't be opened.
-    PostgreSQL's fsync_fname ignores the same errors.
+    Windows and some network file systems have no call for it, and a folder that may not be listed,
+    as one for submissions, can't be opened. PostgreSQL's fsync_fname ignores the same errors.
     """
     if os.name != "posix":
         return

@@ -3,9 +3,14 @@
 from pathlib import Path
 
 FROM_A_MAC = "__MACOSX"
-"""The folder that macOS adds to an archive. For each file it has a hidden one, such as `._01.ipynb`, which is no notebook."""
+"""The folder that macOS adds to an archive.
+
+For each file it has a hidden one, such as `._01.ipynb`, which is no notebook.
+"""
 
 
 def is_hidden(path: Path) -> bool:
-    """Whether a path within a folder of submissions is hidden, as Jupyter's old versions are, or was added by macOS."""
+    """Whether a path within a folder of submissions is hidden, as Jupyter's old versions are, or
+    was added by macOS.
+    """
     return any(name.startswith(".") or name == FROM_A_MAC for name in path.parts)

@@ -1,11 +1,15 @@
-"""Names of a package whose modules are imported only when somebody uses them. What does not use them starts sooner."""
+"""Names of a package whose modules are imported only when somebody uses them.
+
+What does not use them starts sooner.
+"""
 
 from collections.abc import Callable, Mapping
 from importlib import import_module
 
 
 def lazy_names(package: str, modules: Mapping[str, str]) -> Callable[[str], object]:
-    """The function `__getattr__` for a package, which Python calls for a name that the package does not have yet (PEP 562).
+    """The function `__getattr__` for a package, which Python calls for a name that the package does
+    not have yet (PEP 562).
 
     modules: where each name is defined.
     """

@@ -21,7 +21,8 @@ def write_csv(path: Path, rows: Iterable[Iterable[str | int]]) -> None:
 
 
 def escape_formula(cell: str | int) -> str | int:
-    """The cell with an apostrophe in front if a spreadsheet would take it for a formula, or if it has one, so that this can be undone.
+    """The cell with an apostrophe in front if a spreadsheet would take it for a formula, or if it
+    has one, so that this can be undone.
 
     >>> escape_formula("=1+1"), escape_formula("-1"), escape_formula("-1+A1"), escape_formula("'a")
     ("'=1+1", '-1', "'-1+A1", "''a")

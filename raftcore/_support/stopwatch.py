@@ -1,4 +1,7 @@
-"""Measures real time and processor time, to report how fast a search is and to end it in time. No run depends on it."""
+"""Measures real time and processor time, to report how fast a search is and to end it in time.
+
+No run depends on it.
+"""
 
 import time
 
@@ -15,5 +18,7 @@ class Stopwatch:
 
 
 def processor_seconds() -> float:
-    """The processor time of this thread, so that a lab that plays meanwhile does not count; that of the process in Pyodide."""
+    """The processor time of this thread, so that a lab that plays meanwhile does not count; that of
+    the process in Pyodide.
+    """
     return getattr(time, "thread_time", time.process_time)()

@@ -1,7 +1,9 @@
-"""Planted bugs: Raft with one mistake each, all of which happened in real systems or in this project.
+"""Planted bugs: Raft with one mistake each, all of which happened in real systems or in this
+project.
 
-`PLANTED_BUGS["1"]` is the first of the catalogue in docs/planted_bugs.md. `bug.reproduce()` returns a cluster in which the bug shows, and
-`bug.hunt()` finds it by random testing. The checks are tested against them: each bug must violate the property that it names.
+`PLANTED_BUGS["1"]` is the first of the catalogue in docs/planted_bugs.md. `bug.reproduce()` returns
+a cluster in which the bug shows, and `bug.hunt()` finds it by random testing. The checks are tested
+against them: each bug must violate the property that it names.
 """
 
 from collections.abc import Mapping
@@ -17,10 +19,21 @@ from raftcore.bugs.snapshots import SNAPSHOTS
 from raftcore.bugs.storage import STORAGE
 from raftcore.bugs.transfers import TRANSFERS
 
-_ALL = (*AVAILABILITY, *ELECTIONS, *MEMBERSHIP, *READS, *REPLICATION, *SNAPSHOTS, *SESSIONS, *STORAGE, *TRANSFERS)
+_ALL = (
+    *AVAILABILITY,
+    *ELECTIONS,
+    *MEMBERSHIP,
+    *READS,
+    *REPLICATION,
+    *SNAPSHOTS,
+    *SESSIONS,
+    *STORAGE,
+    *TRANSFERS,
+)
 
 PLANTED_BUGS: Mapping[str, PlantedBug] = {
-    bug.number: bug for bug in sorted(_ALL, key=lambda bug: (int(bug.number.rstrip("abcd")), bug.number))
+    bug.number: bug
+    for bug in sorted(_ALL, key=lambda bug: (int(bug.number.rstrip("abcd")), bug.number))
 }
 """All planted bugs by their numbers, in the order of the catalogue."""
 

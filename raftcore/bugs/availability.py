@@ -1,4 +1,6 @@
-"""Bugs that keep clients from getting an answer, while all safety properties hold (§8, thesis 6.2)."""
+"""Bugs that keep clients from getting an answer, while all safety properties hold
+(§8, thesis 6.2).
+"""
 
 from msgspec.structs import replace
 
@@ -35,54 +37,80 @@ GUARANTEED_LEADER = replace(
 
 def never_lose_a_majority(me: NodeState) -> bool:
     """Whether this leader must step down because it has lost its majority."""
-    return False  # wrong: without a majority a leader must step down, or its followers elect no other (thesis 6.2)
+    # wrong: without a majority a leader must step down, or its followers elect no other
+    # (thesis 6.2)
+    return False
 
 
 def keep_leading_while_joint(me: NodeState) -> bool:
     """Whether this leader must step down because it has lost its majority."""
-    return not me.configuration.is_joint and has_lost_majority(me)  # wrong: another leader can complete the change (§6)
+    # wrong: another leader can complete the change (§6)
+    return not me.configuration.is_joint and has_lost_majority(me)
 
 
 def refuse_everything(me: NodeState, request: ClientRequest) -> ClientReply:
     """Refuse the request and name the leader."""
-    return ClientReply(request.client_id, request.sequence_num, me.id, ok=False, leader_id=me.leader_id, reason=Reason.NOT_LEADER)  # wrong
+    # wrong
+    return ClientReply(
+        request.client_id,
+        request.sequence_num,
+        me.id,
+        ok=False,
+        leader_id=me.leader_id,
+        reason=Reason.NOT_LEADER,
+    )
 
 
 def ignore_repeated_request(me: NodeState, request: ClientRequest) -> ClientReply | None:
     """Append the command, unless it is the last entry of the log already."""
     last = me.log.entries[-1] if me.role is LEADER and me.log.entries else None
     if last and (last.client_id, last.sequence_num) == (request.client_id, request.sequence_num):
-        return None  # wrong: the entry may have been applied and its reply lost, so the client needs another (§8)
+        # wrong: the entry may have been applied and its reply lost, so the client needs another
+        # (§8)
+        return None
     return answer_client_request(me, request)
 
 
 def lead_without_no_op(me: NodeState) -> None:
     """Become leader."""
-    me.become_leader()  # wrong: until it commits an entry of its own term, a leader can't answer reads (§8)
+    # wrong: until it commits an entry of its own term, a leader can't answer reads (§8)
+    me.become_leader()
 
 
 def refuse_repeated_command(session: Session | None, entry: Entry) -> Result | None:
     """Refuse a command that its session has seen before."""
     is_repeated = session is not None and entry.sequence_num == session.sequence_num
-    return answer_repeated_command(None if is_repeated else session, entry)  # wrong: the client needs the stored answer (thesis 6.3)
+    # wrong: the client needs the stored answer (thesis 6.3)
+    return answer_repeated_command(None if is_repeated else session, entry)
 
 
 # ---- triggers
 
 
 def connect_leader_to_bridge_only(cluster: Cluster) -> None:
-    """Leave the leader S1 connected only to S2, which alone is connected to a majority, and submit a command."""
+    """Leave the leader S1 connected only to S2, which alone is connected to a majority, and submit
+    a command.
+    """
     cluster.run_for(1_000)
     elect(cluster, "S1")
     settle(cluster)
-    for one, other in (("S1", "S3"), ("S1", "S4"), ("S1", "S5"), ("S3", "S4"), ("S3", "S5"), ("S4", "S5")):
+    for one, other in (
+        ("S1", "S3"),
+        ("S1", "S4"),
+        ("S1", "S5"),
+        ("S3", "S4"),
+        ("S3", "S5"),
+        ("S4", "S5"),
+    ):
         cluster.cut(one, other)
     cluster.submit("C1", "SET x 1", through="S2")
     cluster.run_for(30_000)
 
 
 def cut_replies_during_change(cluster: Cluster) -> None:
-    """The leader S1 appends a joint configuration, and from then on receives no messages from other servers."""
+    """The leader S1 appends a joint configuration, and from then on receives no messages from other
+    servers.
+    """
     cluster.run_for(1_000)
     elect(cluster, "S1")
     settle(cluster)
@@ -133,7 +161,10 @@ AVAILABILITY = (
     PlantedBug(
         number="43",
         name="Retry never answered",
-        description="A leader ignores a retry of a command that it has just appended, also if its reply was lost.",
+        description=(
+            "A leader ignores a retry of a command that it has just appended, "
+            "also if its reply was lost."
+        ),
         property="Answered",
         seen_in="tests of this project",
         rules=Rules(answer_client_request=ignore_repeated_request),
@@ -143,7 +174,9 @@ AVAILABILITY = (
     PlantedBug(
         number="44",
         name="Reads wait for a write",
-        description="A new leader appends no no-op, so it answers reads only after some client has written.",
+        description=(
+            "A new leader appends no no-op, so it answers reads only after some client has written."
+        ),
         property="Answered",
         seen_in="tests of this project",
         rules=Rules(start_leading=lead_without_no_op),
@@ -152,7 +185,10 @@ AVAILABILITY = (
     PlantedBug(
         number="45",
         name="Retry refused",
-        description="A server refuses a retry as if its session had expired, instead of repeating the answer.",
+        description=(
+            "A server refuses a retry as if its session had expired, "
+            "instead of repeating the answer."
+        ),
         property="Answered",
         seen_in="tests of this project",
         rules=Rules(answer_repeated_command=refuse_repeated_command),
@@ -162,7 +198,10 @@ AVAILABILITY = (
     PlantedBug(
         number="47",
         name="No check-quorum in a joint configuration",
-        description="A leader that no longer hears from a majority does not step down while its configuration is joint.",
+        description=(
+            "A leader that no longer hears from a majority does not step down while its "
+            "configuration is joint."
+        ),
         property="Answered",
         seen_in="tests of this project",
         rules=Rules(has_lost_majority=keep_leading_while_joint),

@@ -12,7 +12,14 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, PreVote, PreVoteReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    PreVote,
+    PreVoteReply,
+    RequestVote,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.quorum import majority
 
 # ---- wrong rules
@@ -48,7 +55,8 @@ def count_any_vote(me: NodeState, reply: RequestVoteReply) -> None:
 def prefer_longer_log(me: NodeState, request: RequestVote) -> RequestVoteReply:
     """Compare the lengths of the logs, and their last terms only where the lengths are equal."""
     if request.last_log_index != me.log.last_index:
-        request = replace(request, last_log_term=me.log.last_term)  # wrong: the last term decides before the length
+        # wrong: the last term decides before the length
+        request = replace(request, last_log_term=me.log.last_term)
     return election.answer_request_vote(me, request)
 
 
@@ -68,8 +76,18 @@ def ignore_earlier_pre_votes(me: NodeState, request: PreVote) -> PreVoteReply | 
 
 
 def delay_request_until_step_down(cluster: Cluster) -> None:
-    """S1, S2 and S3 campaign in term 1, S2 wins, and S1 steps down. Then S3's RequestVote reaches S1."""
-    for one, other in (("S1", "S4"), ("S1", "S5"), ("S2", "S1"), ("S3", "S2"), ("S3", "S4"), ("S3", "S5")):
+    """S1, S2 and S3 campaign in term 1, S2 wins, and S1 steps down.
+
+    Then S3's RequestVote reaches S1.
+    """
+    for one, other in (
+        ("S1", "S4"),
+        ("S1", "S5"),
+        ("S2", "S1"),
+        ("S3", "S2"),
+        ("S3", "S4"),
+        ("S3", "S5"),
+    ):
         cluster.cut(one, other)
     cluster.set_link("S3", "S1", delay_ms=(300, 300))
     for name in ("S1", "S2", "S3"):
@@ -89,7 +107,10 @@ def duplicate_one_grant(cluster: Cluster) -> None:
 
 
 def delay_grant_by_one_term(cluster: Cluster) -> None:
-    """S2 votes for S1 in term 1, and for S3 in term 2. The first vote arrives when S1 is a candidate of term 2 too."""
+    """S2 votes for S1 in term 1, and for S3 in term 2.
+
+    The first vote arrives when S1 is a candidate of term 2 too.
+    """
     cluster.isolate("S3")
     cluster.set_link("S2", "S1", delay_ms=(300, 300))
     cluster.time_out("S1")
@@ -105,7 +126,10 @@ def delay_grant_by_one_term(cluster: Cluster) -> None:
 
 
 def grow_log_in_old_term(cluster: Cluster) -> None:
-    """S1 has many entries of term 1 that no other server has. S2 and S3 have committed one of term 2."""
+    """S1 has many entries of term 1 that no other server has.
+
+    S2 and S3 have committed one of term 2.
+    """
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S1")
@@ -124,7 +148,9 @@ def grow_log_in_old_term(cluster: Cluster) -> None:
 
 
 def disrupt_by_removed_server(cluster: Cluster) -> None:
-    """S4 is removed while it is isolated, and has a fast clock, so that it campaigns again and again."""
+    """S4 is removed while it is isolated, and has a fast clock, so that it campaigns again and
+    again.
+    """
     cluster.run_for(3_000)
     cluster.isolate("S4")
     cluster.remove_server("S4")
@@ -135,7 +161,10 @@ def disrupt_by_removed_server(cluster: Cluster) -> None:
 
 
 def leave_longer_log_one_term_behind(cluster: Cluster) -> None:
-    """S3 enters a later term, but its messages are lost. Then the leader crashes, after it has replicated one more entry to S2."""
+    """S3 enters a later term, but its messages are lost.
+
+    Then the leader crashes, after it has replicated one more entry to S2.
+    """
     cluster.time_out("S1")
     settle(cluster)
     cluster.isolate("S3")
@@ -155,7 +184,9 @@ ELECTIONS = (
     PlantedBug(
         number="3",
         name="Vote cleared when stepping down",
-        description="A candidate that steps down within its term forgets that it has voted for itself.",
+        description=(
+            "A candidate that steps down within its term forgets that it has voted for itself."
+        ),
         property="Vote Once",
         seen_in="akka-raft#56, CCF PR#8094",
         rules=Rules(answer_append_entries=clear_vote_on_step_down),
@@ -165,7 +196,9 @@ ELECTIONS = (
     PlantedBug(
         number="9",
         name="Vote messages counted, not voters",
-        description="A candidate counts vote messages instead of voters, so that a duplicate counts twice.",
+        description=(
+            "A candidate counts vote messages instead of voters, so that a duplicate counts twice."
+        ),
         property="Election Safety",
         seen_in="akka-raft#45",
         rules=Rules(handle_request_vote_reply=count_vote_messages, is_quorum=has_enough_votes),

@@ -25,7 +25,8 @@ def snapshot_old_configuration(me: NodeState, index: Index, data: bytes) -> None
     before, (_, configuration) = me.snapshot, me.log.configurations[0]
     snapshots.take_snapshot(me, index, data)
     if me.snapshot and me.snapshot is not before:
-        me.snapshot = replace(me.snapshot, configuration=configuration)  # wrong: the entries that changed it are compacted now
+        # wrong: the entries that changed it are compacted now
+        me.snapshot = replace(me.snapshot, configuration=configuration)
 
 
 def keep_truncated_configuration(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
@@ -39,19 +40,24 @@ def keep_truncated_configuration(me: NodeState, request: AppendEntries) -> Appen
 
 
 def change_before_first_commit(me: NodeState, wanted: Configuration) -> str:
-    """Why a membership change cannot start; not because the leader has committed nothing in its term."""
+    """Why a membership change cannot start; not because the leader has committed nothing in its
+    term.
+    """
     objection = membership.why_no_change(me, wanted)
-    return "" if "of its own term" in objection else objection  # wrong: the change of an earlier leader may still be committed
+    # wrong: the change of an earlier leader may still be committed
+    return "" if "of its own term" in objection else objection
 
 
 def either_majority(configuration: Configuration, agreeing: AbstractSet[ServerId]) -> bool:
     """Whether a majority agrees; in a joint configuration, either of the two."""
-    return any(has_majority(voters, agreeing) for voters in configuration.voter_groups)  # wrong: both majorities are needed
+    # wrong: both majorities are needed
+    return any(has_majority(voters, agreeing) for voters in configuration.voter_groups)
 
 
 def count_learners(me: NodeState) -> None:
     """Commit what enough voters and learners have."""
-    _commit_by_count(me, {*me.configuration.voters, *me.configuration.learners})  # wrong: learners have no vote
+    # wrong: learners have no vote
+    _commit_by_count(me, {*me.configuration.voters, *me.configuration.learners})
 
 
 def never_removed(me: NodeState) -> bool:
@@ -61,20 +67,24 @@ def never_removed(me: NodeState) -> bool:
 
 def advance_own_change_only(me: NodeState) -> None:
     """Take the next step of a membership change that this leader was asked for."""
-    if me.leader_state and me.leader_state.change:  # wrong: a new leader must also complete a joint configuration in its log (§6)
+    # wrong: a new leader must also complete a joint configuration in its log (§6)
+    if me.leader_state and me.leader_state.change:
         membership.advance_change(me)
 
 
 def count_itself(me: NodeState) -> None:
     """Commit what enough voters, and this leader, have."""
-    _commit_by_count(me, {*me.configuration.voters, me.id})  # wrong: a leader without a vote must not count itself (thesis 4.2.2)
+    # wrong: a leader without a vote must not count itself (thesis 4.2.2)
+    _commit_by_count(me, {*me.configuration.voters, me.id})
 
 
 def _commit_by_count(me: NodeState, names: AbstractSet[ServerId]) -> None:
     if me.configuration.is_joint:
         replication.advance_commit_index(me)
         return
-    reached = [me.synced_index if name == me.id else me.progress[name].match_index for name in names]
+    reached = [
+        me.synced_index if name == me.id else me.progress[name].match_index for name in names
+    ]
     index = sorted(reached, reverse=True)[len(me.configuration.voters) // 2]
     if index > me.commit_index and me.log.term_at(index) == me.current_term:
         me.commit_to(index)
@@ -84,7 +94,10 @@ def _commit_by_count(me: NodeState, names: AbstractSet[ServerId]) -> None:
 
 
 def restart_two_from_snapshots(cluster: Cluster) -> None:
-    """Three servers become five. Two of them restart from their snapshots, while the other three elect a leader."""
+    """Three servers become five.
+
+    Two of them restart from their snapshots, while the other three elect a leader.
+    """
     elect(cluster, "S1")
     settle(cluster)
     create_s4_and_s5(cluster)
@@ -117,7 +130,9 @@ def truncate_configuration(cluster: Cluster) -> None:
 
 
 def overlap_two_changes(cluster: Cluster) -> None:
-    """raft-dev, 2015: S1 adds S5, but S2 is elected before any other server learns of that, and removes S1. Then S1 returns."""
+    """raft-dev, 2015: S1 adds S5, but S2 is elected before any other server learns of that, and
+    removes S1. Then S1 returns.
+    """
     add_s5_unheard(cluster)
     cluster.crash("S1")
     elect(cluster, "S2")
@@ -145,7 +160,10 @@ def add_s5_unheard(cluster: Cluster) -> None:
 
 
 def partition_joint_configuration(cluster: Cluster) -> None:
-    """S1, S2, S3 change to S3, S4, S5. A partition separates old from new voters while all servers have the joint configuration."""
+    """S1, S2, S3 change to S3, S4, S5.
+
+    A partition separates old from new voters while all servers have the joint configuration.
+    """
     begin_joint_configuration(cluster, ("S3", "S4", "S5"))
     cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
     cluster.time_out("S2")
@@ -154,7 +172,10 @@ def partition_joint_configuration(cluster: Cluster) -> None:
 
 
 def crash_during_joint_configuration(cluster: Cluster) -> None:
-    """S1, S2, S3 change to S2, S4, S5. S1 crashes while all servers have the joint configuration, and S2 takes over."""
+    """S1, S2, S3 change to S2, S4, S5.
+
+    S1 crashes while all servers have the joint configuration, and S2 takes over.
+    """
     begin_joint_configuration(cluster, ("S2", "S4", "S5"))
     cluster.crash("S1")
     elect(cluster, "S2")
@@ -162,7 +183,9 @@ def crash_during_joint_configuration(cluster: Cluster) -> None:
 
 
 def begin_joint_configuration(cluster: Cluster, voters: tuple[ServerId, ...]) -> None:
-    """S1 leads a change from S1, S2, S3 to these voters, until all servers have the joint configuration."""
+    """S1 leads a change from S1, S2, S3 to these voters, until all servers have the joint
+    configuration.
+    """
     elect(cluster, "S1")
     settle(cluster)
     create_s4_and_s5(cluster)
@@ -220,7 +243,9 @@ MEMBERSHIP = (
     PlantedBug(
         number="18",
         name="Old configuration in snapshots",
-        description="A snapshot contains the configuration from before the entries that it replaces.",
+        description=(
+            "A snapshot contains the configuration from before the entries that it replaces."
+        ),
         property="Election Safety",
         seen_in="openraft#1808",
         rules=Rules(take_snapshot=snapshot_old_configuration),
@@ -239,7 +264,9 @@ MEMBERSHIP = (
     PlantedBug(
         number="20",
         name="Membership change before the first commit",
-        description="A new leader changes the membership before it has committed an entry of its own term.",
+        description=(
+            "A new leader changes the membership before it has committed an entry of its own term."
+        ),
         property="Election Safety",
         seen_in="raft-dev 2015; braft#182",
         rules=Rules(why_no_change=change_before_first_commit),
@@ -249,7 +276,9 @@ MEMBERSHIP = (
     PlantedBug(
         number="21",
         name="One majority in a joint configuration",
-        description="In a joint configuration, one of the two majorities is enough to elect a leader.",
+        description=(
+            "In a joint configuration, one of the two majorities is enough to elect a leader."
+        ),
         property="Election Safety",
         seen_in="camunda#60086",
         rules=Rules(is_quorum=either_majority),
@@ -267,7 +296,9 @@ MEMBERSHIP = (
     PlantedBug(
         number="22b",
         name="Removed leader counts itself",
-        description="A leader counts itself towards the majority although it is not in the configuration.",
+        description=(
+            "A leader counts itself towards the majority although it is not in the configuration."
+        ),
         property="Leader Completeness",
         seen_in="ra PR#427",
         rules=Rules(advance_commit_index=count_itself),
@@ -287,7 +318,9 @@ MEMBERSHIP = (
     PlantedBug(
         number="42",
         name="Joint configuration never left",
-        description="A new leader does not complete the joint configuration that an earlier leader began.",
+        description=(
+            "A new leader does not complete the joint configuration that an earlier leader began."
+        ),
         property="Convergence",
         seen_in="etcd#12136",
         rules=Rules(advance_change=advance_own_change_only),

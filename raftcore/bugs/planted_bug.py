@@ -7,7 +7,11 @@ from msgspec.structs import replace
 
 from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS, FuzzConfig
 from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
-from raftcore.checks.liveness.convergence import check_answered, check_not_refused, why_not_converged
+from raftcore.checks.liveness.convergence import (
+    check_answered,
+    check_not_refused,
+    why_not_converged,
+)
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
@@ -26,7 +30,10 @@ MANUAL_ELECTIONS = Config(
     client_sessions=False,
     client_retry_ms=60_000.0,
 )
-"""Figure 2 without extensions, on links with equal delays. The timeouts are so long that only explicit ones start elections."""
+"""Figure 2 without extensions, on links with equal delays.
+
+The timeouts are so long that only explicit ones start elections.
+"""
 
 
 class PlantedBug(Struct, frozen=True, kw_only=True):
@@ -34,7 +41,8 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
 
     - number: its number in the catalogue; a letter separates variants
     - description: what is wrong
-    - property: the name of the check that it violates, "Convergence", "Answered" (every command gets an answer) or "Linearizability"
+    - property: the name of the check that it violates, "Convergence", "Answered" (every command
+      gets an answer) or "Linearizability"
     - seen_in: where it happened in a real system
     - trigger: the actions that expose it in a cluster of `size` servers with `config`
     """
@@ -50,9 +58,19 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     config: Config = MANUAL_ELECTIONS
     seed: int = 1
 
-    def cluster(self, size: int | None = None, seed: int | None = None, config: Config | None = None) -> Cluster:
-        """A new cluster whose servers have the bug. Size, seed and configuration are those of the trigger unless they are given."""
-        return Cluster(size or self.size, self.seed if seed is None else seed, config or self.config, self.rules)
+    def cluster(
+        self, size: int | None = None, seed: int | None = None, config: Config | None = None
+    ) -> Cluster:
+        """A new cluster whose servers have the bug.
+
+        Size, seed and configuration are those of the trigger unless they are given.
+        """
+        return Cluster(
+            size or self.size,
+            self.seed if seed is None else seed,
+            config or self.config,
+            self.rules,
+        )
 
     def reproduce(self) -> Cluster:
         """A cluster in which the trigger has exposed the bug."""
@@ -60,23 +78,39 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
         self.trigger(cluster)
         return cluster
 
-    def hunt(self, cores: int | None = None, on_progress: Callable[[str], object] | None = None) -> Counterexample | None:
+    def hunt(
+        self, cores: int | None = None, on_progress: Callable[[str], object] | None = None
+    ) -> Counterexample | None:
         """Find the bug by random testing, with the faults that expose it soon (FUZZ_CONFIGS)."""
         search = FUZZ_CONFIGS.get(self.number, FuzzConfig(1_000))
         wanted = search.property or self.property
-        return hunt(self.rules, search.faults, search.seeds, wanted, cores, on_progress, search.size, search.config)
+        return hunt(
+            self.rules,
+            search.faults,
+            search.seeds,
+            wanted,
+            cores,
+            on_progress,
+            search.size,
+            search.config,
+        )
 
     def symptom(self, cluster: Cluster) -> str:
         """A sentence that says how the run violates the property; "" where it does not."""
         if self.property == "Convergence":
             return why_not_converged(cluster.view)
         if self.property == "Answered":
-            refused = (check_not_refused(cluster.view, outcome, cluster.config) for outcome in cluster.view.completed)
+            refused = (
+                check_not_refused(cluster.view, outcome, cluster.config)
+                for outcome in cluster.view.completed
+            )
             return next((it.sentence for it in (check_answered(cluster.view), *refused) if it), "")
         if self.property == "Linearizability":
             result = check(history(cluster), KEY_VALUE)
             return result.sentence if result.verdict is Verdict.NOT_LINEARIZABLE else ""
-        return next((found.sentence for found in cluster.violations if found.property == self.property), "")
+        return next(
+            (found.sentence for found in cluster.violations if found.property == self.property), ""
+        )
 
     def fixed(self) -> "PlantedBug":
         """This bug's trigger with correct rules. It exposes nothing."""
@@ -91,7 +125,9 @@ ROUND_TRIP_MS = 25
 
 
 def elect(cluster: Cluster, name: ServerId) -> None:
-    """Let a server campaign until it leads, at most twice, since others may already be in its first new term."""
+    """Let a server campaign until it leads, at most twice, since others may already be in its first
+    new term.
+    """
     for _ in range(2):
         server = cluster.view.servers[name]
         if server.alive and server.role is not LEADER:

@@ -1,4 +1,7 @@
-"""Bugs in linearizable reads without log entries (thesis ch. 6). Each lets a deposed leader, or one that does not know enough, answer."""
+"""Bugs in linearizable reads without log entries (thesis ch. 6).
+
+Each lets a deposed leader, or one that does not know enough, answer.
+"""
 
 from math import inf
 
@@ -14,12 +17,24 @@ from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.vocabulary.commands import Get, ReadMode
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply, ClientRequest, PreVote, RequestVote, TimeoutNow
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    PreVote,
+    RequestVote,
+    TimeoutNow,
+)
 from raftcore.vocabulary.reasons import Reason
 
 SELDOM_HEARTBEATS = replace(MANUAL_ELECTIONS, heartbeat_ms=500.0)
 WITH_LEASES = replace(
-    MANUAL_ELECTIONS, election_timeout_ms=(1_000.0, 20_000.0), leader_guard=True, reads=ReadMode.LEASE, max_clock_drift=0.5
+    MANUAL_ELECTIONS,
+    election_timeout_ms=(1_000.0, 20_000.0),
+    leader_guard=True,
+    reads=ReadMode.LEASE,
+    max_clock_drift=0.5,
 )
 
 
@@ -36,14 +51,16 @@ def read_before_first_commit(me: NodeState, request: ClientRequest) -> ClientRep
 def reuse_round_number(me: NodeState, request: ClientRequest) -> ClientReply | None:
     """Let a read wait for the latest heartbeat round, even if it was sent earlier."""
     if me.leader_state and me.leader_state.round:
-        me.leader_state.round_is_sent = False  # wrong: replies to a round from before the read prove nothing for it
+        # wrong: replies to a round from before the read prove nothing for it
+        me.leader_state.round_is_sent = False
     return reads.answer_read(me, request)
 
 
 def keep_lease_during_transfer(me: NodeState, request: ClientRequest) -> ClientReply | None:
     """Answer under the lease, also during a transfer."""
     if me.leader_state:
-        me.leader_state.transferred = False  # wrong: the target of a transfer can be elected despite the lease
+        # wrong: the target of a transfer can be elected despite the lease
+        me.leader_state.transferred = False
     return reads.answer_read(me, request)
 
 
@@ -53,7 +70,8 @@ def ignore_clock_drift(me: NodeState, request: ClientRequest) -> ClientReply | N
     if leader_state:
         reads.confirm_rounds(me, leader_state)
         if leader_state.lease_until_ms > -inf:
-            leader_state.lease_until_ms = leader_state.quorum_heard_ms + me.min_timeout_ms  # wrong: the clocks of the voters may be faster
+            # wrong: the clocks of the voters may be faster
+            leader_state.lease_until_ms = leader_state.quorum_heard_ms + me.min_timeout_ms
     return reads.answer_read(me, request)
 
 
@@ -64,7 +82,8 @@ def start_lease_at_reply(me: NodeState, reply: AppendEntriesReply) -> None:
     if me.leader_state:
         reads.confirm_rounds(me, me.leader_state)
         if me.leader_state.quorum_heard_ms > before_ms:
-            me.leader_state.lease_until_ms = me.now_ms + me.lease_ms  # wrong: followers count from when they received the heartbeat
+            # wrong: followers count from when they received the heartbeat
+            me.leader_state.lease_until_ms = me.now_ms + me.lease_ms
 
 
 def hear_leader_in_same_term_only(me: NodeState, request: RequestVote | PreVote) -> bool:
@@ -76,30 +95,41 @@ def hear_leader_in_same_term_only(me: NodeState, request: RequestVote | PreVote)
 
 def obey_any_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
     """Campaign after every TimeoutNow."""
-    wanted = {"term": me.current_term, "leader_id": me.leader_id, "round": me.leader_round, "answered": me.first_round}
-    return transfer.answer_timeout_now(me, replace(request, **wanted))  # wrong: the transfer may have been given up
+    wanted = {
+        "term": me.current_term,
+        "leader_id": me.leader_id,
+        "round": me.leader_round,
+        "answered": me.first_round,
+    }
+    # wrong: the transfer may have been given up
+    return transfer.answer_timeout_now(me, replace(request, **wanted))
 
 
 def refuse_with_round(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
     """Answer as in Figure 2, and repeat the round of the request."""
     reply = replication.answer_append_entries(me, request)
-    return replace(reply, round=request.round)  # wrong: in the refusal's term this is the number of another round
+    # wrong: in the refusal's term this is the number of another round
+    return replace(reply, round=request.round)
 
 
 def count_stale_refusals(me: NodeState, reply: AppendEntriesReply) -> None:
     """Count every reply that arrives in the leader's term."""
-    reason = None if reply.reason is Reason.STALE_TERM else reply.reason  # wrong: it replies to a message of an earlier term
+    # wrong: it replies to a message of an earlier term
+    reason = None if reply.reason is Reason.STALE_TERM else reply.reason
     replication.handle_append_entries_reply(me, replace(reply, reason=reason))
 
 
 class KeepsDeadline(Server):
-    """A server whose leases follow a change of the clock rate, while its running election timeout does not."""
+    """A server whose leases follow a change of the clock rate, while its running election timeout
+    does not.
+    """
 
     def set_clock_rate(self, rate: float) -> None:
         """Change the rate from the next deadline on."""
         deadline_ms = self.node.state.deadline_ms
         super().set_clock_rate(rate)
-        self.node.state.deadline_ms = self._deadline_ms = deadline_ms  # wrong: the timeout is measured by this server's clock
+        # wrong: the timeout is measured by this server's clock
+        self.node.state.deadline_ms = self._deadline_ms = deadline_ms
         self._schedule()
 
 
@@ -112,7 +142,8 @@ class ForgetsOldestRounds(LeaderState):
     def remember_round(self, now_ms: float) -> None:
         """Remember when the latest round was sent."""
         if len(self.sent) == FEW_ROUNDS:
-            self.sent.popleft()  # wrong: with more rounds than this in flight, no remembered round is ever answered
+            # wrong: with more rounds than this in flight, no remembered round is ever answered
+            self.sent.popleft()
         self.sent.append((self.round, now_ms))
 
 
@@ -126,7 +157,10 @@ def start_leading_with_short_list(me: NodeState) -> None:
 
 
 def read_from_new_leader(cluster: Cluster) -> None:
-    """C1 learns from S1 that x is 2, and S1 crashes. Its successor S2 has that entry, but does not know that it is committed."""
+    """C1 learns from S1 that x is 2, and S1 crashes.
+
+    Its successor S2 has that entry, but does not know that it is committed.
+    """
     elect(cluster, "S1")
     cluster.submit("C1", "SET x 1")
     settle(cluster)
@@ -196,7 +230,10 @@ def read_by_a_slow_clock(cluster: Cluster) -> None:
 
 
 def read_after_late_answers(cluster: Cluster) -> None:
-    """S1 receives replies late, and its own messages are lost. S2 is elected while S1 relies on its lease."""
+    """S1 receives replies late, and its own messages are lost.
+
+    S2 is elected while S1 relies on its lease.
+    """
     lead_with_lease(cluster)
     for name in ("S2", "S3"):
         cluster.set_link(name, "S1", delay_ms=(800, 800))
@@ -211,7 +248,10 @@ def read_after_late_answers(cluster: Cluster) -> None:
 
 
 def learn_term_from_late_reply(cluster: Cluster) -> None:
-    """S2 has granted S3 a pre-vote and hears S1 again. Then a late reply of S3 raises S2's term to 2, and S3 asks for its vote."""
+    """S2 has granted S3 a pre-vote and hears S1 again.
+
+    Then a late reply of S3 raises S2's term to 2, and S3 asks for its vote.
+    """
     lead_with_lease(cluster)
     cluster.isolate("S1")
     cluster.run_for(1_010)
@@ -233,7 +273,10 @@ def learn_term_from_late_reply(cluster: Cluster) -> None:
 
 
 def delay_timeout_now_by_one_term(cluster: Cluster) -> None:
-    """S1 sends TimeoutNow to S2 and crashes. It arrives when S3 leads with a lease, and S2 is elected."""
+    """S1 sends TimeoutNow to S2 and crashes.
+
+    It arrives when S3 leads with a lease, and S2 is elected.
+    """
     lead_with_lease(cluster)
     cluster.set_link("S1", "S2", delay_ms=(2_000, 2_000))
     cluster.transfer_leadership("S2")
@@ -253,7 +296,10 @@ def delay_timeout_now_by_one_term(cluster: Cluster) -> None:
 
 
 def refuse_after_reelection(cluster: Cluster) -> None:
-    """A heartbeat of S1 reaches S2 after S2 has led and S1 leads again. S2 refuses it, and is then elected while S1 is isolated."""
+    """A heartbeat of S1 reaches S2 after S2 has led and S1 leads again.
+
+    S2 refuses it, and is then elected while S1 is isolated.
+    """
     elect(cluster, "S1")
     cluster.submit("C1", "SET x 1")
     cluster.run_for(1_000)
@@ -275,7 +321,10 @@ def refuse_after_reelection(cluster: Cluster) -> None:
 
 
 def change_clock_rate_during_timeout(cluster: Cluster) -> None:
-    """S2's timeout starts on a fast clock. Then its clock becomes normal, and S1's slow. S2 campaigns while S1 relies on its lease."""
+    """S2's timeout starts on a fast clock.
+
+    Then its clock becomes normal, and S1's slow. S2 campaigns while S1 relies on its lease.
+    """
     lead_with_lease(cluster)
     cluster.set_clock_rate("S2", 1.5)
     cluster.cut("S1", "S3")
@@ -312,7 +361,9 @@ READS = (
     PlantedBug(
         number="26",
         name="Heartbeat round reused",
-        description="A read accepts replies to a heartbeat round that was sent before the read arrived.",
+        description=(
+            "A read accepts replies to a heartbeat round that was sent before the read arrived."
+        ),
         property="Linearizability",
         seen_in="etcd#20418",
         rules=Rules(answer_read=reuse_round_number),
@@ -332,7 +383,10 @@ READS = (
     PlantedBug(
         number="27b",
         name="Lease without clock drift",
-        description="A leader's lease lasts for one election timeout by its own clock, which may be slower than the others.",
+        description=(
+            "A leader's lease lasts for one election timeout by its own clock, "
+            "which may be slower than the others."
+        ),
         property="Linearizability",
         seen_in="etcd#12704",
         rules=Rules(answer_read=ignore_clock_drift),
@@ -342,7 +396,10 @@ READS = (
     PlantedBug(
         number="27c",
         name="Leader guard ends with the term",
-        description="A server that has entered a later term votes in it, although it has just heard the leader of the earlier term.",
+        description=(
+            "A server that has entered a later term votes in it, "
+            "although it has just heard the leader of the earlier term."
+        ),
         property="Linearizability",
         seen_in="this project",
         rules=Rules(hears_leader=hear_leader_in_same_term_only),
@@ -352,7 +409,10 @@ READS = (
     PlantedBug(
         number="27d",
         name="Lease starts with the replies",
-        description="A leader's lease starts when a majority has replied, not when the heartbeats were sent.",
+        description=(
+            "A leader's lease starts when a majority has replied, "
+            "not when the heartbeats were sent."
+        ),
         property="Linearizability",
         seen_in="sofa-jraft#34",
         rules=Rules(handle_append_entries_reply=start_lease_at_reply),
@@ -362,7 +422,9 @@ READS = (
     PlantedBug(
         number="28",
         name="Stale TimeoutNow obeyed",
-        description="A server obeys a TimeoutNow of an earlier term, or of a transfer that was given up.",
+        description=(
+            "A server obeys a TimeoutNow of an earlier term, or of a transfer that was given up."
+        ),
         property="Linearizability",
         seen_in="openraft#2088",
         rules=Rules(answer_timeout_now=obey_any_timeout_now),
@@ -372,16 +434,24 @@ READS = (
     PlantedBug(
         number="31",
         name="Old refusal counted in a new term",
-        description="A refusal of a stale term carries the round of the old message, and counts when its sender leads again.",
+        description=(
+            "A refusal of a stale term carries the round of the old message, "
+            "and counts when its sender leads again."
+        ),
         property="Linearizability",
         seen_in="this project",
-        rules=Rules(answer_append_entries=refuse_with_round, handle_append_entries_reply=count_stale_refusals),
+        rules=Rules(
+            answer_append_entries=refuse_with_round,
+            handle_append_entries_reply=count_stale_refusals,
+        ),
         trigger=refuse_after_reelection,
     ),
     PlantedBug(
         number="38",
         name="Election timeout ignores clock changes",
-        description="A running election timeout does not change with the clock rate, but leases do.",
+        description=(
+            "A running election timeout does not change with the clock rate, but leases do."
+        ),
         property="Linearizability",
         seen_in="this project",
         rules=Rulebook(server=KeepsDeadline),
@@ -391,7 +461,10 @@ READS = (
     PlantedBug(
         number="39",
         name="Oldest heartbeat rounds forgotten",
-        description="A leader remembers a limited number of heartbeat rounds, and forgets the oldest unanswered ones.",
+        description=(
+            "A leader remembers a limited number of heartbeat rounds, "
+            "and forgets the oldest unanswered ones."
+        ),
         property="Convergence",
         seen_in="this project",
         rules=Rules(start_leading=start_leading_with_short_list),

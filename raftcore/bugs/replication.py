@@ -16,15 +16,19 @@ from raftcore.vocabulary.quorum import quorum_index
 
 def count_any_term(me: NodeState) -> None:
     """Commit every entry that a majority has, whatever its term."""
-    reached = {peer: progress.match_index for peer, progress in me.progress.items()} | {me.id: me.synced_index}
-    me.commit_to(quorum_index(me.configuration, reached))  # wrong: entries of older terms need one of this term
+    reached = {peer: progress.match_index for peer, progress in me.progress.items()} | {
+        me.id: me.synced_index
+    }
+    # wrong: entries of older terms need one of this term
+    me.commit_to(quorum_index(me.configuration, reached))
 
 
 def truncate_always(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
     """Append the entries, and truncate the log after them."""
     reply = replication.answer_append_entries(me, request)
     if reply.success and reply.match_index < me.log.last_index:
-        me.log.replace_from(reply.match_index + 1, ())  # wrong: only a conflict truncates; this may be an old message
+        # wrong: only a conflict truncates; this may be an old message
+        me.log.replace_from(reply.match_index + 1, ())
     return reply
 
 
@@ -33,7 +37,8 @@ def keep_conflicting_tail(me: NodeState, request: AppendEntries) -> AppendEntrie
     tail = me.log.after(request.prev_log_index + len(request.entries), me.log.last_index)
     reply = replication.answer_append_entries(me, request)
     if me.log.truncated and tail:
-        me.log.replace_from(reply.match_index + 1, tail)  # wrong: all entries after a conflict must go too
+        # wrong: all entries after a conflict must go too
+        me.log.replace_from(reply.match_index + 1, tail)
     return reply
 
 
@@ -41,14 +46,16 @@ def commit_to_own_end(me: NodeState, request: AppendEntries) -> AppendEntriesRep
     """Commit up to the end of the follower's own log."""
     reply = replication.answer_append_entries(me, request)
     if reply.success:
-        me.commit_to(min(request.leader_commit, me.log.last_index))  # wrong: only up to the last entry that this message has matched
+        # wrong: only up to the last entry that this message has matched
+        me.commit_to(min(request.leader_commit, me.log.last_index))
     return reply
 
 
 def truncate_below_snapshot(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
     """Treat an index that the snapshot covers as missing, and therefore as a conflict."""
     if request.term >= me.current_term and request.prev_log_index < me.snapshot_index:
-        me.log.replace_from(me.snapshot_index + 1, ())  # wrong: compacted entries were committed, so the leader has the same
+        # wrong: compacted entries were committed, so the leader has the same
+        me.log.replace_from(me.snapshot_index + 1, ())
     return replication.answer_append_entries(me, request)
 
 
@@ -56,8 +63,14 @@ def obey_stale_refusals(me: NodeState, reply: AppendEntriesReply) -> None:
     """Set nextIndex back after every refusal, however old."""
     replication.handle_append_entries_reply(me, reply)
     progress = me.progress.get(reply.follower_id)
-    if progress and reply.term == me.current_term and not reply.success and progress.state is not SNAPSHOT:
-        progress.probe_from(replication.backtrack(me.log, reply))  # wrong: the logs match up to matchIndex, so the refusal is stale
+    if (
+        progress
+        and reply.term == me.current_term
+        and not reply.success
+        and progress.state is not SNAPSHOT
+    ):
+        # wrong: the logs match up to matchIndex, so the refusal is stale
+        progress.probe_from(replication.backtrack(me.log, reply))
         me.emit_progress(reply.follower_id)
 
 
@@ -99,7 +112,10 @@ def figure_8(cluster: Cluster) -> None:
 
 
 def delay_heartbeat(cluster: Cluster) -> None:
-    """S2 acknowledges an entry, and then receives a heartbeat that was sent before it. S1 crashes before it can notice."""
+    """S2 acknowledges an entry, and then receives a heartbeat that was sent before it.
+
+    S1 crashes before it can notice.
+    """
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S3")
@@ -115,7 +131,10 @@ def delay_heartbeat(cluster: Cluster) -> None:
 
 
 def overwrite_conflict_before_tail(cluster: Cluster) -> None:
-    """S2 and S4 have entries of the terms 1 1 1 2 2. The leader of term 3 has a different fourth entry."""
+    """S2 and S4 have entries of the terms 1 1 1 2 2.
+
+    The leader of term 3 has a different fourth entry.
+    """
     elect(cluster, "S1")
     for client in ("C1", "C2"):
         cluster.submit(client, "SET x 1", through="S1")
@@ -131,7 +150,9 @@ def overwrite_conflict_before_tail(cluster: Cluster) -> None:
 
 
 def diverge_then_commit(cluster: Cluster) -> None:
-    """S2 has entries that no other server has, and learns the commit index of a leader whose log is as long."""
+    """S2 has entries that no other server has, and learns the commit index of a leader whose log is
+    as long.
+    """
     elect(cluster, "S1")
     settle(cluster)
     elect(cluster, "S2")
@@ -146,7 +167,10 @@ def diverge_then_commit(cluster: Cluster) -> None:
 
 
 def delay_heartbeat_past_snapshot(cluster: Cluster) -> None:
-    """S2 receives a heartbeat whose previous entry it has compacted since. S1 crashes before it can notice the truncation."""
+    """S2 receives a heartbeat whose previous entry it has compacted since.
+
+    S1 crashes before it can notice the truncation.
+    """
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S3")
@@ -180,7 +204,10 @@ def lose_acknowledged_entries(cluster: Cluster) -> None:
 
 
 def duplicate_refusal(cluster: Cluster) -> None:
-    """S3 refuses once after an isolation. S1 receives the refusal again after it has brought S3 up to date and compacted its log."""
+    """S3 refuses once after an isolation.
+
+    S1 receives the refusal again after it has brought S3 up to date and compacted its log.
+    """
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S3")
@@ -189,7 +216,12 @@ def duplicate_refusal(cluster: Cluster) -> None:
     settle(cluster)
     cluster.heal()
     cluster.set_link("S3", "S1", delay_ms=(200, 200), duplication=1.0)
-    cluster.run_until(lambda view: view.servers["S3"].leader == "S1" and any(sent.source == "S3" for sent in view.messages.values()))
+    cluster.run_until(
+        lambda view: (
+            view.servers["S3"].leader == "S1"
+            and any(sent.source == "S3" for sent in view.messages.values())
+        )
+    )
     cluster.set_link("S3", "S1", delay_ms=(10, 10), duplication=0.0)
     cluster.run_for(350)
     cluster.take_snapshot("S1")
@@ -213,7 +245,10 @@ REPLICATION = (
     PlantedBug(
         number="5",
         name="Every AppendEntries truncates",
-        description="A follower truncates its log after the last entry of every AppendEntries, also of heartbeats.",
+        description=(
+            "A follower truncates its log after the last entry of every AppendEntries, "
+            "also of heartbeats."
+        ),
         property="Leader Completeness",
         seen_in="willemt/raft#37",
         rules=Rules(answer_append_entries=truncate_always),
@@ -232,7 +267,10 @@ REPLICATION = (
     PlantedBug(
         number="7",
         name="Commit up to the own last index",
-        description="A follower commits up to min(leaderCommit, its own last index), which may include entries that do not match.",
+        description=(
+            "A follower commits up to min(leaderCommit, its own last index), "
+            "which may include entries that do not match."
+        ),
         property="State Machine Safety",
         seen_in="copycat#265, scylladb#9965",
         rules=Rules(answer_append_entries=commit_to_own_end),
@@ -241,7 +279,10 @@ REPLICATION = (
     PlantedBug(
         number="8",
         name="Compacted index treated as a conflict",
-        description="A follower treats a previous index below its snapshot as a conflict, and truncates its log.",
+        description=(
+            "A follower treats a previous index below its snapshot as a conflict, "
+            "and truncates its log."
+        ),
         property="Leader Completeness",
         seen_in="openraft#511",
         rules=Rules(answer_append_entries=truncate_below_snapshot),
@@ -259,7 +300,10 @@ REPLICATION = (
     PlantedBug(
         number="37",
         name="Lost log not repaired",
-        description="A leader never probes below matchIndex, even if the follower has lost entries that it had acknowledged.",
+        description=(
+            "A leader never probes below matchIndex, even if the follower has lost entries that it "
+            "had acknowledged."
+        ),
         property="Convergence",
         seen_in="braft#292",
         rules=Rules(handle_append_entries_reply=ignore_refusals_below_match_index),

@@ -1,4 +1,6 @@
-"""Bugs in client sessions, which keep a retried command from being applied twice (§8, thesis 6.3)."""
+"""Bugs in client sessions, which keep a retried command from being applied twice (§8,
+thesis 6.3).
+"""
 
 from collections.abc import Iterable
 
@@ -26,7 +28,11 @@ class StateMachineWithoutSessionHistory(StateMachine):
     def snapshot_data(self) -> bytes:
         """The state, without each client's latest command."""
         snapshot = msgspec.msgpack.decode(super().snapshot_data(), type=SnapshotData)
-        forgotten = {number: replace(session, sequence_num=0) for number, session in snapshot.sessions.items()}  # wrong: retries look new
+        # wrong: retries look new
+        forgotten = {
+            number: replace(session, sequence_num=0)
+            for number, session in snapshot.sessions.items()
+        }
         return msgspec.msgpack.encode(replace(snapshot, sessions=forgotten))
 
 
@@ -41,7 +47,8 @@ class StateMachineWithoutSessions(StateMachine):
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
         """Apply the entries in order."""
-        return super().apply_all(first_index, [replace(entry, session_id=0) for entry in entries])  # wrong: ignores retries
+        # wrong: ignores retries
+        return super().apply_all(first_index, [replace(entry, session_id=0) for entry in entries])
 
 
 class ServerWithoutSessions(Server):
@@ -66,7 +73,9 @@ def lose_reply(cluster: Cluster) -> None:
 
 
 def retry_after_snapshot_restart(cluster: Cluster) -> None:
-    """The reply to C1's command is lost, and C1 retries at a leader that has restarted from a snapshot."""
+    """The reply to C1's command is lost, and C1 retries at a leader that has restarted from a
+    snapshot.
+    """
     elect(cluster, "S1")
     cluster.submit("C1", "SET x -")
     settle(cluster)
@@ -96,7 +105,9 @@ SESSIONS = (
     PlantedBug(
         number="30",
         name="Retries applied again",
-        description="The state machine does not check whether it has already applied a client's command.",
+        description=(
+            "The state machine does not check whether it has already applied a client's command."
+        ),
         property="Client Integrity",
         seen_in="summitdb#5",
         rules=Rulebook(server=ServerWithoutSessions),

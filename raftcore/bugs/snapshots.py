@@ -17,15 +17,19 @@ def truncate_after_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
     """Install a snapshot, and remove all entries after it."""
     end = max(request.last_included_index, me.log.base_index)
     if request.term >= me.current_term and end < me.log.last_index:
-        me.log.replace_from(end + 1, ())  # wrong: entries after the snapshot's last one stay (Figure 13, step 6)
+        # wrong: entries after the snapshot's last one stay (Figure 13, step 6)
+        me.log.replace_from(end + 1, ())
     return snapshots.answer_install_snapshot(me, request)
 
 
 def keep_conflicting_log(me: NodeState, request: InstallSnapshot) -> InstallSnapshotReply:
-    """Install a snapshot, and keep the log if it is long enough to include the snapshot's last entry."""
+    """Install a snapshot, and keep the log if it is long enough to include the snapshot's last
+    entry.
+    """
     index = request.last_included_index
     if me.log.base_index < index <= me.log.last_index:
-        request = replace(request, last_included_term=me.log.term_at(index))  # wrong: an entry of another term is a conflict
+        # wrong: an entry of another term is a conflict
+        request = replace(request, last_included_term=me.log.term_at(index))
     return snapshots.answer_install_snapshot(me, request)
 
 
@@ -34,13 +38,15 @@ def compact_while_sending(me: NodeState, index: Index, data: bytes) -> None:
     kept = min(snapshots.max_entries_in_flight(me), (index - me.log.base_index) // 2)
     snapshots.take_snapshot(me, index, data)
     if me.snapshot_index == index and me.log.base_index < index - kept:
-        me.log.compact(index - kept)  # wrong: the follower needs the entries after the snapshot that is being sent
+        # wrong: the follower needs the entries after the snapshot that is being sent
+        me.log.compact(index - kept)
 
 
 def never_lower_offset(me: NodeState, reply: InstallSnapshotReply) -> None:
     """Send the chunk after the last one that the follower has ever acknowledged."""
     progress = me.progress.get(reply.follower_id)
-    offset = max(reply.offset, progress.offset if progress else 0)  # wrong: a follower that restarts has lost its chunks
+    # wrong: a follower that restarts has lost its chunks
+    offset = max(reply.offset, progress.offset if progress else 0)
     snapshots.handle_install_snapshot_reply(me, replace(reply, offset=offset))
 
 
@@ -48,7 +54,9 @@ def never_lower_offset(me: NodeState, reply: InstallSnapshotReply) -> None:
 
 
 def delay_snapshot(cluster: Cluster) -> None:
-    """S3 is sent the same snapshot twice, and acknowledges an entry before the first copy arrives."""
+    """S3 is sent the same snapshot twice, and acknowledges an entry before the first
+    copy arrives.
+    """
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S3")
@@ -72,7 +80,10 @@ def delay_snapshot(cluster: Cluster) -> None:
 
 
 def send_snapshot_to_divergent_log(cluster: Cluster) -> None:
-    """S3 has a different entry at the snapshot's last index. S1 has restarted and has none of the compacted entries."""
+    """S3 has a different entry at the snapshot's last index.
+
+    S1 has restarted and has none of the compacted entries.
+    """
     elect(cluster, "S3")
     settle(cluster)
     cluster.isolate("S3")
@@ -133,7 +144,10 @@ SNAPSHOTS = (
     PlantedBug(
         number="17",
         name="Conflicting log kept after a snapshot",
-        description="A follower that installs a snapshot keeps its log although it conflicts with the snapshot's last entry.",
+        description=(
+            "A follower that installs a snapshot keeps its log although it conflicts with the "
+            "snapshot's last entry."
+        ),
         property="Convergence",
         seen_in="hashicorp/raft#697",
         rules=Rules(answer_install_snapshot=keep_conflicting_log),
@@ -142,7 +156,10 @@ SNAPSHOTS = (
     PlantedBug(
         number="36",
         name="Entries after a sent snapshot compacted",
-        description="A leader compacts the entries after a snapshot that it is sending, so that the follower needs another snapshot.",
+        description=(
+            "A leader compacts the entries after a snapshot that it is sending, "
+            "so that the follower needs another snapshot."
+        ),
         property="Convergence",
         seen_in="openraft#1706",
         rules=Rules(take_snapshot=compact_while_sending),
@@ -159,7 +176,10 @@ SNAPSHOTS = (
     PlantedBug(
         number="46",
         name="Snapshot offset never lowered",
-        description="A leader continues with the next chunk of a snapshot, although the follower has restarted and lost the earlier ones.",
+        description=(
+            "A leader continues with the next chunk of a snapshot, "
+            "although the follower has restarted and lost the earlier ones."
+        ),
         property="Convergence",
         seen_in="tests of this project",
         rules=Rules(handle_install_snapshot_reply=never_lower_offset),

@@ -78,7 +78,8 @@ class RefusesTornTail(WriteAheadLog):
         for name in self.disk.names():
             damage = read_records(self.disk.read(name), int(name.rpartition(".")[2])).damage
             if damage:
-                raise CorruptLogError(describe_damage(name, damage))  # wrong: an incomplete last record was never acknowledged
+                # wrong: an incomplete last record was never acknowledged
+                raise CorruptLogError(describe_damage(name, damage))
         return super().recover()
 
 
@@ -98,7 +99,8 @@ class SkipsDamage(WriteAheadLog):
             damage = read_records(data, int(name.rpartition(".")[2])).damage
             if damage:
                 self.disk.remove(name)
-                self.disk.append(name, data[: damage.offset])  # wrong: the rest may contain acknowledged entries
+                # wrong: the rest may contain acknowledged entries
+                self.disk.append(name, data[: damage.offset])
         return super().recover()
 
 
@@ -115,7 +117,8 @@ class WritesCommitIndexEarly(Server):
         """Store the commit index, and hold back what must wait for the sync."""
         if ready.apply:
             committed = ready.apply_from + len(ready.apply) - 1
-            self._wal.disk.append(f"{COMMIT}.{committed}", b"\0")  # wrong: the entries are not on the disk yet
+            # wrong: the entries are not on the disk yet
+            self._wal.disk.append(f"{COMMIT}.{committed}", b"\0")
         super().hold(ready)
 
 
@@ -130,7 +133,9 @@ class ExpectsCommittedEntries(WriteAheadLog):
         kinds = (name.split(".") for name in self.disk.names())
         committed = max((int(number) for kind, number in kinds if kind == COMMIT), default=0)
         if committed > last_index:
-            raise CorruptLogError(f"{committed} entries are committed, but the log ends at {last_index}")
+            raise CorruptLogError(
+                f"{committed} entries are committed, but the log ends at {last_index}"
+            )
         return recovered
 
 
@@ -160,7 +165,8 @@ class RetriesFailedSync(WriteAheadLog):
 
         def finish(kept: bool) -> None:
             if kept:
-                done(True)  # wrong: the failed sync marked its pages as clean, so this one did not write them
+                # wrong: the failed sync marked its pages as clean, so this one did not write them
+                done(True)
             else:
                 self.sync(done)
 
@@ -177,7 +183,9 @@ class RetriesFailedSyncServer(Server):
 
 
 def crash_before_vote_is_synced(cluster: Cluster) -> None:
-    """S3 votes for S1, crashes before the vote is durable, and receives S2's request in the same term."""
+    """S3 votes for S1, crashes before the vote is durable, and receives S2's request in the same
+    term.
+    """
     cluster.set_disk("S3", sync_ms=200)
     cluster.cut("S1", "S2")
     cluster.set_link("S2", "S3", delay_ms=(500, 500))
@@ -208,7 +216,9 @@ def crash_before_entry_is_synced(cluster: Cluster) -> None:
 
 
 def crash_between_term_and_vote(cluster: Cluster) -> None:
-    """S3 votes for S1, crashes when its term is durable but its vote is not, and receives S2's request in the same term."""
+    """S3 votes for S1, crashes when its term is durable but its vote is not, and receives S2's
+    request in the same term.
+    """
     cluster.set_disk("S3", sync_ms=50)
     cluster.cut("S1", "S2")
     cluster.set_link("S2", "S3", delay_ms=(500, 500))
@@ -253,7 +263,9 @@ def flip_bit_of_acknowledged_entry(cluster: Cluster) -> None:
 
 
 def crash_while_catching_up(cluster: Cluster) -> None:
-    """S4 and S5 receive entries together with their commit index, and crash before the entries are durable."""
+    """S4 and S5 receive entries together with their commit index, and crash before the entries are
+    durable.
+    """
     elect(cluster, "S1")
     settle(cluster)
     cluster.partition({"S4", "S5"})
@@ -263,7 +275,9 @@ def crash_while_catching_up(cluster: Cluster) -> None:
     for name in ("S4", "S5"):
         cluster.set_disk(name, sync_ms=50)
     cluster.heal()
-    cluster.run_until(lambda view: all(view.servers[name].log.last_index > 1 for name in ("S4", "S5")))
+    cluster.run_until(
+        lambda view: all(view.servers[name].log.last_index > 1 for name in ("S4", "S5"))
+    )
     for name in ("S4", "S5"):
         cluster.crash(name)
         cluster.restart(name)
@@ -273,7 +287,10 @@ def crash_while_catching_up(cluster: Cluster) -> None:
 
 
 def kill_process_then_lose_power(cluster: Cluster) -> None:
-    """S2's process is killed while its disk syncs an entry. It restarts and acknowledges what it reads; then the power fails."""
+    """S2's process is killed while its disk syncs an entry.
+
+    It restarts and acknowledges what it reads; then the power fails.
+    """
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S3")
@@ -334,7 +351,10 @@ STORAGE = (
     PlantedBug(
         number="4",
         name="Term and vote in two writes",
-        description="A server writes its term and then its vote, and replies when the first write is durable.",
+        description=(
+            "A server writes its term and then its vote, and replies when the first "
+            "write is durable."
+        ),
         property="Vote Once",
         seen_in="hashicorp/raft#661",
         rules=Rulebook(server=WritesTermThenVoteServer),
@@ -343,7 +363,9 @@ STORAGE = (
     PlantedBug(
         number="14a",
         name="Torn log refused",
-        description="A server does not start if a crash has left the last record of its log incomplete.",
+        description=(
+            "A server does not start if a crash has left the last record of its log incomplete."
+        ),
         property="Convergence",
         seen_in="etcd#5230",
         rules=Rulebook(server=RefusesTornTailServer),
@@ -353,7 +375,10 @@ STORAGE = (
     PlantedBug(
         number="14b",
         name="Damaged log accepted",
-        description="A server starts from a log that is damaged in the middle, and drops everything after the damage.",
+        description=(
+            "A server starts from a log that is damaged in the middle, "
+            "and drops everything after the damage."
+        ),
         property="Leader Completeness",
         seen_in="etcd#14093",
         rules=Rulebook(server=SkipsDamageServer),
@@ -363,7 +388,10 @@ STORAGE = (
     PlantedBug(
         number="15",
         name="Commit index durable before the log",
-        description="A server stores its commit index before the entries, and does not start if the log is shorter.",
+        description=(
+            "A server stores its commit index before the entries, "
+            "and does not start if the log is shorter."
+        ),
         property="Convergence",
         seen_in="PySyncObj PR#197",
         rules=Rulebook(server=CommitAheadServer),
@@ -374,7 +402,10 @@ STORAGE = (
     PlantedBug(
         number="40",
         name="Recovered log not synced",
-        description="A restarted server acknowledges the entries that it has read before it has synced them.",
+        description=(
+            "A restarted server acknowledges the entries that it has read before it "
+            "has synced them."
+        ),
         property="Committed Is Durable",
         seen_in="PostgreSQL's start-up",
         rules=Rulebook(server=TrustsUnsyncedFiles),

@@ -16,7 +16,9 @@ from raftcore.vocabulary.reasons import Reason
 
 
 class KeepsTransferring(Server):
-    """A server that refuses commands during a transfer, and does not notice that the transfer ended with its leadership."""
+    """A server that refuses commands during a transfer, and does not notice that the transfer ended
+    with its leadership.
+    """
 
     def __init__(self, *parts: Any) -> None:
         super().__init__(*parts)
@@ -32,8 +34,18 @@ class KeepsTransferring(Server):
 
     def receive(self, stimulus: Stimulus) -> None:
         """Handle a stimulus, but refuse client requests during a transfer."""
-        if isinstance(stimulus, ClientRequest) and self.transferring and self.node.state.role is LEADER:
-            reply = ClientReply(stimulus.client_id, stimulus.sequence_num, self.id, ok=False, reason=Reason.TRANSFERRING)
+        if (
+            isinstance(stimulus, ClientRequest)
+            and self.transferring
+            and self.node.state.role is LEADER
+        ):
+            reply = ClientReply(
+                stimulus.client_id,
+                stimulus.sequence_num,
+                self.id,
+                ok=False,
+                reason=Reason.TRANSFERRING,
+            )
             self._send(self.id, [(stimulus.client_id, reply)])
             return
         super().receive(stimulus)
@@ -43,7 +55,9 @@ class KeepsTransferring(Server):
 
 
 def step_down_during_transfer(cluster: Cluster) -> None:
-    """Isolate S1 while it transfers leadership to S3, let it learn of its successor, and elect it again."""
+    """Isolate S1 while it transfers leadership to S3, let it learn of its successor, and elect it
+    again.
+    """
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S1")
@@ -61,7 +75,10 @@ TRANSFERS = (
     PlantedBug(
         number="32",
         name="Transfer outlives its leadership",
-        description="A leader that steps down during a transfer refuses all commands when it is elected again.",
+        description=(
+            "A leader that steps down during a transfer refuses all commands when it "
+            "is elected again."
+        ),
         property="Answered",
         seen_in="hashicorp/raft#696",
         rules=Rulebook(server=KeepsTransferring),

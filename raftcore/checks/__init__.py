@@ -1,10 +1,12 @@
 """Checks of runs, by the kind of property.
 
-- Safety: `invariants` over the events of a trace, and `state_invariants` over the servers' internal states. `Monitor` checks the first
-  while a run goes on, and `check_trace` a recorded run (monitor.py).
+- Safety: `invariants` over the events of a trace, and `state_invariants` over the servers' internal
+  states. `Monitor` checks the first while a run goes on, and `check_trace` a recorded run
+  (monitor.py).
 - Liveness: `liveness`, whether a leader, agreement and answers come in time.
 - Client histories: `linearizability`.
-- Test quality: `coverage`, the situations that a run has reached, and `vacuity`, the properties that it has exercised.
+- Test quality: `coverage`, the situations that a run has reached, and `vacuity`, the properties
+  that it has exercised.
 - `explain` answers why an entry is not committed, why there is no leader, and similar questions.
 """
 

@@ -1,4 +1,6 @@
-"""Registers methods as handlers of event types, so that a dispatcher looks them up once and not for every event."""
+"""Registers methods as handlers of event types, so that a dispatcher looks them up once and not for
+every event.
+"""
 
 from collections.abc import Callable, Iterator
 from typing import Any, TypeAlias, TypeVar
@@ -6,7 +8,9 @@ from typing import Any, TypeAlias, TypeVar
 from raftcore.checks.violation import Violation
 
 Handler: TypeAlias = Callable[[int, Any], Violation | None]
-"""Takes a position in the trace and the event there; returns what the event violates, if anything."""
+"""Takes a position in the trace and the event there; returns what the event violates,
+if anything.
+"""
 
 Method = TypeVar("Method", bound=Callable[..., Violation | None])
 
@@ -14,7 +18,9 @@ _EVENT_TYPES: dict[Callable[..., object], tuple[type, ...]] = {}
 
 
 def on(*event_types: type) -> Callable[[Method], Method]:
-    """Mark a method as the handler of these event types. The type of a message stands for the MessageSent with such a message.
+    """Mark a method as the handler of these event types.
+
+    The type of a message stands for the MessageSent with such a message.
 
     MessageSent itself stands for copies, which the network may send long after their originals.
     """

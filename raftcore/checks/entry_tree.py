@@ -1,6 +1,7 @@
 """Every log entry that was ever appended, stored once, as a tree in which each log is a path.
 
-Two logs agree up to an index if and only if they have the same EntryNode there, so no check compares logs entry by entry.
+Two logs agree up to an index if and only if they have the same EntryNode there, so no check
+compares logs entry by entry.
 """
 
 from msgspec import Struct
@@ -13,11 +14,13 @@ NO_POSITION = -1
 """Instead of a position in the trace, if there is none or it is unknown."""
 
 
-class EntryNode(Struct, eq=False):  # with gc=False, releasing a long log would exhaust the stack: each entry releases the one before it
+# with gc=False, releasing a long log would exhaust the stack: each entry releases the one before it
+class EntryNode(Struct, eq=False):
     """An entry at its place in a log.
 
-    parent: the entry before it; None if that is unknown. at, server: the position in the trace where it was first appended, and the
-    server. latest_configuration: the latest one up to this entry, with its index. sibling: the previous node with the same index.
+    parent: the entry before it; None if that is unknown. at, server: the position in the trace
+    where it was first appended, and the server. latest_configuration: the latest one up to this
+    entry, with its index. sibling: the previous node with the same index.
     """
 
     index: Index
@@ -34,7 +37,9 @@ class EntryNode(Struct, eq=False):  # with gc=False, releasing a long log would 
         return self.entry.term
 
     def may_contain(self, other: "EntryNode") -> bool:
-        """Whether the log that ends here contains the other entry; True if too little of the log is known."""
+        """Whether the log that ends here contains the other entry; True if too little of the log is
+        known.
+        """
         here: EntryNode | None = self
         while here is not None and here.index > other.index:
             here = here.parent
@@ -63,8 +68,12 @@ class EntryTree:
         if found is not None:
             return found
         index, command = parent.index + 1, entry.command
-        latest_configuration = (index, command) if type(command) is Configuration else parent.latest_configuration
-        node = self._latest[index] = EntryNode(index, entry, parent, at, server, latest_configuration, self._latest.get(index))
+        latest_configuration = (
+            (index, command) if type(command) is Configuration else parent.latest_configuration
+        )
+        node = self._latest[index] = EntryNode(
+            index, entry, parent, at, server, latest_configuration, self._latest.get(index)
+        )
         return node
 
     def conflicting(self, node: EntryNode) -> EntryNode | None:

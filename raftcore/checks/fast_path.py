@@ -1,7 +1,8 @@
 """Handles the most frequent events at a third of the cost of asking every invariant.
 
-Each handler checks the conditions of all invariants at once and updates the run state. If any condition fails, it leaves the event to
-`check_all`, which finds out what is wrong. tests/checks/test_fast_path.py compares both ways on events of every type.
+Each handler checks the conditions of all invariants at once and updates the run state. If any
+condition fails, it leaves the event to `check_all`, which finds out what is wrong.
+tests/checks/test_fast_path.py compares both ways on events of every type.
 """
 
 from raftcore.checks.dispatch import Handler
@@ -16,7 +17,10 @@ from raftcore.vocabulary.quorum import majority
 
 
 class FastPath:
-    """The handlers of the frequent events. check_all: passes an event to every invariant and to the run state."""
+    """The handlers of the frequent events.
+
+    check_all: passes an event to every invariant and to the run state.
+    """
 
     def __init__(self, state: RunState, check_all: Handler) -> None:
         self.state = state
@@ -53,7 +57,9 @@ class FastPath:
         server.last = last
         return None
 
-    def _appended_by_leader(self, position: int, event: ev.EntriesAppended, server: TracedServer) -> Violation | None:
+    def _appended_by_leader(
+        self, position: int, event: ev.EntriesAppended, server: TracedServer
+    ) -> Violation | None:
         """A leader appends entries of its own term that clients have requested."""
         state, entry_tree, last = self.state, self.state.entry_tree, server.last
         if last.entry.term > server.term:
@@ -61,7 +67,11 @@ class FastPath:
         nodes = []
         for entry in event.entries:
             last = entry_tree.insert(last, entry, position, event.server)
-            if entry.term != server.term or entry_tree.conflicting(last) or not is_requested(state, entry):
+            if (
+                entry.term != server.term
+                or entry_tree.conflicting(last)
+                or not is_requested(state, entry)
+            ):
                 return self.check_all(position, event)
             nodes.append(last)
         server.entries += nodes
@@ -72,12 +82,24 @@ class FastPath:
         """A server syncs its whole log, its term and an unchanged vote."""
         server = self.servers[event.server]
         last = server.last
-        in_log = last.latest_configuration[1] if last.latest_configuration else server.initial_configuration
-        if event.last_index != last.index or event.current_term != server.term or in_log is not server.configuration:
+        in_log = (
+            last.latest_configuration[1]
+            if last.latest_configuration
+            else server.initial_configuration
+        )
+        if (
+            event.last_index != last.index
+            or event.current_term != server.term
+            or in_log is not server.configuration
+        ):
             return self.check_all(position, event)
         if event.voted_for != server.synced_vote:
             return self.check_all(position, event)
-        server.synced_term, server.synced_index, server.synced_at = event.current_term, last.index, position
+        server.synced_term, server.synced_index, server.synced_at = (
+            event.current_term,
+            last.index,
+            position,
+        )
         return None
 
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -91,11 +113,17 @@ class FastPath:
         server.commit_index, server.commit_at = index, position
         return None
 
-    def _committed_by_leader(self, position: int, event: ev.Committed, server: TracedServer) -> Violation | None:
-        """The latest leader commits an entry of its own term that a majority has on disk, after all entries committed before."""
+    def _committed_by_leader(
+        self, position: int, event: ev.Committed, server: TracedServer
+    ) -> Violation | None:
+        """The latest leader commits an entry of its own term that a majority has on disk, after all
+        entries committed before.
+        """
         state, known, index = self.state, self.state.committed_index, event.index
         node, voters = server.node_at(index), server.configuration.voters
-        extends = server.commit_index <= known < index and server.node_at(known) is state.committed[known]
+        extends = (
+            server.commit_index <= known < index and server.node_at(known) is state.committed[known]
+        )
         if node is None or server.configuration.is_joint or not extends:
             return self.check_all(position, event)
         if not node.entry.term == server.term == state.latest_leader_term:
@@ -112,14 +140,23 @@ class FastPath:
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
         """A server applies the next committed entry, with the right effect."""
         state, server, index = self.state, self.servers[event.server], event.index
-        if index != server.last_applied + 1 or not server.commit_index >= index <= server.synced_index or index in state.duplicates:
+        if (
+            index != server.last_applied + 1
+            or not server.commit_index >= index <= server.synced_index
+            or index in state.duplicates
+        ):
             return self.check_all(position, event)
         first = state.reference_kv.applied
         if index < len(first):
-            if event.changed_key != first[index].changed_key or event.new_value != first[index].new_value:
+            if (
+                event.changed_key != first[index].changed_key
+                or event.new_value != first[index].new_value
+            ):
                 return self.check_all(position, event)
         elif index == len(first):
-            if index > state.committed_index or not state.reference_kv.matches(state.committed[index].entry.command, event):
+            if index > state.committed_index or not state.reference_kv.matches(
+                state.committed[index].entry.command, event
+            ):
                 return self.check_all(position, event)
             state.reference_kv.record(position, event)
         server.last_applied = index
@@ -131,7 +168,8 @@ class FastPath:
 
     def acknowledged(self, position: int, event: ev.MessageSent) -> Violation | None:
         """A follower acknowledges entries that it has on disk."""
-        reply: AppendEntriesReply = event.message  # type: ignore[assignment]  # by the key in `handlers`
+        # by the key in `handlers`
+        reply: AppendEntriesReply = event.message  # type: ignore[assignment]
         server = self.servers[event.source]
         is_right = reply.match_index <= server.synced_index and reply.term <= server.term
         return None if is_right else self.check_all(position, event)

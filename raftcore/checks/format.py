@@ -37,7 +37,8 @@ def describe_entry(entry: Entry) -> str:
 
 
 def describe_configuration(configuration: Configuration) -> str:
-    """The voters, in two groups while the configuration is joint, and the learners, now and after the joint phase.
+    """The voters, in two groups while the configuration is joint, and the learners, now and after
+    the joint phase.
 
     >>> describe_configuration(Configuration(("S1", "S2"), ("S2", "S3"), ("S4",), ("S1",)))
     'voters S1 S2 and next S2 S3; learners S4; learners next S1'

@@ -1,7 +1,8 @@
 """Decides which lease reads are checked: those during which Raft guarantees leases (thesis 6.4.1).
 
-A lease relies on clocks that drift by at most `Config.max_clock_drift`, and on servers that wait for an election timeout after they heard
-from a leader. A fault injector or a user can violate both. All checks ask this class, so they agree on every run.
+A lease relies on clocks that drift by at most `Config.max_clock_drift`, and on servers that wait
+for an election timeout after they heard from a leader. A fault injector or a user can violate both.
+All checks ask this class, so they agree on every run.
 """
 
 from collections.abc import Iterable
@@ -21,10 +22,11 @@ LEASE_EVENTS = (Acted, ClockRateChanged, ConfigChanged, Created, TimerSet)
 class LeasePolicy:
     """Follows the clocks and election timers of a run. server_ids: the initial servers.
 
-    Leases are not guaranteed while two clocks differ by more than `max_clock_drift`, nor after a server was forced to start an election
-    before its own timer could have run out. They are guaranteed again once every lease that was granted until then has expired by the
-    slowest clock. violated_because: why they were last not guaranteed; "" if they always were. timer_set_ms: when each server last set
-    its timer.
+    Leases are not guaranteed while two clocks differ by more than `max_clock_drift`, nor after a
+    server was forced to start an election before its own timer could have run out. They are
+    guaranteed again once every lease that was granted until then has expired by the slowest clock.
+    violated_because: why they were last not guaranteed; "" if they always were. timer_set_ms: when
+    each server last set its timer.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
@@ -44,7 +46,11 @@ class LeasePolicy:
         elif isinstance(event, ConfigChanged):
             self._change_timeouts(event.config.election_timeout_ms[0], event.at_ms)
         elif not isinstance(event, Acted):
-            self._change_rate(event.server, event.rate if isinstance(event, ClockRateChanged) else 1.0, event.at_ms)
+            self._change_rate(
+                event.server,
+                event.rate if isinstance(event, ClockRateChanged) else 1.0,
+                event.at_ms,
+            )
         elif type(event.action) is TimeOut:
             self._force_timeout(event.action.server, event.at_ms)
         elif type(event.action) is SetTimers:
@@ -56,7 +62,9 @@ class LeasePolicy:
         return self._violated_until_ms <= since_ms
 
     def is_exempt(self, command: Command, sent_ms: float) -> bool:
-        """Whether this is a lease read that is not checked, given that it was sent then and is answered now."""
+        """Whether this is a lease read that is not checked, given that it was sent then and is
+        answered now.
+        """
         return is_read(command, ReadMode.LEASE, self._reads) and not self.held_since(sent_ms)
 
     @property
@@ -65,7 +73,9 @@ class LeasePolicy:
         return self._min_timeout_ms / (1 + self._drift) / self._slowest_rate
 
     def _change_timeouts(self, min_timeout_ms: float, now_ms: float) -> None:
-        """All servers change their timeouts at once, and leases change in proportion, so they remain guaranteed."""
+        """All servers change their timeouts at once, and leases change in proportion, so they
+        remain guaranteed.
+        """
         self._rescale(now_ms, min_timeout_ms / self._min_timeout_ms)
         self._min_timeout_ms = min_timeout_ms
 
@@ -76,11 +86,15 @@ class LeasePolicy:
 
     def _change_rate(self, server: ServerId, rate: float, now_ms: float) -> None:
         before, self._rates[server] = self._slowest_rate, rate
-        slow, fast = min(self._rates, key=self._rates.__getitem__), max(self._rates, key=self._rates.__getitem__)
+        slow, fast = (
+            min(self._rates, key=self._rates.__getitem__),
+            max(self._rates, key=self._rates.__getitem__),
+        )
         self._slowest_rate, fastest_rate = self._rates[slow], self._rates[fast]
         if fastest_rate > (1 + self._drift) * self._slowest_rate:
             self.violated_because = (
-                f"the clock of {slow} ran at rate {self._slowest_rate:g} and that of {fast} at rate {fastest_rate:g}, which differ by more "
+                f"the clock of {slow} ran at rate {self._slowest_rate:g} and that of {fast} at "
+                f"rate {fastest_rate:g}, which differ by more "
                 f"than max_clock_drift={self._drift:g}"
             )
             self._violated_until_ms = inf
@@ -90,12 +104,18 @@ class LeasePolicy:
             self._rescale(now_ms, before / self._slowest_rate)
 
     def _force_timeout(self, server: ServerId, now_ms: float, remaining_ms: float = 0.0) -> None:
-        """Let an election timer run out after `remaining_ms`. Leases that are granted from now on start a new timeout, so they are safe."""
-        waited_ms = (now_ms - self.timer_set_ms.get(server, now_ms) + remaining_ms) * self._rates[server]
+        """Let an election timer run out after `remaining_ms`.
+
+        Leases that are granted from now on start a new timeout, so they are safe.
+        """
+        waited_ms = (now_ms - self.timer_set_ms.get(server, now_ms) + remaining_ms) * self._rates[
+            server
+        ]
         if waited_ms >= self._min_timeout_ms:  # its timer could have run out by itself
             return
         self.violated_because = (
-            f"{server} was forced to start an election {waited_ms:,.0f} ms after its timer was set, before the shortest election timeout "
+            f"{server} was forced to start an election {waited_ms:,.0f} ms after its timer was "
+            "set, before the shortest election timeout "
             f"of {self._min_timeout_ms:g} ms"
         )
         self._violated_until_ms = max(self._violated_until_ms, now_ms + self._lease_ms)

@@ -1,4 +1,7 @@
-"""Checks all invariants while a run goes on. The cost of an event does not depend on the length of the run."""
+"""Checks all invariants while a run goes on.
+
+The cost of an event does not depend on the length of the run.
+"""
 
 from collections.abc import Iterable
 
@@ -23,7 +26,8 @@ DEFAULTS = Config()
 class Monitor:
     """Checks a run event by event, from the first one on. server_ids: the initial servers.
 
-    violations: in order of detection, the first few of each property; the list only grows. coverage: the situations that have occurred.
+    violations: in order of detection, the first few of each property; the list only grows.
+    coverage: the situations that have occurred.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config = DEFAULTS) -> None:
@@ -42,7 +46,8 @@ class Monitor:
             for event_type, handler in handlers_of(subject):
                 self._handlers.setdefault(event_type, []).append(handler)
         self._dispatch = {
-            event_type: handlers[0] if len(handlers) == 1 else self._check_all for event_type, handlers in self._handlers.items()
+            event_type: handlers[0] if len(handlers) == 1 else self._check_all
+            for event_type, handlers in self._handlers.items()
         } | FastPath(state, self._check_all).handlers
 
     def absorb(self, events: Iterable[Event]) -> None:
@@ -51,7 +56,8 @@ class Monitor:
         coverage, pending = self.coverage, self.coverage.pending
         for position, event in enumerate(events, self.position):
             event_type: type = type(event)
-            if event_type is MessageSent and not event.copy_of:  # type: ignore[attr-defined]  # by its type
+            # by its type
+            if event_type is MessageSent and not event.copy_of:  # type: ignore[attr-defined]
                 event_type = type(event.message)  # type: ignore[attr-defined]  # by the line above
             if event_type in pending:
                 for situation in pending[event_type]:
@@ -66,7 +72,9 @@ class Monitor:
 
     def _check_all(self, position: int, event: Event) -> None:
         """Pass an event to all invariants that handle it, and then to the run state."""
-        for handle in self._handlers[type(event.message) if isinstance(event, MessageSent) else type(event)]:
+        for handle in self._handlers[
+            type(event.message) if isinstance(event, MessageSent) else type(event)
+        ]:
             violation = handle(position, event)
             if violation is not None:
                 self.add_violation(violation)

@@ -1,4 +1,5 @@
-"""The sequential specification of the key-value store, and what each applied entry did according to the trace.
+"""The sequential specification of the key-value store, and what each applied entry did according to
+the trace.
 
 It is written independently of raftcore.statemachine, so that checks find mistakes there.
 """
@@ -41,7 +42,8 @@ def apply_command(held: KeyState, command: KeyCommand) -> tuple[KeyState, bool]:
 class ReferenceKv:
     """The effect of each entry where it was applied first. All other servers must come to the same.
 
-    applied: the first Applied event of each index, with a placeholder at 0. applied_at: its position in the trace.
+    applied: the first Applied event of each index, with a placeholder at 0. applied_at: its
+    position in the trace.
     """
 
     def __init__(self) -> None:
@@ -65,7 +67,10 @@ class ReferenceKv:
         return values[before - 1] if before else None
 
     def matches(self, command: Command | Configuration | None, event: Applied) -> bool:
-        """Whether the next index can have this effect. A command may change nothing: its session may have expired, for example."""
+        """Whether the next index can have this effect.
+
+        A command may change nothing: its session may have expired, for example.
+        """
         key = event.changed_key
         if key is None:
             return True
@@ -76,7 +81,9 @@ class ReferenceKv:
         return apply_command(self.value(key, event.index), command) == (event.new_value, True)
 
     def expected_answer(self, command: Command, index: Index) -> tuple[bool, str | None]:
-        """The answer to a client's write that was applied at this index: whether it succeeded, and the value if the answer has one."""
+        """The answer to a client's write that was applied at this index: whether it succeeded, and
+        the value if the answer has one.
+        """
         applied = self.applied[index]
         succeeded = applied.changed_key is not None or not isinstance(command, Set | Append | Cas)
         if isinstance(command, Cas):
@@ -84,8 +91,12 @@ class ReferenceKv:
         return succeeded, applied.new_value if isinstance(command, Append) else None
 
     def is_without_effect(self, command: Command, index: Index) -> bool:
-        """Whether a command that was carried out at this index should have changed its key, and did not. An append may be too long."""
-        if self.applied[index].changed_key is not None or not isinstance(command, Set | Delete | Cas):
+        """Whether a command that was carried out at this index should have changed its key, and did
+        not. An append may be too long.
+        """
+        if self.applied[index].changed_key is not None or not isinstance(
+            command, Set | Delete | Cas
+        ):
             return False
         before = self.value(command.key, index - 1)
         return apply_command(before, command)[0] != before

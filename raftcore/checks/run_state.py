@@ -1,8 +1,10 @@
-"""The state of a run as its trace shows it so far: servers, log entries, commitments and client requests.
+"""The state of a run as its trace shows it so far: servers, log entries, commitments and client
+requests.
 
-It records whatever the events say, also of a faulty server. Invariants see an event before its handler here, so they find the state before
-the event. Only the log entries in the event are already in the entry tree: `event_nodes`, which follow `event_parent` in the server's log,
-and those of them that no log had before, `new_nodes`.
+It records whatever the events say, also of a faulty server. Invariants see an event before its
+handler here, so they find the state before the event. Only the log entries in the event are already
+in the entry tree: `event_nodes`, which follow `event_parent` in the server's log, and those of them
+that no log had before, `new_nodes`.
 """
 
 from bisect import bisect_left
@@ -35,8 +37,8 @@ class Commitment(Struct, frozen=True, gc=False):
 class Request(Struct, gc=False, eq=False):
     """A client's command. at, at_ms: the position in the trace and the time when it was sent.
 
-    answered_index: the highest index of any answer before that; answered_at: the position of that answer. index: of the first committed
-    entry with the command, 0 until there is one.
+    answered_index: the highest index of any answer before that; answered_at: the position of that
+    answer. index: of the first committed entry with the command, 0 until there is one.
     """
 
     command: Command
@@ -54,9 +56,11 @@ _NO_REQUESTS: dict[int, Request] = {}
 class RunState:
     """A run so far.
 
-    committed, commitments: by index, the entries that any server has committed, up to committed_index. latest_leader_term: the highest
-    term of any leader. requests: all commands of clients, by client and sequence number. duplicates: the index of each further committed
-    entry with the same command, with the index of the first. answered_index: the highest index of any answer to a client; answered_at:
+    committed, commitments: by index, the entries that any server has committed, up to
+    committed_index. latest_leader_term: the highest term of any leader. requests: all commands of
+    clients, by client and sequence number. duplicates: the index of each further committed entry
+    with the same command, with the index of the first. answered_index: the highest index of any
+    answer to a client; answered_at:
     its position in the trace.
     """
 
@@ -65,7 +69,8 @@ class RunState:
         self.entry_tree = EntryTree()
         self.initial_configuration = Configuration(tuple(server_ids))
         self.servers = {
-            name: TracedServer(name, self.entry_tree.root, self.initial_configuration) for name in self.initial_configuration.voters
+            name: TracedServer(name, self.entry_tree.root, self.initial_configuration)
+            for name in self.initial_configuration.voters
         }
         self.event_parent = self.entry_tree.root
         self.event_nodes: list[EntryNode] = []
@@ -92,14 +97,20 @@ class RunState:
         return self.requests.get(client, _NO_REQUESTS).get(sequence_num)
 
     def contains(self, server: TracedServer, node: EntryNode) -> bool:
-        """Whether a server's log contains this entry, and thereby all before it. Snapshots contain the committed entries."""
+        """Whether a server's log contains this entry, and thereby all before it.
+
+        Snapshots contain the committed entries.
+        """
         index, base_index = node.index, server.base.index
         if index > base_index:
             return index <= server.last.index and server.entries[index - base_index - 1] is node
         return index <= self.committed_index and self.committed[index] is node
 
     def first_missing(self, server: TracedServer, missing_index: Index) -> EntryNode:
-        """The first committed entry that a server's log lacks. missing_index: the index of one that it lacks."""
+        """The first committed entry that a server's log lacks.
+
+        missing_index: the index of one that it lacks.
+        """
         low, high = 0, missing_index
         while high - low > 1:
             middle = (low + high) // 2
@@ -114,7 +125,9 @@ class RunState:
     def insert_appended(self, position: int, event: ev.EntriesAppended) -> None:
         """Insert the entries of the event into the entry tree."""
         index = event.first_index - 1
-        self._insert(position, event, self.servers[event.server].node_at(index) or self._unknown(index))
+        self._insert(
+            position, event, self.servers[event.server].node_at(index) or self._unknown(index)
+        )
 
     def insert_initial(self, position: int, event: ev.Started) -> None:
         """Insert the entries with which a server starts the run."""
@@ -122,10 +135,19 @@ class RunState:
 
     def insert_restored(self, position: int, event: ev.Restarted) -> None:
         """Insert the entries that a restarting server found on its disk."""
-        kept = self.servers[event.server].node_at(event.kept_index) if event.kept_index > event.snapshot_index else None
+        kept = (
+            self.servers[event.server].node_at(event.kept_index)
+            if event.kept_index > event.snapshot_index
+            else None
+        )
         self._insert(position, event, kept or self._snapshot(event.snapshot_index))
 
-    def _insert(self, position: int, event: ev.EntriesAppended | ev.Restarted | ev.Started, parent: EntryNode) -> None:
+    def _insert(
+        self,
+        position: int,
+        event: ev.EntriesAppended | ev.Restarted | ev.Started,
+        parent: EntryNode,
+    ) -> None:
         self.event_parent = parent
         self.event_nodes, self.new_nodes = [], []
         for entry in event.entries:
@@ -136,7 +158,9 @@ class RunState:
 
     def _snapshot(self, index: Index, term: Term = 0) -> EntryNode:
         """The last entry of a snapshot."""
-        return self.committed[index] if index <= self.committed_index else self._unknown(index, term)
+        return (
+            self.committed[index] if index <= self.committed_index else self._unknown(index, term)
+        )
 
     def _unknown(self, index: Index, term: Term = 0) -> EntryNode:
         """A placeholder for an entry that the trace has not shown."""
@@ -177,7 +201,11 @@ class RunState:
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> None:
         server = self.servers[event.server]
-        server.synced_term, server.synced_vote, server.synced_index = event.current_term, event.voted_for, event.last_index
+        server.synced_term, server.synced_vote, server.synced_index = (
+            event.current_term,
+            event.voted_for,
+            event.last_index,
+        )
         server.synced_at = position
 
     @on(ev.Committed)
@@ -215,7 +243,8 @@ class RunState:
     @on(ev.ConfigurationChanged)
     def configuration_changed(self, position: int, event: ev.ConfigurationChanged) -> None:
         server = self.servers[event.server]
-        in_log = server.log_configuration  # usually equal; with one object for both, `is` can compare them
+        # usually equal; with one object for both, `is` can compare them
+        in_log = server.log_configuration
         server.configuration = in_log if in_log == event.configuration else event.configuration
         server.configured_at = position
 
@@ -238,7 +267,9 @@ class RunState:
 
     @on(ev.Created)
     def created(self, position: int, event: ev.Created) -> None:
-        self.servers[event.server] = TracedServer(event.server, self.entry_tree.root, self.initial_configuration)
+        self.servers[event.server] = TracedServer(
+            event.server, self.entry_tree.root, self.initial_configuration
+        )
 
     @on(ev.Crashed, ev.Halted)
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
@@ -246,7 +277,10 @@ class RunState:
 
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> None:
-        """Restore the log from disk. Entries that were lost and that no other server has are forgotten, as if never appended."""
+        """Restore the log from disk.
+
+        Entries that were lost and that no other server has are forgotten, as if never appended.
+        """
         server = self.servers[event.server]
         kept = max(server.synced_index, event.kept_index) - server.base.index
         maybe_lost = server.entries[max(kept, 0) :]
@@ -257,7 +291,9 @@ class RunState:
         server.term, server.synced_at = event.current_term, position
         # Entries on disk beyond the last sync count as synced after the next one.
         server.synced_index = min(synced_index, server.last.index)
-        if event.current_term < server.synced_term or (event.current_term == server.synced_term and server.synced_vote):
+        if event.current_term < server.synced_term or (
+            event.current_term == server.synced_term and server.synced_vote
+        ):
             server.synced_term, server.synced_vote = event.current_term, event.voted_for
         server.commit_index = server.last_applied = event.snapshot_index
         for node in maybe_lost:

@@ -9,14 +9,19 @@ from raftcore.vocabulary.membership import Configuration
 
 
 class TracedServer:
-    """One server. Its log consists of a snapshot up to `base` and the `entries` after it, up to `last`.
+    """One server.
 
-    initial_configuration: used until the log contains one. configuration: the one in use. synced_term, synced_vote, synced_index: what its
-    disk has. votes: the voters whose vote it has counted, with positions. won_alone: the terms that it has won as the sole voter since it
+    Its log consists of a snapshot up to `base` and the `entries` after it, up to `last`.
+
+    initial_configuration: used until the log contains one. configuration: the one in use.
+    synced_term, synced_vote, synced_index: what its disk has. votes: the voters whose vote it has
+    counted, with positions. won_alone: the terms that it has won as the sole voter since it
     started. Names that end in `_at` are positions in the trace.
     """
 
-    def __init__(self, server_id: ServerId, root: EntryNode, initial_configuration: Configuration) -> None:
+    def __init__(
+        self, server_id: ServerId, root: EntryNode, initial_configuration: Configuration
+    ) -> None:
         self.id = server_id
         self.initial_configuration = self.configuration = initial_configuration
         self.configured_at = NO_POSITION
@@ -43,15 +48,19 @@ class TracedServer:
     def unsynced_leaderships(self) -> Iterator[Term]:
         """The terms that it has won as the sole voter and not synced yet.
 
-        Nothing is sent or committed before the sync. If the server stops first, these leaderships had no effect, and the terms may be used
-        again.
+        Nothing is sent or committed before the sync. If the server stops first, these leaderships
+        had no effect, and the terms may be used again.
         """
         return takewhile(lambda term: term > self.synced_term, reversed(self.won_alone))
 
     @property
     def log_configuration(self) -> Configuration:
         """The latest configuration in its log, or the initial one."""
-        return self.last.latest_configuration[1] if self.last.latest_configuration else self.initial_configuration
+        return (
+            self.last.latest_configuration[1]
+            if self.last.latest_configuration
+            else self.initial_configuration
+        )
 
     def node_at(self, index: Index) -> EntryNode | None:
         """The entry at an index of its log; None after the end and before `base`."""

@@ -1,4 +1,6 @@
-"""Detects vacuous success: a property whose premise never occurred in a run was not exercised, and neither holds nor fails."""
+"""Detects vacuous success: a property whose premise never occurred in a run was not exercised, and
+neither holds nor fails.
+"""
 
 from collections.abc import Container, Iterable
 
@@ -7,9 +9,17 @@ from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.state_invariants.base import StateInvariant
 
 LINEARIZABILITY_PREMISE = read_completed
-"""Linearizability is checked on whole histories (checks/linearizability). Only reads and compare-and-sets reveal the store's contents."""
+"""Linearizability is checked on whole histories (checks/linearizability).
+
+Only reads and compare-and-sets reveal the store's contents.
+"""
 
 
-def exercised(properties: Iterable[type[Invariant | StateInvariant]], situations: Container[str]) -> list[str]:
-    """The names of the properties whose premise has occurred. situations: names, as in CoverageTracker.first_seen."""
+def exercised(
+    properties: Iterable[type[Invariant | StateInvariant]], situations: Container[str]
+) -> list[str]:
+    """The names of the properties whose premise has occurred.
+
+    situations: names, as in CoverageTracker.first_seen.
+    """
     return [it.name for it in properties if it.premise.name in situations]

@@ -8,9 +8,10 @@ from raftcore.vocabulary.basic_types import ServerId
 class Violation(Struct, frozen=True):
     """A property that does not hold.
 
-    property: its name. at_ms: when this was detected, in simulated milliseconds. sentence: what happened. servers: those involved.
-    evidence: positions in the trace of the events that show it, the last of which violates the property. section: of the paper or the
-    thesis, "" if the property is not from there.
+    property: its name. at_ms: when this was detected, in simulated milliseconds. sentence: what
+    happened. servers: those involved. evidence: positions in the trace of the events that show it,
+    the last of which violates the property. section: of the paper or the thesis, "" if the property
+    is not from there.
     """
 
     property: str
@@ -21,11 +22,17 @@ class Violation(Struct, frozen=True):
     section: str = ""
 
     def __str__(self) -> str:
-        return f"{self.property}{f' ({self.section})' if self.section else ''}, at {self.at_ms:,.1f} ms: {self.sentence}"
+        return (
+            f"{self.property}{f' ({self.section})' if self.section else ''}, "
+            f"at {self.at_ms:,.1f} ms: {self.sentence}"
+        )
 
 
 class RuleFailure(Violation, frozen=True):
-    """A custom rule that raised, did not return, or is not deterministic. property: its short name, as in RuleError.finding."""
+    """A custom rule that raised, did not return, or is not deterministic.
+
+    property: its short name, as in RuleError.finding.
+    """
 
     def __str__(self) -> str:
         return f"{self.sentence}, at {self.at_ms:,.1f} ms"

@@ -116,7 +116,12 @@ class ActionMethods(ABC):
         Every link gets this delay and loss, and `heal` restores them. With other timeouts, all
         timers start again, and the leader sends a heartbeat.
         """
-        changes = without_none(election_timeout_ms=election_timeout_ms, heartbeat_ms=heartbeat_ms, delay_ms=delay_ms, loss=loss)
+        changes = without_none(
+            election_timeout_ms=election_timeout_ms,
+            heartbeat_ms=heartbeat_ms,
+            delay_ms=delay_ms,
+            loss=loss,
+        )
         self._act_now(actions.SetConfig(0.0, **changes))
 
     # ---- single messages
@@ -173,7 +178,9 @@ class ActionMethods(ABC):
 
         capacity_bytes: None is unlimited.
         """
-        changes = without_none(sync_ms=sync_ms, sync_fails=sync_fails, loses_writes=loses_writes, reads_fail=reads_fail)
+        changes = without_none(
+            sync_ms=sync_ms, sync_fails=sync_fails, loses_writes=loses_writes, reads_fail=reads_fail
+        )
         if not isinstance(capacity_bytes, str) or capacity_bytes != "unchanged":
             changes["capacity_bytes"] = capacity_bytes
         self._act_now(actions.SetDisk(0.0, server, **changes))

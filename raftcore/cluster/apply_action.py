@@ -1,6 +1,9 @@
-"""Applies actions to the simulated cluster. An action that is not possible now raises an error and changes nothing.
+"""Applies actions to the simulated cluster.
 
-Values that are never possible were refused before (validation.py): names are valid here, and numbers are floats.
+An action that is not possible now raises an error and changes nothing.
+
+Values that are never possible were refused before (validation.py): names are valid here, and
+numbers are floats.
 """
 
 import itertools
@@ -60,7 +63,11 @@ def apply_action(world: SimWorld, action: act.Action) -> SubmittedCommand | None
 
 @applies(act.Crash)
 def apply_crash(world: SimWorld, action: act.Crash) -> None:
-    """Stop a server. After a power failure its disk holds only what was synced, otherwise everything that was written."""
+    """Stop a server.
+
+    After a power failure its disk holds only what was synced, otherwise everything that was
+    written.
+    """
     server = world.running_server(action.server)
     world.emit_action(action)
     server.stop()
@@ -124,7 +131,10 @@ def apply_set_timers(world: SimWorld, action: act.SetTimers) -> None:
     for server in servers:
         longest_ms = server.node.state.max_timeout_ms
         if action.remaining_ms[server.id] > longest_ms:
-            raise ControlError(f"the election timer of {server.id} runs for at most {longest_ms:g} ms; give a shorter time")
+            raise ControlError(
+                f"the election timer of {server.id} runs for at most {longest_ms:g} ms; "
+                "give a shorter time"
+            )
     world.emit_action(action)
     for server in servers:
         server.set_election_timer(action.remaining_ms[server.id])
@@ -136,7 +146,10 @@ def _server_with_timer(world: SimWorld, name: ServerId) -> Server:
     if server.paused:
         raise ControlError(f"{server.id} is paused, and so is its timer; resume it first")
     if server.node.state.role is LEADER:
-        raise ControlError(f"{server.id} is the leader, which has no election timer; choose a follower or a candidate")
+        raise ControlError(
+            f"{server.id} is the leader, which has no election timer; "
+            "choose a follower or a candidate"
+        )
     return server
 
 
@@ -146,12 +159,20 @@ def apply_set_link(world: SimWorld, action: act.SetLink) -> None:
     for name in (action.source, action.target):
         world.check_address(name)
     if action.source == action.target:
-        raise ConfigError(f"there is no link from {action.source} to itself; name two different servers")
+        raise ConfigError(
+            f"there is no link from {action.source} to itself; name two different servers"
+        )
     if is_client_name(action.source) and is_client_name(action.target):
-        raise ConfigError(f"there is no link between the clients {action.source} and {action.target}; one end must be a server")
+        raise ConfigError(
+            f"there is no link between the clients {action.source} and {action.target}; "
+            "one end must be a server"
+        )
     for name in filter(is_client_name, (action.source, action.target)):
         world.client(name)
-    link = replace(world.network.link(action.source, action.target), **given_fields(action, Link.__struct_fields__))
+    link = replace(
+        world.network.link(action.source, action.target),
+        **given_fields(action, Link.__struct_fields__),
+    )
     world.emit_action(action)
     _set_link(world, action.source, action.target, link)
 
@@ -163,12 +184,16 @@ def apply_partition(world: SimWorld, action: act.Partition) -> None:
         world.check_address(name)
     for name in filter(is_client_name, itertools.chain(*action.groups)):
         world.client(name)
-    group_of = dict.fromkeys(world.server_ids, -1) | {name: number for number, group in enumerate(action.groups) for name in group}
+    group_of = dict.fromkeys(world.server_ids, -1) | {
+        name: number for number, group in enumerate(action.groups) for name in group
+    }
     world.emit_action(action)
     named_before = {name for ends in world.network.changed_links() for name in ends}
     clients = sorted(world.clients.keys() & (group_of.keys() | named_before))
     for source, target in _links(world.server_ids, clients):
-        together = source not in group_of or target not in group_of or group_of[source] == group_of[target]
+        together = (
+            source not in group_of or target not in group_of or group_of[source] == group_of[target]
+        )
         _connect_or_cut(world, source, target, together)
 
 
@@ -199,9 +224,13 @@ def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
         world.emit(ConfigChanged(world.now_ms, config))
     world.set_config(config)
     changes = given_fields(action, ("delay_ms", "loss"))
-    for source, target in world.network.set_healthy(config.healthy_link, **changes) if changes else ():
+    for source, target in (
+        world.network.set_healthy(config.healthy_link, **changes) if changes else ()
+    ):
         if world.emit:
-            world.emit(LinkChanged(world.now_ms, source, target, world.network.link(source, target)))
+            world.emit(
+                LinkChanged(world.now_ms, source, target, world.network.link(source, target))
+            )
 
 
 # ---- clients and rules
@@ -209,7 +238,10 @@ def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
 
 @applies(act.Submit)
 def apply_submit(world: SimWorld, action: act.Submit) -> SubmittedCommand:
-    """Submit a command as a client. It waits while an earlier command of this client has no answer."""
+    """Submit a command as a client.
+
+    It waits while an earlier command of this client has no answer.
+    """
     if action.through is not None:
         world.server(action.through)
     world.emit_action(action)
@@ -234,7 +266,9 @@ def apply_create_server(world: SimWorld, action: act.CreateServer) -> None:
     """Create a server with an empty disk that is in no configuration."""
     name = action.server
     if name in world.servers:
-        raise ControlError(f"{name} exists already; choose another name, for example S{len(world.servers) + 1}")
+        raise ControlError(
+            f"{name} exists already; choose another name, for example S{len(world.servers) + 1}"
+        )
     if len(world.servers) == MAX_SERVERS:
         raise ControlError(f"this cluster has {MAX_SERVERS} servers, which is the maximum")
     world.emit_action(action)
@@ -271,7 +305,10 @@ def apply_transfer_leadership(world: SimWorld, action: act.TransferLeadership) -
 def _check_inbox(server: Server) -> None:
     """Refuse an action that the server would drop because its inbox is full."""
     if server.is_full():
-        raise ControlError(f"{server.id} waits for its disk, and its inbox is full; run the cluster until the server has processed it")
+        raise ControlError(
+            f"{server.id} waits for its disk, and its inbox is full; "
+            "run the cluster until the server has processed it"
+        )
 
 
 # ---- actions on one server's storage and clock
@@ -284,7 +321,9 @@ def apply_take_snapshot(world: SimWorld, action: act.TakeSnapshot) -> None:
     if server.paused:
         raise ControlError(f"{server.id} is paused; resume it first")
     if server.applied_index <= server.node.state.snapshot_index:
-        raise ControlError(f"{server.id} has applied nothing since its last snapshot; commit a command first")
+        raise ControlError(
+            f"{server.id} has applied nothing since its last snapshot; commit a command first"
+        )
     world.emit_action(action)
     server.compact()
 
@@ -339,7 +378,14 @@ def _set_link(world: SimWorld, source: Address, target: Address, link: Link) -> 
         world.emit(LinkChanged(world.now_ms, source, target, link))
 
 
-def _links(servers: Sequence[ServerId], clients: Sequence[ClientId] = ()) -> Iterator[tuple[Address, Address]]:
+def _links(
+    servers: Sequence[ServerId], clients: Sequence[ClientId] = ()
+) -> Iterator[tuple[Address, Address]]:
     """Both directions of each link. There are none between clients."""
-    yield from ((source, target) for source in servers for target in (*servers, *clients) if source != target)
+    yield from (
+        (source, target)
+        for source in servers
+        for target in (*servers, *clients)
+        if source != target
+    )
     yield from ((source, target) for source in clients for target in servers)

@@ -56,10 +56,16 @@ def _flying_message(world: SimWorld, action: act.MessageAction) -> MessageSent:
 def _message(world: SimWorld, action: act.MessageAction) -> MessageSent:
     """The message that the action names. Raises ControlError if it has arrived."""
     if not world.network.has_ids:
-        raise ControlError("the messages of this cluster have no ids, because it keeps no trace; create it without trace=False")
+        raise ControlError(
+            "the messages of this cluster have no ids, because it keeps no trace; "
+            "create it without trace=False"
+        )
     flight = world.network.find(action.message)
     if flight is None:
-        raise ControlError(f"{_what_happened(world, action.message)}; view.messages has those that have not arrived yet")
+        raise ControlError(
+            f"{_what_happened(world, action.message)}; view.messages has those that have "
+            "not arrived yet"
+        )
     return flight
 
 
@@ -69,8 +75,15 @@ def _what_happened(world: SimWorld, message: int) -> str:
         return f"there is no message {message} yet"
     for event in reversed(world.trace or ()):
         if isinstance(event, MessageDelivered | MessageDropped) and event.id == message:
-            how = "was delivered" if isinstance(event, MessageDelivered) else f"was dropped ({event.reason.value})"
-            return f"message {message} from {event.source} to {event.target} {how} at {event.at_ms:,.0f} ms"
+            how = (
+                "was delivered"
+                if isinstance(event, MessageDelivered)
+                else f"was dropped ({event.reason.value})"
+            )
+            return (
+                f"message {message} from {event.source} to {event.target} {how} at "
+                f"{event.at_ms:,.0f} ms"
+            )
     return f"message {message} is not in flight any more"
 
 

@@ -1,4 +1,6 @@
-"""The public class `Client`: each method submits a command and runs the cluster until the answer arrives."""
+"""The public class `Client`: each method submits a command and runs the cluster until the answer
+arrives.
+"""
 
 from collections.abc import Callable
 
@@ -11,8 +13,9 @@ from raftcore.vocabulary.events import Completed
 class Client:
     """One client of a cluster. Every method returns a Completed.
 
-    Its `ok` is False if the command failed, such as a compare-and-set that found another value. It is None if the outcome is unknown: no
-    server answered in time, or the client's session had expired.
+    Its `ok` is False if the command failed, such as a compare-and-set that found another value. It
+    is None if the outcome is unknown: no server answered in time, or the client's session had
+    expired.
     """
 
     def __init__(
@@ -26,7 +29,10 @@ class Client:
         self._finish = finish
 
     def run(self, command: Command | str) -> Completed:
-        """Execute a command, given as a value or as text such as "SET x 1". Raises CommandError if the text is no command."""
+        """Execute a command, given as a value or as text such as "SET x 1".
+
+        Raises CommandError if the text is no command.
+        """
         return self._finish(self._submit(self.id, command))
 
     def set(self, key: str, value: str) -> Completed:

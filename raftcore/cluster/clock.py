@@ -1,4 +1,6 @@
-"""Simulated time: a queue of calls, ordered by time, and by the order of scheduling where times are equal."""
+"""Simulated time: a queue of calls, ordered by time, and by the order of scheduling where times are
+equal.
+"""
 
 from collections.abc import Callable
 from heapq import heapify, heappop, heappush
@@ -17,7 +19,10 @@ Planned: TypeAlias = tuple[float, int, Callable[[Any], None], Any]
 
 
 class VirtualClock:
-    """A clock that jumps from one event to the next. `now_ms` is in simulated milliseconds since the start of the run."""
+    """A clock that jumps from one event to the next.
+
+    `now_ms` is in simulated milliseconds since the start of the run.
+    """
 
     def __init__(self) -> None:
         self.now_ms = 0.0
@@ -46,7 +51,10 @@ class VirtualClock:
         return self.queue[0][0]
 
     def run(self, until_ms: float, limit: int) -> bool:
-        """Make up to `limit` calls, up to and including `until_ms`, a finite time. Returns whether that time was reached."""
+        """Make up to `limit` calls, up to and including `until_ms`, a finite time.
+
+        Returns whether that time was reached.
+        """
         queue, self._is_stopped = self.queue, False
         for _ in repeat(None, limit):
             if queue[0][0] > until_ms:
@@ -58,5 +66,8 @@ class VirtualClock:
         return False
 
     def stop(self) -> None:
-        """End `run` after the current call, as if its limit were reached. A signal handler may call this."""
+        """End `run` after the current call, as if its limit were reached.
+
+        A signal handler may call this.
+        """
         self._is_stopped = True

@@ -1,6 +1,9 @@
-"""The public interface of a simulated cluster. Time passes only in `run_for`, `run_to`, `run_until`, `step` and a client's commands.
+"""The public interface of a simulated cluster.
 
-A lab's thread and a notebook cell may use the same cluster: one lock, held for a few milliseconds at a time, puts their actions in order.
+Time passes only in `run_for`, `run_to`, `run_until`, `step` and a client's commands.
+
+A lab's thread and a notebook cell may use the same cluster: one lock, held for a few milliseconds
+at a time, puts their actions in order.
 """
 
 import weakref
@@ -52,12 +55,16 @@ AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
 class Cluster(ActionMethods):
     """A Raft cluster in simulated time: a pure function of configuration, seed and actions.
 
-    size: 1 to 9 servers, S1 … Sn. seed: any whole number; the same one repeats the run exactly. rules: one table for all servers, or
-    tables for some by name. trace: False runs faster and keeps no events, so there is no `view`. checks: whether the invariants are
-    checked, which needs a trace; "full" also checks the state invariants after each step, which takes about twice as long.
-    logs: the terms of the entries that servers start with, as the paper's figures draw them: {"S1": "1 1 4", "S2": "1 1"}. The disks have
-    these entries, and no server knows which are committed, as after a restart of all servers (Figure 2: commitIndex starts at 0).
-    term: the term that all servers have reached; by default the latest in the logs. Raises ConfigError and ServerNotFound.
+    size: 1 to 9 servers, S1 … Sn. seed: any whole number; the same one repeats the run exactly.
+        rules: one table for all servers, or tables for some by name. trace: False runs faster and
+        keeps no events, so there is no `view`. checks: whether the invariants are checked, which
+        needs a trace; "full" also checks the state invariants after each step, which takes about
+        twice as long.
+    logs: the terms of the entries that servers start with, as the paper's figures draw them: {"S1":
+        "1 1 4", "S2": "1 1"}. The disks have these entries, and no server knows which are
+        committed, as after a restart of all servers (Figure 2: commitIndex starts at 0).
+    term: the term that all servers have reached; by default the latest in the logs. Raises
+        ConfigError and ServerNotFound.
     """
 
     _lock = property(attrgetter("_simulation.lock"))
@@ -75,53 +82,89 @@ class Cluster(ActionMethods):
         term: Term = 0,
     ) -> None:
         self._rules = Rulebook.of(rules)
-        scenario = Scenario(size=size, seed=seed, config=config, rules=self._rules.names(), logs=logs, term=term)
+        scenario = Scenario(
+            size=size, seed=seed, config=config, rules=self._rules.names(), logs=logs, term=term
+        )
         self._trace = new_trace(trace, scenario)
         self.checks: CheckLevel = checks
         self._simulation = Simulation(scenario, self._rules, self._trace, checks)
         self._world = self._simulation.world
         self.origin: ForkPoint | None = None  # of a run that is no fork
-        self._forks: list[weakref.ref[Cluster]] = []  # a WeakValueDictionary would run code when a fork ends, and lose interrupts there
+        # a WeakValueDictionary would run code when a fork ends, and lose interrupts there
+        self._forks: list[weakref.ref[Cluster]] = []
         self._recording: Recording | None = None
 
     @classmethod
-    def from_scenario(cls, scenario: Scenario, rules: AnyRules = None, trace: bool = True, checks: CheckLevel = True) -> "Cluster":
+    def from_scenario(
+        cls,
+        scenario: Scenario,
+        rules: AnyRules = None,
+        trace: bool = True,
+        checks: CheckLevel = True,
+    ) -> "Cluster":
         """A cluster at time 0 with the scenario's actions scheduled.
 
-        `rules` replace those that the scenario names: it may come from a file, and only rules of raftcore are imported by name.
-        Raises UnknownRulesError where it names others, ControlError for a live run, ConfigError, and what `act` raises.
+        `rules` replace those that the scenario names: it may come from a file, and only rules of
+        raftcore are imported by name.
+        Raises UnknownRulesError where it names others, ControlError for a live run, ConfigError,
+        and what `act` raises.
         """
         check_repeatable(scenario)
         used = rules if rules is not None or not scenario.rules else Rulebook.named(scenario.rules)
-        cluster = cls(scenario.size, scenario.seed, scenario.config, used, trace, checks, scenario.logs, scenario.term)
-        cluster._simulation.repeat([GivenAction(action.at_ms, action) for action in map(check_action, scenario.actions)])
+        cluster = cls(
+            scenario.size,
+            scenario.seed,
+            scenario.config,
+            used,
+            trace,
+            checks,
+            scenario.logs,
+            scenario.term,
+        )
+        cluster._simulation.repeat(
+            [GivenAction(action.at_ms, action) for action in map(check_action, scenario.actions)]
+        )
         return cluster
 
     # ---- forks
 
     def fork(self, at_ms: float | None = None, reference: Rules | None = None) -> "Cluster":
-        """An independent run with the same past up to `at_ms`, or up to now. reference: rules to compare custom ones with (Rulebook).
+        """An independent run with the same past up to `at_ms`, or up to now.
 
-        What was scheduled by then is still to come. Raises ConfigError, and what a custom rule raised in that past: it is executed again.
-        Raises RuleError if a custom rule is not deterministic, so that its past is not the same.
+        reference: rules to compare custom ones with (Rulebook).
+
+        What was scheduled by then is still to come. Raises ConfigError, and what a custom rule
+        raised in that past: it is executed again. Raises RuleError if a custom rule is not
+        deterministic, so that its past is not the same.
         """
         moment = self.now_ms if at_ms is None else at_ms
         fork = self._begin_fork(moment, reference=reference)
         fork.run_to(moment)
         return fork
 
-    def _begin_fork(self, at_ms: float, without: Container[int] = (), reference: Rules | None = None) -> "Cluster":
-        """The fork at time 0, to execute its past in portions; `run_to(at_ms)` completes it. Raises ConfigError.
+    def _begin_fork(
+        self, at_ms: float, without: Container[int] = (), reference: Rules | None = None
+    ) -> "Cluster":
+        """The fork at time 0, to execute its past in portions; `run_to(at_ms)` completes it.
+
+        Raises ConfigError.
 
         without: the places of the given actions that it does not repeat.
         """
         at_ms = check_time("fork at", at_ms)
         if at_ms > self.now_ms:
-            raise ConfigError(f"can't fork at {at_ms:,g} ms: it is {self.now_ms:,g} ms, and only the past can be forked")
+            raise ConfigError(
+                f"can't fork at {at_ms:,g} ms: it is {self.now_ms:,g} ms, "
+                "and only the past can be forked"
+            )
         reference = self._rules.reference if reference is None else reference
         with self._lock:  # another thread may act, and swap the rules
             rules = replace(self._rules, functions=self._world.rules.functions, reference=reference)
-            given = [one.in_fork(at_ms, place in without) for place, one in enumerate(self._simulation.given) if one.given_ms <= at_ms]
+            given = [
+                one.in_fork(at_ms, place in without)
+                for place, one in enumerate(self._simulation.given)
+                if one.given_ms <= at_ms
+            ]
         fork = self.from_scenario(self._world.scenario, rules, self._trace is not None, self.checks)
         fork._simulation.repeat(given)  # noqa: SLF001  of the same class
         fork.origin = ForkPoint(self, at_ms, len(given))
@@ -131,13 +174,21 @@ class Cluster(ActionMethods):
 
     @property
     def forks(self) -> "tuple[Cluster, ...]":
-        """The forks of this run that are still referenced, ordered by the time of the fork, then by creation."""
-        return tuple(sorted(filter(None, (known() for known in self._forks)), key=lambda fork: fork.origin.at_ms if fork.origin else 0.0))
+        """The forks of this run that are still referenced, ordered by the time of the fork, then by
+        creation.
+        """
+        return tuple(
+            sorted(
+                filter(None, (known() for known in self._forks)),
+                key=lambda fork: fork.origin.at_ms if fork.origin else 0.0,
+            )
+        )
 
     def __reduce__(self) -> str:
         """A cluster can't leave its process. Raises NotSendableError."""
         raise NotSendableError(
-            "a cluster can't be pickled or copied; send cluster.scenario, which repeats the run (Cluster.from_scenario(scenario)), or "
+            "a cluster can't be pickled or copied; send cluster.scenario, "
+            "which repeats the run (Cluster.from_scenario(scenario)), or "
             "cluster.recording, which is its data; cluster.fork() makes a copy in this process"
         )
 
@@ -174,18 +225,24 @@ class Cluster(ActionMethods):
 
     @property
     def violations(self) -> tuple[Violation, ...]:
-        """The first few violations of each invariant so far, oldest first. Raises ControlError where nothing is checked."""
+        """The first few violations of each invariant so far, oldest first.
+
+        Raises ControlError where nothing is checked.
+        """
         with self._lock:
             return tuple(self._simulation.checks.watch().violations)
 
     @property
     def rule_difference(self) -> Violation | None:
-        """The first call in which a custom rule did something else than its reference: Rulebook(everywhere=Rules(…), reference=Rules())."""
+        """The first call in which a custom rule did something else than its reference:
+        Rulebook(everywhere=Rules(…), reference=Rules()).
+        """
         return self._simulation.checks.rule_difference
 
     @property
     def situations(self) -> dict[str, int]:
-        """The situations that this run reached (raftcore.checks.coverage), each with the position in the trace where it first arose.
+        """The situations that this run reached (raftcore.checks.coverage), each with the position
+        in the trace where it first arose.
 
         Raises ControlError where nothing is checked.
         """
@@ -199,7 +256,9 @@ class Cluster(ActionMethods):
 
     @property
     def totals(self) -> Totals:
-        """The latest term, the commit index, and the number of messages between servers, also without a trace."""
+        """The latest term, the commit index, and the number of messages between servers, also
+        without a trace.
+        """
         with self._lock:
             return self._world.totals
 
@@ -207,35 +266,62 @@ class Cluster(ActionMethods):
     def scenario(self) -> Scenario:
         """Configuration, seed and the actions so far, which repeat this run."""
         with self._lock:
-            return replace(self._world.scenario, actions=self._world.rules.as_taken(self._simulation.actions))
+            return replace(
+                self._world.scenario, actions=self._world.rules.as_taken(self._simulation.actions)
+            )
 
     def files(self, server: ServerId) -> dict[str, bytes]:
-        """What a server's disk contains by file name, synced or not (storage/wal_format.py). Raises ServerNotFound."""
+        """What a server's disk contains by file name, synced or not (storage/wal_format.py).
+
+        Raises ServerNotFound.
+        """
         with self._lock:
             self._world.server(server)
-            return {name: bytes(file.content) for name, file in self._world.disks[server].files.items()}
+            return {
+                name: bytes(file.content) for name, file in self._world.disks[server].files.items()
+            }
 
     @property
     def recording(self) -> "Recording":
         """This run as tables and as a file. It grows with the run."""
-        from raftcore.recording import Recording  # noqa: PLC0415  # imports pandas, which takes long
+        # imports pandas, which takes long
+        from raftcore.recording import Recording  # noqa: PLC0415
 
         with self._lock:
             if self._recording is None:
-                find_violations = (lambda: self.violations) if self._simulation.checks.is_enabled else None
-                self._recording = Recording(self, find_violations=find_violations, paused=self._simulation.lock)
+                find_violations = (
+                    (lambda: self.violations) if self._simulation.checks.is_enabled else None
+                )
+                self._recording = Recording(
+                    self, find_violations=find_violations, paused=self._simulation.lock
+                )
             return self._recording
 
     def as_code(self) -> str:
         """Python code that repeats this run up to now, for a notebook cell."""
         with self._lock:
-            return as_code(self.scenario, self.now_ms, True, self.checks == "full", self._rules.reference_names())
+            return as_code(
+                self.scenario,
+                self.now_ms,
+                True,
+                self.checks == "full",
+                self._rules.reference_names(),
+            )
 
     def as_test(self) -> str:
-        """A test for pytest that repeats this run up to now, and asserts who leads, what is committed, and what clients were told."""
+        """A test for pytest that repeats this run up to now, and asserts who leads, what is
+        committed, and what clients were told.
+        """
         with self._lock:
             self._simulation.complete_moment()  # a test can't stop between two events of one moment
-            return as_test(self.scenario, self.now_ms, self.view, True, self.checks == "full", self._rules.reference_names())
+            return as_test(
+                self.scenario,
+                self.now_ms,
+                self.view,
+                True,
+                self.checks == "full",
+                self._rules.reference_names(),
+            )
 
     # ---- time
 
@@ -243,14 +329,20 @@ class Cluster(ActionMethods):
         """Run the cluster for this simulated time."""
         duration_ms = check_time("run for", duration_ms)
         if self.now_ms + duration_ms > LONGEST_MS:
-            raise ConfigError(f"can't run for {duration_ms:g} ms: it is {self.now_ms:,g} ms, and a run ends at {LONGEST_MS:g} ms")
+            raise ConfigError(
+                f"can't run for {duration_ms:g} ms: it is {self.now_ms:,g} ms, "
+                f"and a run ends at {LONGEST_MS:g} ms"
+            )
         self._simulation.run_to(self.now_ms + duration_ms)
 
     def run_to(self, at_ms: float) -> None:
         """Run the cluster up to and including this time. Raises ControlError if it has passed."""
         at_ms = check_time("run to", at_ms)
         if at_ms < self.now_ms:
-            raise ControlError(f"it is {self.now_ms:,g} ms already; fork(at_ms={at_ms:g}) makes a run that continues from there")
+            raise ControlError(
+                f"it is {self.now_ms:,g} ms already; fork(at_ms={at_ms:g}) makes a run that "
+                "continues from there"
+            )
         self._simulation.run_to(at_ms)
         if self.origin and self.origin.at_ms == at_ms and self._trace is not None:
             self.origin.check_past(self._trace, self._world.custom_rules)
@@ -260,25 +352,38 @@ class Cluster(ActionMethods):
         return self._simulation.step()
 
     def run_until(
-        self, condition: Callable[[ClusterView], object], limit_ms: float = 60_000, after: AbstractSet[type[Event]] = frozenset()
+        self,
+        condition: Callable[[ClusterView], object],
+        limit_ms: float = 60_000,
+        after: AbstractSet[type[Event]] = frozenset(),
     ) -> None:
-        """Run until the condition holds for the view. It is checked after every event, or only `after` events of some types.
+        """Run until the condition holds for the view.
+
+        It is checked after every event, or only `after` events of some types.
 
         Raises ConditionNotReached after `limit_ms` simulated milliseconds.
         """
         limit_ms = check_time("wait for", limit_ms)
         if not callable(condition):
-            raise ConfigError(f"{short_repr(condition)} is not a condition; pass a function: lambda view: view.leader is not None")
+            raise ConfigError(
+                f"{short_repr(condition)} is not a condition; pass a function: lambda view: "
+                "view.leader is not None"
+            )
         self._simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
 
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
-        """Run until a server wins the next election, and return its name, also without a trace. Raises ConditionNotReached."""
+        """Run until a server wins the next election, and return its name, also without a trace.
+
+        Raises ConditionNotReached.
+        """
         return self._simulation.run_until_elected(check_time("wait for", limit_ms))
 
     # ---- actions
 
     def act(self, action: Action) -> SubmittedCommand | None:
-        """Take an action now, or at a later `action.at_ms`. Events that are due now come first. A refused action changes nothing else.
+        """Take an action now, or at a later `action.at_ms`.
+
+        Events that are due now come first. A refused action changes nothing else.
 
         Raises ServerNotFound, ClientNotFound, ControlError, ConfigError or CommandError.
         """
@@ -289,7 +394,10 @@ class Cluster(ActionMethods):
         return self._simulation.act_now(action)
 
     def partition(self, *groups: Iterable[Address]) -> None:
-        """Split the network: only members of the same group can communicate. Servers in no group form one more group."""
+        """Split the network: only members of the same group can communicate.
+
+        Servers in no group form one more group.
+        """
         self._act_now(actions.Partition(0.0, tuple(sorted_names(group) for group in groups)))
 
     def cut(self, one: Address, other: Address) -> None:
@@ -306,12 +414,16 @@ class Cluster(ActionMethods):
             self.set_link(other, one, up=up)
 
     def swap_rules(self, rules: Rules, server: ServerId | None = None) -> None:
-        """Replace the rules of a server, or of all servers, from the next message on; Rules() are Raft's own. The Raft state stays.
+        """Replace the rules of a server, or of all servers, from the next message on; Rules() are
+        Raft's own. The Raft state stays.
 
         Raises ConfigError for a rule without a name, which no scenario could repeat.
         """
         if not isinstance(rules, Rules):
-            raise ConfigError(f"{short_repr(rules)} is not a table of rules; pass one: Rules(answer_request_vote=mine)")
+            raise ConfigError(
+                f"{short_repr(rules)} is not a table of rules; pass one: "
+                "Rules(answer_request_vote=mine)"
+            )
         with self._lock:
             if server is not None:
                 self._world.server(server)
@@ -321,25 +433,47 @@ class Cluster(ActionMethods):
     # ---- membership
 
     def create_server(self, server: ServerId | None = None) -> ServerId:
-        """Create a server with an empty disk, and return its name. It becomes a member by a change of the membership."""
+        """Create a server with an empty disk, and return its name.
+
+        It becomes a member by a change of the membership.
+        """
         with self._lock:
             names = self._world.servers
-            name = server if server is not None else next(f"S{number}" for number in count(1) if f"S{number}" not in names)
+            name = (
+                server
+                if server is not None
+                else next(f"S{number}" for number in count(1) if f"S{number}" not in names)
+            )
             self._act_now(actions.CreateServer(0.0, name))
             return name
 
-    def change_membership(self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()) -> None:
-        """Ask the leader to make these servers the voters, and these the learners (§6). `view.configuration` shows when that is done."""
+    def change_membership(
+        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()
+    ) -> None:
+        """Ask the leader to make these servers the voters, and these the learners (§6).
+
+        `view.configuration` shows when that is done.
+        """
         self._act_now(actions.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners)))
 
     def add_server(self, server: ServerId | None = None) -> ServerId:
-        """Make one more server a voter, and return its name. It is created if it does not exist, and receives the log first."""
+        """Make one more server a voter, and return its name.
+
+        It is created if it does not exist, and receives the log first.
+        """
         with self._lock:
             now = self._world.configuration
             if isinstance(server, str) and server in now.voters:
-                raise ControlError(f"{server} is a voter already; the voters are {', '.join(now.voters)}")
-            self._world.leader_for_change(Configuration((*now.voters, "a new server")))  # else a refusal would leave a new server behind
-            name = server if isinstance(server, str) and server in self._world.servers else self.create_server(server)
+                raise ControlError(
+                    f"{server} is a voter already; the voters are {', '.join(now.voters)}"
+                )
+            # else a refusal would leave a new server behind
+            self._world.leader_for_change(Configuration((*now.voters, "a new server")))
+            name = (
+                server
+                if isinstance(server, str) and server in self._world.servers
+                else self.create_server(server)
+            )
             self.change_membership({*now.voters, name}, set(now.learners) - {name})
             return name
 
@@ -349,16 +483,21 @@ class Cluster(ActionMethods):
             now = self._world.configuration
             self._world.server(server)
             if server not in now.members:
-                raise ControlError(f"{server} is not a member; the members are {', '.join(now.members)}")
+                raise ControlError(
+                    f"{server} is not a member; the members are {', '.join(now.members)}"
+                )
             self.change_membership(set(now.voters) - {server}, set(now.learners) - {server})
 
     # ---- clients
 
-    def submit(self, client: ClientId, command: Command | str, through: ServerId | None = None) -> SubmittedCommand:
-        """Submit a command as a client, first to the server `through` or to the leader that the client knows. Time does not pass.
+    def submit(
+        self, client: ClientId, command: Command | str, through: ServerId | None = None
+    ) -> SubmittedCommand:
+        """Submit a command as a client, first to the server `through` or to the leader that the
+        client knows. Time does not pass.
 
-        The command is a value, or text such as "SET x 1". A client without a session first opens one, at the server that it asked last and
-        not at `through`, which may be a deposed leader.
+        The command is a value, or text such as "SET x 1". A client without a session first opens
+        one, at the server that it asked last and not at `through`, which may be a deposed leader.
         """
         command = parse_command(command) if isinstance(command, str) else command
         operation = self._act_now(actions.Submit(0.0, client, command, through))

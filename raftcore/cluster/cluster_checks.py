@@ -1,4 +1,6 @@
-"""Runs the checks of a cluster: the invariants see its events in batches, and the state invariants its servers after each step."""
+"""Runs the checks of a cluster: the invariants see its events in batches, and the state invariants
+its servers after each step.
+"""
 
 from collections.abc import Mapping
 from typing import Literal, TypeAlias
@@ -21,32 +23,58 @@ CheckLevel: TypeAlias = bool | Literal["full"]
 """Whether a run is checked; "full" includes the state invariants."""
 
 CHECK_BATCH = 16_384
-"""Events that wait for the invariants at most. Large batches are faster than frequent small ones."""
+"""Events that wait for the invariants at most.
+
+Large batches are faster than frequent small ones.
+"""
 
 
 def new_trace(is_wanted: bool, scenario: Scenario) -> Trace | None:
     """An empty trace for this scenario, if one is wanted. Raises ConfigError."""
     if as_bool(is_wanted) is None:
         raise ConfigError(f"trace={short_repr(is_wanted)} must be True or False")
-    return Trace([f"S{number}" for number in range(1, scenario.size + 1)], config=scenario.config) if is_wanted else None
+    return (
+        Trace([f"S{number}" for number in range(1, scenario.size + 1)], config=scenario.config)
+        if is_wanted
+        else None
+    )
 
 
 class ClusterChecks:
     """Checks one run as `checks` says (see Cluster); without a trace, nothing. Raises ConfigError.
 
-    emit: where the run must report its events, or None. state_invariants: what checks these, or None.
+    emit: where the run must report its events, or None. state_invariants: what checks these, or
+    None.
     """
 
-    def __init__(self, checks: CheckLevel, config: Config, trace: Trace | None, reference: Rules | None) -> None:
+    def __init__(
+        self, checks: CheckLevel, config: Config, trace: Trace | None, reference: Rules | None
+    ) -> None:
         if as_bool(checks) is None and not (isinstance(checks, str) and checks == "full"):
-            raise ConfigError(f'checks={short_repr(checks)} must be True, False or "full", which includes the state invariants')
+            raise ConfigError(
+                f'checks={short_repr(checks)} must be True, False or "full", '
+                "which includes the state invariants"
+            )
         self._config, self._trace = config, trace
         self._watch = Monitor(trace.server_ids, config) if trace is not None and checks else None
-        self._reported: list[Violation] = []  # those that the monitor does not find itself, in the order of their evidence
+        # those that the monitor does not find itself, in the order of their evidence
+        self._reported: list[Violation] = []
         self._merged = 0  # how many of them the monitor has
-        self.comparison = RuleComparison(reference, trace, self._reported.append) if reference else None
-        self.state_invariants = StateMonitor(trace.server_ids, config, trace) if trace is not None and checks == "full" else None
-        self.emit = self.state_invariants.emit if self.state_invariants else trace.emit if trace is not None else None
+        self.comparison = (
+            RuleComparison(reference, trace, self._reported.append) if reference else None
+        )
+        self.state_invariants = (
+            StateMonitor(trace.server_ids, config, trace)
+            if trace is not None and checks == "full"
+            else None
+        )
+        self.emit = (
+            self.state_invariants.emit
+            if self.state_invariants
+            else trace.emit
+            if trace is not None
+            else None
+        )
 
     def observe(self, servers: Mapping[ServerId, Server], disks: Mapping[ServerId, Disk]) -> None:
         """Check the state of these servers and disks from now on."""
@@ -66,17 +94,26 @@ class ClusterChecks:
     @property
     def is_due(self) -> bool:
         """Whether enough events wait for a batch."""
-        return self._watch is not None and self._trace is not None and len(self._trace) - self._watch.position >= CHECK_BATCH
+        return (
+            self._watch is not None
+            and self._trace is not None
+            and len(self._trace) - self._watch.position >= CHECK_BATCH
+        )
 
     def watch(self) -> Monitor:
         """The monitor after it has seen every event. Raises ControlError if nothing is checked."""
         self.check()
         if self._watch is None:
-            raise ControlError("this cluster has no checks; create it without checks=False and trace=False to see its violations")
+            raise ControlError(
+                "this cluster has no checks; create it without checks=False and trace=False to "
+                "see its violations"
+            )
         return self._watch
 
     def check(self) -> None:
-        """Pass new events to the invariants, and the reported violations after the event that shows each of them."""
+        """Pass new events to the invariants, and the reported violations after the event that shows
+        each of them.
+        """
         if self._watch is None or self._trace is None:
             return
         try:
@@ -85,7 +122,8 @@ class ClusterChecks:
                 self._watch.add_violation(violation)
                 self._merged += 1
             self._watch.absorb(self._trace[self._watch.position :])
-        except BaseException:  # it has processed half an event, so a new one must start from the beginning
+        except BaseException:
+            # it has processed half an event, so a new one must start from the beginning
             self._watch, self._merged = Monitor(self._trace.server_ids, self._config), 0
             raise
 

@@ -1,7 +1,9 @@
-"""Writes a run as Python for a notebook cell or a test file: each action as one line, then assertions about its outcome.
+"""Writes a run as Python for a notebook cell or a test file: each action as one line, then
+assertions about its outcome.
 
-The run may come from a file that somebody else wrote. So its values are written as literals (repr), as names that Python's grammar
-accepts (CustomRule), or in comments of printable characters; rules of other packages are not imported unless they are trusted.
+The run may come from a file that somebody else wrote. So its values are written as literals (repr),
+as names that Python's grammar accepts (CustomRule), or in comments of printable characters; rules
+of other packages are not imported unless they are trusted.
 """
 
 from collections.abc import Iterator, Mapping
@@ -23,13 +25,29 @@ from raftcore.vocabulary.scenario import Scenario
 INDENT = "    "
 
 
-def as_code(scenario: Scenario, now_ms: float, trusted: bool = False, state_invariants: bool = False, reference: Reference = None) -> str:
+def as_code(
+    scenario: Scenario,
+    now_ms: float,
+    trusted: bool = False,
+    state_invariants: bool = False,
+    reference: Reference = None,
+) -> str:
     """Lines of Python that repeat the run up to now.
 
-    trusted: import the run's rules also from other packages than this one. state_invariants, reference: as the run had them.
+    trusted: import the run's rules also from other packages than this one. state_invariants,
+    reference: as the run had them.
     """
     names = RuleNames(trusted, reference)
-    return "\n".join([*import_lines(scenario, ["Cluster"], names), "", *_run(scenario, now_ms, names, state_invariants)]) + "\n"
+    return (
+        "\n".join(
+            [
+                *import_lines(scenario, ["Cluster"], names),
+                "",
+                *_run(scenario, now_ms, names, state_invariants),
+            ]
+        )
+        + "\n"
+    )
 
 
 def as_test(
@@ -40,7 +58,8 @@ def as_test(
     state_invariants: bool = False,
     reference: Reference = None,
 ) -> str:
-    """A function for pytest that repeats the run up to now, and asserts who leads, what is committed, and what clients were told.
+    """A function for pytest that repeats the run up to now, and asserts who leads, what is
+    committed, and what clients were told.
 
     Other arguments: as for as_code.
     """
@@ -59,20 +78,37 @@ def as_test(
 
 
 def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) -> Iterator[str]:
-    """The imports that lines with these names of raftcore need, and what the scenario's configuration and rules need."""
+    """The imports that lines with these names of raftcore need, and what the scenario's
+    configuration and rules need.
+    """
     changed = _changes(scenario.config)
     swaps = [action for action in scenario.actions if isinstance(action, act.SwapRules)]
-    custom = [*scenario.rules, *(rule for action in swaps for rule in action.rules), *(rule_names.reference or ())]
-    has_tables = bool(swaps) or rule_names.reference is not None or any(rule.rule != SERVER_CLASS for rule in scenario.rules)
+    custom = [
+        *scenario.rules,
+        *(rule for action in swaps for rule in action.rules),
+        *(rule_names.reference or ()),
+    ]
+    has_tables = (
+        bool(swaps)
+        or rule_names.reference is not None
+        or any(rule.rule != SERVER_CLASS for rule in scenario.rules)
+    )
     has_rulebook = rules_code(scenario.rules, rule_names).startswith("Rulebook(")
-    used = {"Config": bool(changed), "ReadMode": "reads" in changed, "Rulebook": has_rulebook, "Rules": has_tables}
+    used = {
+        "Config": bool(changed),
+        "ReadMode": "reads" in changed,
+        "Rulebook": has_rulebook,
+        "Rules": has_tables,
+    }
     wanted = sorted([*names, *(name for name in used if used[name])])
     if wanted:
         yield f"from raftcore import {', '.join(wanted)}"
     yield from dict.fromkeys(map(rule_names.definition, custom))
 
 
-def _run(scenario: Scenario, now_ms: float, rule_names: RuleNames, state_invariants: bool) -> Iterator[str]:
+def _run(
+    scenario: Scenario, now_ms: float, rule_names: RuleNames, state_invariants: bool
+) -> Iterator[str]:
     checks = ['checks="full"'] if state_invariants else []
     yield f"cluster = Cluster({', '.join([*cluster_arguments(scenario, rule_names), *checks])})"
     clock_ms = 0.0
@@ -81,7 +117,8 @@ def _run(scenario: Scenario, now_ms: float, rule_names: RuleNames, state_invaria
             clock_ms = action.at_ms
             yield f"cluster.run_to({clock_ms!r})"
         yield f"cluster.{_call(action, rule_names)}"
-    if now_ms > clock_ms or scenario.actions:  # without delays, much may follow the last action at the same time
+    # without delays, much may follow the last action at the same time
+    if now_ms > clock_ms or scenario.actions:
         yield f"cluster.run_to({now_ms!r})"
 
 
@@ -115,7 +152,9 @@ def _value(value: object) -> str:
 
 
 def _call(action: Action, rule_names: RuleNames) -> str:
-    """The call of Cluster's method that makes this action: fields without a default by position, the others by name."""
+    """The call of Cluster's method that makes this action: fields without a default by position,
+    the others by name.
+    """
     method = method_name(type(action))
     if isinstance(action, act.Partition):
         return f"{method}({', '.join(map(repr, action.groups))})"
@@ -123,7 +162,10 @@ def _call(action: Action, rule_names: RuleNames) -> str:
     for field in fields(type(action))[1:]:
         value = getattr(action, field.name)
         if field.default is NODEFAULT or value != field.default:
-            arguments.append(f"{field.name}=" * (field.default is not NODEFAULT) + _argument(field.name, value, rule_names))
+            arguments.append(
+                f"{field.name}=" * (field.default is not NODEFAULT)
+                + _argument(field.name, value, rule_names)
+            )
     return f"{method}({', '.join(arguments)})"
 
 
@@ -144,21 +186,33 @@ LONGEST_STORE = 200
 
 def _outcome(view: ClusterView) -> str:
     """The run's outcome, as a part of a function's name."""
-    return f"{view.leader.lower()}_leads_term_{view.servers[view.leader].current_term}" if view.leader else "no_server_leads"
+    return (
+        f"{view.leader.lower()}_leads_term_{view.servers[view.leader].current_term}"
+        if view.leader
+        else "no_server_leads"
+    )
 
 
 def _facts(view: ClusterView) -> Iterator[str]:
     yield "view = cluster.view"
     yield f"assert view.leader {f'== {view.leader!r}' if view.leader else 'is None'}"
-    if [server.id for server in view.leaders] not in ([], [view.leader]):  # some servers only believe that they lead
+    # some servers only believe that they lead
+    if [server.id for server in view.leaders] not in ([], [view.leader]):
         believed = {server.id: server.current_term for server in view.leaders}
         yield f"assert {{server.id: server.current_term for server in view.leaders}} == {believed}"
-    yield from _facts_of_log(view.servers[view.leader] if view.leader else max(view.servers.values(), key=lambda it: it.commit_index))
+    yield from _facts_of_log(
+        view.servers[view.leader]
+        if view.leader
+        else max(view.servers.values(), key=lambda it: it.commit_index)
+    )
     yield from _facts_of_clients(view)
 
 
 def _facts_of_log(server: ServerView) -> Iterator[str]:
-    """What is committed. The last entry's index and term determine all entries before it (Log Matching, §5.3)."""
+    """What is committed.
+
+    The last entry's index and term determine all entries before it (Log Matching, §5.3).
+    """
     if not server.commit_index:
         return
     name = server.id.lower()
@@ -166,21 +220,36 @@ def _facts_of_log(server: ServerView) -> Iterator[str]:
     yield f"{name} = view.servers[{server.id!r}]"
     yield f"assert {name}.current_term == {server.current_term}"
     yield f"assert {name}.commit_index == {server.commit_index}"
-    yield f"assert {name}.log.term_at({server.commit_index}) == {server.log.term_at(server.commit_index)}"
+    yield (
+        f"assert {name}.log.term_at({server.commit_index}) == "
+        f"{server.log.term_at(server.commit_index)}"
+    )
     store = repr(dict(sorted(server.kv_store.items())))
     is_short = len(store) <= LONGEST_STORE
-    yield f"assert dict({name}.kv_store) == {store}" if is_short else f"assert len({name}.kv_store) == {len(server.kv_store)}"
+    yield (
+        f"assert dict({name}.kv_store) == {store}"
+        if is_short
+        else f"assert len({name}.kv_store) == {len(server.kv_store)}"
+    )
 
 
 def _facts_of_clients(view: ClusterView) -> Iterator[str]:
-    """The latest answers, and which clients still wait. `ok` is None where a client has given up."""
+    """The latest answers, and which clients still wait.
+
+    `ok` is None where a client has given up.
+    """
     if view.completed or view.pending:
         yield ""
     if view.completed:
-        yield f"answers = [(done.client, done.ok, done.value) for done in view.completed[-{MOST_ANSWERS}:]]"
+        yield (
+            "answers = [(done.client, done.ok, done.value) for done in "
+            f"view.completed[-{MOST_ANSWERS}:]]"
+        )
         yield "assert answers == ["
         for done in view.completed[-MOST_ANSWERS:]:
-            yield f"{INDENT}({done.client!r}, {done.ok}, {done.value!r}),  # {_comment(done.command)}"
+            yield (
+                f"{INDENT}({done.client!r}, {done.ok}, {done.value!r}),  # {_comment(done.command)}"
+            )
         yield "]"
     if view.pending:
         yield f"assert sorted(view.pending) == {sorted(view.pending)}"

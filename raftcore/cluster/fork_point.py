@@ -9,14 +9,19 @@ from raftcore.vocabulary.errors import RuleError
 
 
 class ForkPoint(NamedTuple):
-    """The run that another was forked from, the time up to which both are the same, and how many actions both were given by then."""
+    """The run that another was forked from, the time up to which both are the same, and how many
+    actions both were given by then.
+    """
 
     cluster: Run
     at_ms: float
     given: int
 
     def check_past(self, fork: Trace, custom_rules: Suspects) -> None:
-        """Raise RuleError if a fork differs from its origin before `at_ms`. Only custom rules can cause that."""
+        """Raise RuleError if a fork differs from its origin before `at_ms`.
+
+        Only custom rules can cause that.
+        """
         origin = self.cluster.trace
         past = origin[: origin.position_before(self.at_ms)] if custom_rules else ()
         if past and fork[: len(past)] != past:

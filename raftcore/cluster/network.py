@@ -1,6 +1,7 @@
 """The simulated network. Each direction of each link has its own state and its own random streams.
 
-Delays and each kind of fault have separate streams, so removing a fault does not change the random numbers of the rest of the run.
+Delays and each kind of fault have separate streams, so removing a fault does not change the random
+numbers of the rest of the run.
 """
 
 from collections import deque
@@ -14,7 +15,13 @@ from msgspec.structs import replace
 
 from raftcore.cluster.clock import Planned, VirtualClock
 from raftcore.vocabulary.basic_types import Address
-from raftcore.vocabulary.events import Event, MessageDelivered, MessageDropped, MessageRescheduled, MessageSent
+from raftcore.vocabulary.events import (
+    Event,
+    MessageDelivered,
+    MessageDropped,
+    MessageRescheduled,
+    MessageSent,
+)
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,
@@ -37,7 +44,9 @@ NO_INBOX: deque[Any] = deque()
 
 
 def quantile_at(quantiles: Sequence[float], share: float) -> float:
-    """The value below which this share of all values lies, from quantiles at equal distances. share: in [0, 1).
+    """The value below which this share of all values lies, from quantiles at equal distances.
+
+    share: in [0, 1).
 
     >>> quantile_at((0, 0.1, 1), 0.75)
     0.55
@@ -87,7 +96,10 @@ class _DirectedLink:
         self.streams: dict[str, Random] = {}
 
     def set_state(self, link: Link) -> None:
-        """Change the state, also for messages in flight. After a change of the delay, new messages may overtake them."""
+        """Change the state, also for messages in flight.
+
+        After a change of the delay, new messages may overtake them.
+        """
         if link.delay_ms != self.link.delay_ms:
             self.last_arrival_ms = 0.0
         self.link = link
@@ -103,7 +115,11 @@ class _DirectedLink:
 
     def lateness_ms(self, message: Message) -> float:
         """How much later than in its turn a message arrives."""
-        late_ms = self.extra_delay_ms("reordering") if self.draws_fault("reordering", self.link.reordering) else 0.0
+        late_ms = (
+            self.extra_delay_ms("reordering")
+            if self.draws_fault("reordering", self.link.reordering)
+            else 0.0
+        )
         if self.net.late_replies_ms and isinstance(message, REPLIES):
             late_ms += quantile_at(self.net.late_replies_ms, self.stream("late replies").random())
         return late_ms
@@ -119,7 +135,9 @@ class _DirectedLink:
         return self.streams[fault]
 
     def arrive(self, flight: MessageSent) -> None:
-        """Deliver a message, or drop it if the link is cut, the server is down or its inbox is full."""
+        """Deliver a message, or drop it if the link is cut, the server is down or its inbox is
+        full.
+        """
         net, receive = self.net, self.receive
         if not self.link.up:
             net.drop(flight, Reason.LINK_CUT)
@@ -129,7 +147,11 @@ class _DirectedLink:
             net.drop(flight, Reason.SERVER_FULL)
         else:
             if emit := net.emit:
-                emit(MessageDelivered(net.clock.now_ms, flight.id, flight.source, flight.target, flight.message))
+                emit(
+                    MessageDelivered(
+                        net.clock.now_ms, flight.id, flight.source, flight.target, flight.message
+                    )
+                )
             receive(flight.message)
 
     def _deliver_untraced(self, message: Message) -> None:
@@ -150,7 +172,8 @@ class _DirectedLink:
 class SimNetwork:
     """Carries messages between the addresses that have joined. `emit` receives events, or is None.
 
-    has_ids: whether actions can name messages. Without a trace, a run is faster without ids; set this before the first message.
+    has_ids: whether actions can name messages. Without a trace, a run is faster without ids; set
+        this before the first message.
     held: the messages that wait until they are released, by id.
     quantiles, late_replies_ms, reply_delays_ms: see Config, where the first is delay_quantiles.
     """
@@ -179,15 +202,20 @@ class SimNetwork:
         self.last_id = 0
 
     def distributed(self, draw: Callable[[], float]) -> Callable[[], float]:
-        """A function that returns delays between 0 and 1, by `Config.delay_quantiles`, from one that returns uniform random numbers."""
+        """A function that returns delays between 0 and 1, by `Config.delay_quantiles`, from one
+        that returns uniform random numbers.
+        """
         quantiles = self._quantiles
         return (lambda: quantile_at(quantiles, draw())) if quantiles else draw
 
     def join(self, address: Address, receive: Receive | None, inbox: deque[Any] = NO_INBOX) -> None:
-        """Deliver messages for this address to `receive`, or drop them if that is None or while the inbox has its `maxlen`."""
+        """Deliver messages for this address to `receive`, or drop them if that is None or while the
+        inbox has its `maxlen`.
+        """
         is_new = address not in self.receivers
         self.receivers[address] = receive, inbox
-        for directions in () if is_new else self._directions.values():  # else each of many clients would look at all others
+        # else each of many clients would look at all others
+        for directions in () if is_new else self._directions.values():
             if address in directions:
                 directions[address].receive, directions[address].inbox = receive, inbox
 
@@ -211,9 +239,16 @@ class SimNetwork:
         return direction.link if direction else self.healthy
 
     def sent_between(self, addresses: Collection[Address]) -> int:
-        """How many messages these have sent to each other, without the copies that the network made."""
+        """How many messages these have sent to each other, without the copies that the network
+        made.
+        """
         directions = [self._directions.get(source, {}) for source in addresses]
-        return sum(direction.sent for to in directions for target, direction in to.items() if target in addresses)
+        return sum(
+            direction.sent
+            for to in directions
+            for target, direction in to.items()
+            if target in addresses
+        )
 
     def set_link(self, source: Address, target: Address, link: Link) -> bool:
         """Change one direction. Returns whether that made a difference."""
@@ -223,12 +258,22 @@ class SimNetwork:
         return changed
 
     def changed_links(self) -> list[tuple[Address, Address]]:
-        """The directions that are not healthy, ordered by name, so the order of first use has no effect on a run."""
+        """The directions that are not healthy, ordered by name, so the order of first use has no
+        effect on a run.
+        """
         everywhere = self._directions.items()
-        return sorted((source, target) for source, to in everywhere for target, direction in to.items() if direction.link != self.healthy)
+        return sorted(
+            (source, target)
+            for source, to in everywhere
+            for target, direction in to.items()
+            if direction.link != self.healthy
+        )
 
     def set_healthy(self, healthy: Link, **changes: Any) -> list[tuple[Address, Address]]:
-        """Let healthy links have this state, and make the same `changes` to all others. Returns the directions of the others."""
+        """Let healthy links have this state, and make the same `changes` to all others.
+
+        Returns the directions of the others.
+        """
         others = self.changed_links()
         self.healthy = healthy
         for directions in self._directions.values():
@@ -245,11 +290,19 @@ class SimNetwork:
             except KeyError:
                 direction = self._direction(source, target)
             direction.sent += 1
-            if self._reply_delays_ms and isinstance(message, REPLIES) and direction.link.delay_ms == self.healthy.delay_ms:
-                arrival_ms = clock.now_ms + quantile_at(self._reply_delays_ms, direction.stream("reply delays").random())
+            if (
+                self._reply_delays_ms
+                and isinstance(message, REPLIES)
+                and direction.link.delay_ms == self.healthy.delay_ms
+            ):
+                arrival_ms = clock.now_ms + quantile_at(
+                    self._reply_delays_ms, direction.stream("reply delays").random()
+                )
             else:
                 draw_delay = direction.draw_delay
-                arrival_ms = clock.now_ms + direction.shortest_ms + direction.spread_ms * draw_delay()
+                arrival_ms = (
+                    clock.now_ms + direction.shortest_ms + direction.spread_ms * draw_delay()
+                )
             if arrival_ms > direction.last_arrival_ms:
                 direction.last_arrival_ms = arrival_ms
             else:  # a link delivers in order
@@ -261,7 +314,10 @@ class SimNetwork:
             self.last_id = number = self.last_id + 1
             if direction.faulty:
                 arrival_ms += direction.lateness_ms(message)
-                self._send_through_faults(direction, MessageSent(clock.now_ms, number, source, target, message, arrival_ms))
+                self._send_through_faults(
+                    direction,
+                    MessageSent(clock.now_ms, number, source, target, message, arrival_ms),
+                )
                 continue
             flight = MessageSent(clock.now_ms, number, source, target, message, arrival_ms)
             if emit:
@@ -270,14 +326,19 @@ class SimNetwork:
             heappush(clock.queue, (arrival_ms, planned, direction.arrive, flight))
 
     def _send_through_faults(self, direction: _DirectedLink, flight: MessageSent) -> None:
-        """Send a message over a faulty link. A duplicate arrives after its original, and later messages may overtake it."""
+        """Send a message over a faulty link.
+
+        A duplicate arrives after its original, and later messages may overtake it.
+        """
         link = direction.link
         self._schedule_flight(direction, flight, direction.draws_fault("loss", link.loss))
         if direction.draws_fault("duplication", link.duplication):
             self.last_id += 1
             arrival_ms = flight.deliver_at_ms + direction.extra_delay_ms("duplication")
             copy = replace(flight, id=self.last_id, deliver_at_ms=arrival_ms, copy_of=flight.id)
-            self._schedule_flight(direction, copy, direction.draws_fault("loss of copies", link.loss))
+            self._schedule_flight(
+                direction, copy, direction.draws_fault("loss of copies", link.loss)
+            )
 
     def _schedule_flight(self, direction: _DirectedLink, flight: MessageSent, lost: bool) -> None:
         """Schedule the delivery of one message, or its loss half-way."""
@@ -292,7 +353,16 @@ class SimNetwork:
     def drop(self, flight: MessageSent, reason: Reason) -> None:
         """Emit the event that a message was dropped."""
         if self.emit:
-            self.emit(MessageDropped(self.clock.now_ms, flight.id, flight.source, flight.target, flight.message, reason))
+            self.emit(
+                MessageDropped(
+                    self.clock.now_ms,
+                    flight.id,
+                    flight.source,
+                    flight.target,
+                    flight.message,
+                    reason,
+                )
+            )
 
     # ---- actions on one message
 
@@ -302,8 +372,14 @@ class SimNetwork:
         return planned[3] if planned else self.held.get(number)
 
     def _planned(self, number: int) -> Planned | None:
-        """The planned arrival or loss of a message. The queue is short, so messages need no index."""
-        return next((it for it in self.clock.queue if type(it[3]) is MessageSent and it[3].id == number), None)
+        """The planned arrival or loss of a message.
+
+        The queue is short, so messages need no index.
+        """
+        return next(
+            (it for it in self.clock.queue if type(it[3]) is MessageSent and it[3].id == number),
+            None,
+        )
 
     def take(self, flight: MessageSent) -> None:
         """Take a message off the network."""
@@ -339,9 +415,20 @@ class SimNetwork:
         now_ms = self.clock.now_ms
         self.last_id += 1
         arrival_ms = now_ms + flight.deliver_at_ms - flight.at_ms
-        copy = replace(flight, at_ms=now_ms, id=self.last_id, deliver_at_ms=arrival_ms, copy_of=flight.id)
+        copy = replace(
+            flight, at_ms=now_ms, id=self.last_id, deliver_at_ms=arrival_ms, copy_of=flight.id
+        )
         self._schedule_flight(self._direction(flight.source, flight.target), copy, lost=False)
 
     def _reschedule(self, flight: MessageSent, deliver_at_ms: float) -> None:
         if self.emit:
-            self.emit(MessageRescheduled(self.clock.now_ms, flight.id, flight.source, flight.target, flight.message, deliver_at_ms))
+            self.emit(
+                MessageRescheduled(
+                    self.clock.now_ms,
+                    flight.id,
+                    flight.source,
+                    flight.target,
+                    flight.message,
+                    deliver_at_ms,
+                )
+            )

@@ -1,8 +1,11 @@
-"""The client of a simulated or a live cluster. It sends one command at a time, follows redirects, and retries when no answer arrives.
+"""The client of a simulated or a live cluster.
 
-A server recognises a retry by the client's session and the command's number in it, so it applies the command once (thesis 6.3). With
-`Config.client_sessions` off, a command whose answer was lost may be applied twice. If a retried command fails then, its outcome is
-unknown, since the first attempt may have taken effect.
+It sends one command at a time, follows redirects, and retries when no answer arrives.
+
+A server recognises a retry by the client's session and the command's number in it, so it applies
+the command once (thesis 6.3). With `Config.client_sessions` off, a command whose answer was lost
+may be applied twice. If a retried command fails then, its outcome is unknown, since the first
+attempt may have taken effect.
 """
 
 from collections import deque
@@ -21,7 +24,10 @@ Send = Callable[[Address, Iterable[Envelope]], None]
 
 
 class SubmittedCommand:
-    """A command that was submitted to a client. answer: its outcome, or None while there is none."""
+    """A command that was submitted to a client.
+
+    answer: its outcome, or None while there is none.
+    """
 
     __slots__ = ("answer", "command", "sequence_num", "through")
 
@@ -33,9 +39,12 @@ class SubmittedCommand:
 
 
 class SimClient:
-    """A client without time and network of its own. Commands wait in a queue until the ones before them are answered or given up.
+    """A client without time and network of its own.
 
-    servers: those that it may ask; the list may grow. submitted: the number of the last command that a client of this name had before.
+    Commands wait in a queue until the ones before them are answered or given up.
+
+    servers: those that it may ask; the list may grow. submitted: the number of the last command
+    that a client of this name had before.
     """
 
     def __init__(
@@ -61,7 +70,8 @@ class SimClient:
 
         self._session_id: Index = 0
         self._sessions_asked_for = submitted
-        self._session_active_ms = 0.0  # the servers last received a request of its session at this time or later
+        # the servers last received a request of its session at this time or later
+        self._session_active_ms = 0.0
 
         # The current request: the operation's command, or before that a session.
         self._request = ClientRequest(client_id, 0, OpenSession())
@@ -72,10 +82,12 @@ class SimClient:
         self._tried: set[ServerId] = set()  # the servers that were asked for this
         self._asks_again = False  # the latest attempt is not the first one at its server
         self._asked = servers[0]  # the server that was asked last, and will be asked first
-        # The server to ask when no answer arrives. Redirects don't change it: they may lead to a deposed leader again and again.
+        # The server to ask when no answer arrives. Redirects don't change it: they may lead to a
+        # deposed leader again and again.
         self._turn = 0
         self._redirects = 0  # since the last wait: two servers may redirect to each other
-        # When it stops waiting, and when the clock calls it next. Most answers arrive earlier, so `_wake` checks the deadline.
+        # When it stops waiting, and when the clock calls it next. Most answers arrive earlier, so
+        # `_wake` checks the deadline.
         self._deadline_ms = inf
         self._wake_ms = inf
 
@@ -91,11 +103,16 @@ class SimClient:
     def receive(self, message: Message) -> None:
         """Process a reply. Replies to earlier requests are ignored."""
         operation = self._current
-        if type(message) is not ClientReply or operation is None or message.sequence_num != self._request.sequence_num:
+        if (
+            type(message) is not ClientReply
+            or operation is None
+            or message.sequence_num != self._request.sequence_num
+        ):
             return
         if message.is_answer:
             self._take_answer(operation, message)
-        elif message.is_unknown:  # an earlier attempt may have been applied within the session, with another answer
+        elif message.is_unknown:
+            # an earlier attempt may have been applied within the session, with another answer
             if message.reason is Reason.SESSION_EXPIRED:
                 self._session_id = 0
             self._finish(operation, None)
@@ -108,7 +125,10 @@ class SimClient:
             self._ask_next(self._current)
 
     def stop(self) -> None:
-        """Send nothing more. The outcome of the command without an answer is unknown, and those that wait are not sent."""
+        """Send nothing more.
+
+        The outcome of the command without an answer is unknown, and those that wait are not sent.
+        """
         self._waiting.clear()
         if self._current:
             self._finish(self._current, None)
@@ -121,7 +141,8 @@ class SimClient:
             return
         if self._request.session_id:
             self._session_active_ms = self._request_began_ms
-        elif self._is_in_doubt and not reply.ok:  # it may fail because an earlier attempt was applied
+        elif self._is_in_doubt and not reply.ok:
+            # it may fail because an earlier attempt was applied
             self._finish(operation, None)
             return
         self._finish(operation, reply)
@@ -131,7 +152,9 @@ class SimClient:
         self._invoked_at_ms = self._clock.now_ms
         self._attempts = 0
         if self._emit:
-            self._emit(Invoked(self._clock.now_ms, self.id, operation.sequence_num, operation.command))
+            self._emit(
+                Invoked(self._clock.now_ms, self.id, operation.sequence_num, operation.command)
+            )
         if self._session_may_be_over() and self._needs_session(operation.command):
             self._ask_for_session()
         else:
@@ -141,7 +164,9 @@ class SimClient:
 
     def _needs_session(self, command: Command) -> bool:
         """Whether the command becomes a log entry: only those can be applied twice."""
-        return self.config.client_sessions and not (type(command) is Get and self._mode(command) is not ReadMode.LOG)
+        return self.config.client_sessions and not (
+            type(command) is Get and self._mode(command) is not ReadMode.LOG
+        )
 
     def _mode(self, read: Get) -> ReadMode:
         return read.mode or self.config.reads
@@ -149,15 +174,22 @@ class SimClient:
     def _session_may_be_over(self) -> bool:
         """Whether there is no session, or it may expire before the next command arrives.
 
-        A new session costs a round trip. A command that is refused because its session has expired has an unknown outcome.
+        A new session costs a round trip. A command that is refused because its session has expired
+        has an unknown outcome.
         """
         silence_ms = self._clock.now_ms - self._session_active_ms
         return not self._session_id or silence_ms > self.config.session_timeout_ms / 2
 
     def _ask_for_session(self) -> None:
-        """Request a new session. These requests have negative numbers, so their answers are not mistaken for those to commands."""
+        """Request a new session.
+
+        These requests have negative numbers, so their answers are not mistaken for those to
+        commands.
+        """
         self._sessions_asked_for += 1
-        self._start_asking(ClientRequest(self.id, -self._sessions_asked_for, OpenSession()), self._asked)
+        self._start_asking(
+            ClientRequest(self.id, -self._sessions_asked_for, OpenSession()), self._asked
+        )
 
     # ---- asking
 
@@ -189,7 +221,8 @@ class SimClient:
         self._wait(self.config.client_retry_ms)
 
     def _follow_redirect(self, leader: ServerId | None) -> None:
-        self._is_out = self._is_out and self._asks_again  # the network may have duplicated the refusal of an earlier attempt
+        # the network may have duplicated the refusal of an earlier attempt
+        self._is_out = self._is_out and self._asks_again
         self._redirects += 1
         if leader is not None and self._redirects <= len(self._servers):
             self._ask(leader)
@@ -220,7 +253,10 @@ class SimClient:
             self._ask_next(operation)
 
     def _ask_next(self, operation: SubmittedCommand) -> None:
-        """Ask the next server. After `client_limit_ms` give up, and ask that server for the next command."""
+        """Ask the next server.
+
+        After `client_limit_ms` give up, and ask that server for the next command.
+        """
         self._redirects = 0
         self._turn = (self._turn + 1) % len(self._servers)
         if self._clock.now_ms - self._invoked_at_ms < self.config.client_limit_ms:
@@ -230,11 +266,22 @@ class SimClient:
             self._finish(operation, None)
 
     def _finish(self, operation: SubmittedCommand, reply: ClientReply | None) -> None:
-        """End the operation. Without a reply its outcome is unknown: the command may or may not have been applied."""
+        """End the operation.
+
+        Without a reply its outcome is unknown: the command may or may not have been applied.
+        """
         ok, value, index = (reply.ok, reply.value, reply.index) if reply else (None, None, 0)
         latency_ms = self._clock.now_ms - self._invoked_at_ms
         operation.answer = Completed(
-            self._clock.now_ms, self.id, operation.sequence_num, operation.command, ok, value, index, self._attempts, latency_ms
+            self._clock.now_ms,
+            self.id,
+            operation.sequence_num,
+            operation.command,
+            ok,
+            value,
+            index,
+            self._attempts,
+            latency_ms,
         )
         if self._emit:
             self._emit(operation.answer)

@@ -1,7 +1,8 @@
 """Executes a run: simulated time passes, scheduled actions are taken, and checks see what happened.
 
-Several threads may use one run, such as a lab's player and a notebook cell. `lock` is held for SLICE things at a time, so whatever another
-thread does falls between two events, and the trace has the order.
+Several threads may use one run, such as a lab's player and a notebook cell. `lock` is held for
+SLICE things at a time, so whatever another thread does falls between two events, and the trace has
+the order.
 """
 
 import math
@@ -30,7 +31,12 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action, MessageAction
 from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError, IncompleteStepError, RaftLabError
+from raftcore.vocabulary.errors import (
+    ConditionNotReached,
+    ControlError,
+    IncompleteStepError,
+    RaftLabError,
+)
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
@@ -44,10 +50,13 @@ RunClock: TypeAlias = Callable[[VirtualClock, float, int], bool]
 
 
 def one_by_one(run_one: RunClock) -> RunClock:
-    """Wrap `run_one` to call it once for each step of the clock, so that its timeout applies to each."""
+    """Wrap `run_one` to call it once for each step of the clock, so that its timeout applies to
+    each.
+    """
 
     def run(clock: VirtualClock, until_ms: float, limit: int) -> bool:
-        for _ in range(limit):  # noqa: SIM110  a generator would hide the line that raised StopIteration
+        # a generator would hide the line that raised StopIteration
+        for _ in range(limit):  # noqa: SIM110
             if run_one(clock, until_ms, 1):
                 return True
         return False
@@ -56,14 +65,21 @@ def one_by_one(run_one: RunClock) -> RunClock:
 
 
 def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
-    """The messages for all servers to receive the largest snapshot, and an entry for each action. A faulty rule may fill the logs."""
+    """The messages for all servers to receive the largest snapshot, and an entry for each action.
+
+    A faulty rule may fill the logs.
+    """
     snapshots = [server.node.state.snapshot for server in world.servers.values()]
-    chunks = max((len(snapshot.data) for snapshot in snapshots if snapshot), default=0) // world.config.snapshot_chunk_bytes
+    chunks = (
+        max((len(snapshot.data) for snapshot in snapshots if snapshot), default=0)
+        // world.config.snapshot_chunk_bytes
+    )
     return len(world.servers) * (chunks + len(actions))
 
 
 class GivenAction(Struct, gc=False):
-    """An action that a run was given at `given_ms`, and takes at its own `at_ms`, which may be later.
+    """An action that a run was given at `given_ms`, and takes at its own `at_ms`, which may be
+    later.
 
     is_undone: this run is a fork without it. was_refused: it was not possible when its time came.
     """
@@ -79,27 +95,48 @@ class GivenAction(Struct, gc=False):
         return self.is_undone or self.was_refused
 
     def in_fork(self, at_ms: float, undone: bool) -> "GivenAction":
-        """This action as a fork at this time is given it. There, what was refused later may be possible."""
-        return replace(self, is_undone=self.is_undone or undone, was_refused=self.was_refused and self.action.at_ms <= at_ms)
+        """This action as a fork at this time is given it.
+
+        There, what was refused later may be possible.
+        """
+        return replace(
+            self,
+            is_undone=self.is_undone or undone,
+            was_refused=self.was_refused and self.action.at_ms <= at_ms,
+        )
 
 
 class Simulation:
-    """One run. actions: those taken so far. given: those and the ones to come, in the order in which the run was given them.
+    """One run.
+
+    actions: those taken so far. given: those and the ones to come, in the order in which the run
+    was given them.
 
     scheduled: what happens to actions later, a heap of (time, order, action).
     """
 
-    def __init__(self, scenario: Scenario, rules: Rulebook, trace: Trace | None, checks: CheckLevel) -> None:
+    def __init__(
+        self, scenario: Scenario, rules: Rulebook, trace: Trace | None, checks: CheckLevel
+    ) -> None:
         self._trace = trace
         self.checks = ClusterChecks(checks, scenario.config, trace, rules.supervised_reference())
-        create_world = rules.with_server_limits(lambda: SimWorld(scenario, rules, self.checks.emit, self.checks.comparison, trace))
-        with StepGuard(VirtualClock(), RuleSupervisor(rules.custom_code()).explain):  # a server class runs while it starts
+        create_world = rules.with_server_limits(
+            lambda: SimWorld(scenario, rules, self.checks.emit, self.checks.comparison, trace)
+        )
+        # a server class runs while it starts
+        with StepGuard(VirtualClock(), RuleSupervisor(rules.custom_code()).explain):
             self.world: SimWorld = create_world()
         self.checks.observe(self.world.servers, self.world.disks)
         self.actions: list[Action] = []
-        self._supervisor = RuleSupervisor(self.world.custom_rules, partial(_catch_up_messages, self.world, self.actions))
+        self._supervisor = RuleSupervisor(
+            self.world.custom_rules, partial(_catch_up_messages, self.world, self.actions)
+        )
         self.step_guard = StepGuard(self.world.clock, self._supervisor.explain)
-        self._run_clock: RunClock = self.checks.run if rules.server is Server else one_by_one(rules.with_server_limits(self.checks.run))
+        self._run_clock: RunClock = (
+            self.checks.run
+            if rules.server is Server
+            else one_by_one(rules.with_server_limits(self.checks.run))
+        )
         self._apply_action: Handler = rules.with_server_limits(apply_action)
         self.lock = RLock()
         self.given: list[GivenAction] = []
@@ -125,12 +162,16 @@ class Simulation:
             self.run_to(self.world.now_ms)
 
     def step(self) -> bool:
-        """Execute the next thing that leaves an event, or without a trace the next thing; False when nothing is left to happen."""
+        """Execute the next thing that leaves an event, or without a trace the next thing; False
+        when nothing is left to happen.
+        """
         with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
             return self._step()
 
     def step_to(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
-        """Step once, or until there is an event of these kinds, but no more than SLICE times; False when nothing happens until then."""
+        """Step once, or until there is an event of these kinds, but no more than SLICE times; False
+        when nothing happens until then.
+        """
         with Uninterrupted(self.world.clock.stop), self.step_guard:
             return self._step_until(kinds, until_ms)
 
@@ -146,9 +187,16 @@ class Simulation:
         return True
 
     def run_until(
-        self, condition: Callable[[ClusterView], object], view: Callable[[], ClusterView], kinds: AbstractSet[type[Event]], limit_ms: float
+        self,
+        condition: Callable[[ClusterView], object],
+        view: Callable[[], ClusterView],
+        kinds: AbstractSet[type[Event]],
+        limit_ms: float,
     ) -> None:
-        """Run until the condition holds for the view. It is checked after events of these kinds, or after every event."""
+        """Run until the condition holds for the view.
+
+        It is checked after events of these kinds, or after every event.
+        """
         until_ms = self.world.now_ms + limit_ms
         while not condition(view()):
             with self.lock:
@@ -159,7 +207,14 @@ class Simulation:
     def run_until_elected(self, limit_ms: float) -> ServerId:
         """Run until a server leads in a later term than all leaders before, and return its name."""
         until_ms, servers, leader = self.world.now_ms + limit_ms, self.world.servers, None
-        latest = max((server.node.state.current_term for server in servers.values() if server.node.state.role is LEADER), default=0)
+        latest = max(
+            (
+                server.node.state.current_term
+                for server in servers.values()
+                if server.node.state.role is LEADER
+            ),
+            default=0,
+        )
         while leader is None:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
                 leader = self._elect(latest, until_ms)
@@ -182,23 +237,35 @@ class Simulation:
 
     def _not_reached(self, what: str, limit_ms: float) -> ConditionNotReached:
         state = f"it is {self.world.now_ms:,.0f} ms and the leader is {self.world.leader}"
-        return ConditionNotReached(f"{what} within {limit_ms:,g} ms; {state}. Heal links, restart servers, or pass a longer limit_ms")
+        return ConditionNotReached(
+            f"{what} within {limit_ms:,g} ms; {state}. Heal links, restart servers, "
+            "or pass a longer limit_ms"
+        )
 
     def finish(self, operation: SubmittedCommand) -> Completed:
-        """Let time pass until the client knows the outcome, or has given up. ControlError if the run ends before."""
+        """Let time pass until the client knows the outcome, or has given up.
+
+        ControlError if the run ends before.
+        """
         while operation.answer is None:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
                 self._await_answer(operation)
         return operation.answer
 
     def _await_answer(self, operation: SubmittedCommand) -> None:
-        """Run for up to SLICE steps. Another thread may have let time pass already, and nothing may be left to happen."""
+        """Run for up to SLICE steps.
+
+        Another thread may have let time pass already, and nothing may be left to happen.
+        """
         for _ in range(SLICE):
             if operation.answer is not None:
                 return
             next_ms = self._next_ms
             if next_ms == math.inf:
-                raise ControlError(f"the run is at its end, {LONGEST_MS:g} ms, and {operation.command} has no answer yet")
+                raise ControlError(
+                    f"the run is at its end, {LONGEST_MS:g} ms, and {operation.command} "
+                    "has no answer yet"
+                )
             self._advance_time(next_ms, 1)
 
     def _step(self) -> bool:
@@ -220,7 +287,10 @@ class Simulation:
         return next_ms if next_ms <= LONGEST_MS else math.inf
 
     def _advance_time(self, until_ms: float, limit: int) -> bool:
-        """Within a step, execute up to `limit` things until then; whether that time is reached. An action comes last in its instant."""
+        """Within a step, execute up to `limit` things until then; whether that time is reached.
+
+        An action comes last in its instant.
+        """
         clock = self.world.clock
         while True:
             action_ms = self.scheduled[0][0] if self.scheduled else math.inf
@@ -241,24 +311,35 @@ class Simulation:
     # ---- actions
 
     def repeat(self, given: Iterable[GivenAction]) -> None:
-        """Begin a run that is given the same as another one, each action at the same time. Raises what `act` raises."""
+        """Begin a run that is given the same as another one, each action at the same time.
+
+        Raises what `act` raises.
+        """
         for one in given:
             self.world.check_names(one.action)
-            self.world.network.has_ids |= isinstance(one.action, MessageAction)  # before the first message, so that the ids are the same
+            # before the first message, so that the ids are the same
+            self.world.network.has_ids |= isinstance(one.action, MessageAction)
             heappush(self.scheduled, (one.given_ms, self._next_order(), replace(one)))
         if self.scheduled and self.scheduled[0][0] <= self.world.now_ms:
             self.run_to(self.world.now_ms)
 
     def act(self, action: Action) -> SubmittedCommand | None:
-        """Take an action now, or schedule it for a later `at_ms`. Events that are due now come first, also if it is refused."""
+        """Take an action now, or schedule it for a later `at_ms`.
+
+        Events that are due now come first, also if it is refused.
+        """
         action = check_action(action)
         world = self.world
         with self.lock:
             world.check_names(action)
             if action.at_ms < world.now_ms:
-                raise ControlError(f"it is {world.now_ms:g} ms, so nothing can be done at {action.at_ms:g} ms any more")
+                raise ControlError(
+                    f"it is {world.now_ms:g} ms, so nothing can be done at "
+                    f"{action.at_ms:g} ms any more"
+                )
             if action.at_ms > world.now_ms:
-                with Uninterrupted():  # else a fork could take an action that this run never scheduled
+                # else a fork could take an action that this run never scheduled
+                with Uninterrupted():
                     return self._give(GivenAction(world.now_ms, action), self._next_order())
             return self._take(action)
 

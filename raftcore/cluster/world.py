@@ -1,7 +1,9 @@
-"""The simulated parts of a cluster: servers with their disks, clients, and the network between them, on one clock.
+"""The simulated parts of a cluster: servers with their disks, clients, and the network between
+them, on one clock.
 
-All randomness of a run is here and in network.py: one stream for each server's timeouts, each disk and each direction of a link, seeded
-from the run's seed and its name. apply_action.py applies actions.
+All randomness of a run is here and in network.py: one stream for each server's timeouts, each disk
+and each direction of a link, seeded from the run's seed and its name. apply_action.py applies
+actions.
 """
 
 from collections.abc import Callable
@@ -20,7 +22,15 @@ from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions as act
-from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, Index, ServerId, Term, is_client_name
+from raftcore.vocabulary.basic_types import (
+    LEADER,
+    Address,
+    ClientId,
+    Index,
+    ServerId,
+    Term,
+    is_client_name,
+)
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import (
@@ -53,7 +63,9 @@ INSTANT = DiskState(sync_ms=0.0)
 
 
 class Totals(Struct, frozen=True):
-    """The latest term, the highest commit index that a server has known, and the messages that servers sent to each other."""
+    """The latest term, the highest commit index that a server has known, and the messages that
+    servers sent to each other.
+    """
 
     term: Term
     commit_index: Index
@@ -61,7 +73,11 @@ class Totals(Struct, frozen=True):
 
 
 class SimWorld:
-    """All simulated parts. `emit` receives every event, or is None. trace: the events so far, for errors that say what happened."""
+    """All simulated parts.
+
+    `emit` receives every event, or is None. trace: the events so far, for errors that say what
+    happened.
+    """
 
     def __init__(
         self,
@@ -79,7 +95,13 @@ class SimWorld:
         self._comparison = comparison
         self.clock = VirtualClock()
         self.network = SimNetwork(
-            self.clock, scenario.seed, config.healthy_link, emit, config.delay_quantiles, config.late_replies_ms, config.reply_delays_ms
+            self.clock,
+            scenario.seed,
+            config.healthy_link,
+            emit,
+            config.delay_quantiles,
+            config.late_replies_ms,
+            config.reply_delays_ms,
         )
         self.rules = rules
         """The current rules."""
@@ -110,7 +132,10 @@ class SimWorld:
     # ---- starting and restarting servers
 
     def add_server(self, name: ServerId, terms: str = "", current_term: Term = 0) -> None:
-        """Start a new server, with random streams of its own. Its disk has a log with these terms and this current term, or is empty."""
+        """Start a new server, with random streams of its own.
+
+        Its disk has a log with these terms and this current term, or is empty.
+        """
         self._draws[name] = Random(f"{self._seed} {name} timeouts").random
         self.disks[name] = SimDisk(self._call_after, self._healthy_disk)
         if current_term:
@@ -132,8 +157,12 @@ class SimWorld:
         for name, server in self.servers.items():
             self._draws[name] = server.node.state.draw = Random(f"{seed} {name} timeouts").random
 
-    def _start_with_log(self, name: ServerId, entries: tuple[Entry, ...], current_term: Term) -> None:
-        """Start a server from a disk that has all of this, and is synced at once, so that the run begins with it."""
+    def _start_with_log(
+        self, name: ServerId, entries: tuple[Entry, ...], current_term: Term
+    ) -> None:
+        """Start a server from a disk that has all of this, and is synced at once, so that the run
+        begins with it.
+        """
         disk = self.disks[name]
         disk.set_state(INSTANT)
         log = self.rules.server.wal_type(disk)
@@ -145,13 +174,17 @@ class SimWorld:
             self._start(server)  # which syncs the disk
         else:
             log.sync(lambda _kept: None)
-            self.servers[name] = self._recovered(name, SimDisk(self._call_after, INSTANT))  # a server that is down
+            # a server that is down
+            self.servers[name] = self._recovered(name, SimDisk(self._call_after, INSTANT))
             self.servers[name].stop()
             self.network.join(name, None)
         disk.set_state(self._healthy_disk)
 
     def restart_server(self, name: ServerId) -> None:
-        """Start a crashed server from its disk. If that can't be trusted the server stays down, and an event says why."""
+        """Start a crashed server from its disk.
+
+        If that can't be trusted the server stays down, and an event says why.
+        """
         old, server = self.servers[name], self._recovered_or_halted(name)
         if server is None:
             return
@@ -171,7 +204,9 @@ class SimWorld:
 
     def _start(self, server: Server) -> None:
         if crashed := self.servers.get(server.id):
-            self._commit_index_before_restarts = max(self._commit_index_before_restarts, crashed.node.state.commit_index)
+            self._commit_index_before_restarts = max(
+                self._commit_index_before_restarts, crashed.node.state.commit_index
+            )
         self.servers[server.id] = server
         self.network.join(server.id, server.receive, server.inbox)
         server.start()
@@ -180,7 +215,8 @@ class SimWorld:
         """A server made from what its disk, or another one, holds."""
         return self.rules.server(
             name,
-            self._initial_configuration,  # it is at index 0 of every log, also of servers created later
+            # it is at index 0 of every log, also of servers created later
+            self._initial_configuration,
             self.config,
             self._draws[name],
             self._rules_of(name),
@@ -196,7 +232,10 @@ class SimWorld:
         return self._comparison.watch(rules, name, self.clock) if self._comparison else rules
 
     def _halt(self, name: ServerId, reason: str) -> None:
-        """Handle a server that stopped because of its disk. Only the process has ended, so unsynced writes can still be read."""
+        """Handle a server that stopped because of its disk.
+
+        Only the process has ended, so unsynced writes can still be read.
+        """
         self.network.join(name, None)
         self.disks[name].process_crash()
         if self.emit:
@@ -208,7 +247,8 @@ class SimWorld:
         """The server of this name, or ServerNotFound."""
         try:
             return self.servers[name]
-        except (KeyError, TypeError, ValueError):  # NumPy raises ValueError for some values that it can't hash
+        except (KeyError, TypeError, ValueError):
+            # NumPy raises ValueError for some values that it can't hash
             raise self.server_not_found(name) from None
 
     def server_not_found(self, name: object) -> ServerNotFound:
@@ -216,7 +256,9 @@ class SimWorld:
         ids = self.server_ids
         known = f"{ids[0]} … {ids[-1]}" if len(ids) > 1 else ids[0]
         no_name = name is None or (isinstance(name, str) and not name)
-        hint = " (there may be no leader now; run the cluster until there is one)" if no_name else ""
+        hint = (
+            " (there may be no leader now; run the cluster until there is one)" if no_name else ""
+        )
         if is_client_name(name):
             hint = f" ({name} is a client; a partition and a cut link can separate clients too)"
         return ServerNotFound(f"no server {short_repr(name)}; this cluster has {known}{hint}")
@@ -225,11 +267,14 @@ class SimWorld:
         """The client of this name, created on first use, or ClientNotFound."""
         try:
             return self.clients[name]
-        except (KeyError, TypeError, ValueError):  # NumPy raises ValueError for some values that it can't hash
+        except (KeyError, TypeError, ValueError):
+            # NumPy raises ValueError for some values that it can't hash
             if not is_client_name(name):
                 raise client_not_found(name) from None
             name = as_plain_str(name)
-            client = SimClient(name, self.server_ids, self.config, self.clock, self.network.send, self.emit)
+            client = SimClient(
+                name, self.server_ids, self.config, self.clock, self.network.send, self.emit
+            )
             self.clients[name] = client
             self.network.join(name, client.receive)
         return self.clients[name]
@@ -240,32 +285,49 @@ class SimWorld:
             self.server(name)
 
     def check_names(self, action: act.Action) -> None:
-        """Raise ServerNotFound, ClientNotFound or UnknownRulesError if the action names what can never exist. Also for later actions."""
-        if type(action) is act.Submit and action.through is None and type(action.client) is str and action.client in self.clients:
+        """Raise ServerNotFound, ClientNotFound or UnknownRulesError if the action names what can
+        never exist. Also for later actions.
+        """
+        if (
+            type(action) is act.Submit
+            and action.through is None
+            and type(action.client) is str
+            and action.client in self.clients
+        ):
             return  # as for most actions of a busy run
         if isinstance(action, act.SwapRules):
             self.rules.table(action.rules)
         for kind, name in names_in_action(action):
             if not is_valid_name(kind, name):
-                is_client = kind == "client" or (kind == "address" and isinstance(name, str) and name.startswith("C"))
+                is_client = kind == "client" or (
+                    kind == "address" and isinstance(name, str) and name.startswith("C")
+                )
                 raise client_not_found(name) if is_client else self.server_not_found(name)
 
     # ---- for actions
 
     def swap_rules(self, rules: Rules, server: ServerId | None) -> None:
-        """Replace the rules of a server, or with None of every server, from the next message on, also after restarts."""
+        """Replace the rules of a server, or with None of every server, from the next message on,
+        also after restarts.
+        """
         self.rules = self.rules.swapped(rules, server)
         self.custom_rules |= self.rules.custom_code()
         for name in [server] if server else self.server_ids:
             self.servers[name].use_rules(self._rules_of(name))
 
     def set_config(self, config: Config) -> None:
-        """Use another configuration for new and running servers and clients. Links change in network.set_healthy."""
+        """Use another configuration for new and running servers and clients.
+
+        Links change in network.set_healthy.
+        """
         before, self.config = self.config, config
         self._healthy_disk = DiskState(config.sync_ms)
         for client in self.clients.values():
             client.config = config
-        if (config.election_timeout_ms, config.heartbeat_ms) != (before.election_timeout_ms, before.heartbeat_ms):
+        if (config.election_timeout_ms, config.heartbeat_ms) != (
+            before.election_timeout_ms,
+            before.heartbeat_ms,
+        ):
             for server in self.servers.values():
                 server.set_config(config)
 
@@ -283,17 +345,33 @@ class SimWorld:
 
     def leading_server(self) -> Server:
         """The running leader of the highest term. Raises ControlError if there is none."""
-        leaders = [server for server in self.servers.values() if server.alive and not server.paused and server.node.state.role is LEADER]
+        leaders = [
+            server
+            for server in self.servers.values()
+            if server.alive and not server.paused and server.node.state.role is LEADER
+        ]
         if not leaders:
-            raise ControlError("there is no leader now, and only a leader can do this; run the cluster until there is one")
+            raise ControlError(
+                "there is no leader now, and only a leader can do this; "
+                "run the cluster until there is one"
+            )
         return max(leaders, key=lambda server: server.node.state.current_term)
 
     @property
     def leader(self) -> ServerId | None:
-        """What ClusterView.leader is, also without a trace: the running leader of the highest term that a quorum follows, or None."""
+        """What ClusterView.leader is, also without a trace: the running leader of the highest term
+        that a quorum follows, or None.
+        """
         running = [server.node.state for server in self.servers.values() if server.alive]
-        for leader in sorted((state for state in running if state.role is LEADER), key=lambda state: -state.current_term):
-            followers = {state.id for state in running if state.leader_id == leader.id and state.current_term == leader.current_term}
+        for leader in sorted(
+            (state for state in running if state.role is LEADER),
+            key=lambda state: -state.current_term,
+        ):
+            followers = {
+                state.id
+                for state in running
+                if state.leader_id == leader.id and state.current_term == leader.current_term
+            }
             if is_quorum(leader.configuration, followers):
                 return leader.id
         return None
@@ -302,8 +380,15 @@ class SimWorld:
     def totals(self) -> Totals:
         """What the servers have reached so far."""
         states = [server.node.state for server in self.servers.values()]
-        term, commit_index = max(state.current_term for state in states), max(state.commit_index for state in states)
-        return Totals(term, max(commit_index, self._commit_index_before_restarts), self.network.sent_between(self.server_ids))
+        term, commit_index = (
+            max(state.current_term for state in states),
+            max(state.commit_index for state in states),
+        )
+        return Totals(
+            term,
+            max(commit_index, self._commit_index_before_restarts),
+            self.network.sent_between(self.server_ids),
+        )
 
     @property
     def configuration(self) -> Configuration:
@@ -311,7 +396,10 @@ class SimWorld:
         return self.leading_server().node.state.configuration
 
     def leader_for_change(self, wanted: Configuration) -> Server:
-        """The leader, if it can start to change to this configuration. Raises ControlError if not."""
+        """The leader, if it can start to change to this configuration.
+
+        Raises ControlError if not.
+        """
         leader = self.leading_server()
         objection = leader.node.rules.why_no_change(leader.node.state, wanted)
         if objection:
@@ -323,10 +411,12 @@ def restarted_event(now_ms: float, old: Server, new: Server) -> Restarted:
     """The event that says how much of its log, term and vote a server still has."""
     before, state = old.node.state.log, new.node.state
     kept_index = base = state.log.base_index
-    if old.node.state.snapshot_index <= base:  # else the crash brought back entries that the trace has dropped already
+    # else the crash brought back entries that the trace has dropped already
+    if old.node.state.snapshot_index <= base:
         pairs = zip(before.after(base, before.last_index), state.log.entries, strict=False)
         kept_index += next(
-            (count for count, (one, other) in enumerate(pairs) if one != other), min(before.last_index - base, len(state.log.entries))
+            (count for count, (one, other) in enumerate(pairs) if one != other),
+            min(before.last_index - base, len(state.log.entries)),
         )
     rest = state.log.after(kept_index, state.log.last_index)
     return Restarted(now_ms, new.id, state.current_term, state.voted_for, kept_index, rest, base)

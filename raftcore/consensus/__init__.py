@@ -5,7 +5,14 @@ Your own rules may call them. docs/reading_the_code.md is a guide.
 """
 
 from raftcore.consensus import election, replication
-from raftcore.consensus.extensions import membership, pre_vote, reads, snapshots, stickiness, transfer
+from raftcore.consensus.extensions import (
+    membership,
+    pre_vote,
+    reads,
+    snapshots,
+    stickiness,
+    transfer,
+)
 from raftcore.consensus.extensions.reads import await_round
 from raftcore.consensus.extensions.snapshots import install_snapshot
 from raftcore.consensus.node import RaftNode

@@ -1,4 +1,6 @@
-"""What only a leader keeps: heartbeat rounds, its lease, pending reads, and a transfer or membership change in progress."""
+"""What only a leader keeps: heartbeat rounds, its lease, pending reads, and a transfer or
+membership change in progress.
+"""
 
 from collections import deque
 from math import inf
@@ -20,8 +22,8 @@ class LeaderTransfer(Struct, frozen=True):
 class ConfChange(Struct):
     """A requested membership change whose new servers are still catching up (thesis 4.2.1).
 
-    target_index: the leader's last index when the current round of catching up began; the round is complete when they hold it. rounds: how
-    many rounds were begun.
+    target_index: the leader's last index when the current round of catching up began; the round is
+    complete when they hold it. rounds: how many rounds were begun.
     """
 
     wanted: Configuration
@@ -31,14 +33,19 @@ class ConfChange(Struct):
 
 
 class PendingRead(Struct, frozen=True):
-    """A read that waits for answers to `round` from a majority, which confirm that this server was still the leader (thesis 6.4)."""
+    """A read that waits for answers to `round` from a majority, which confirm that this server was
+    still the leader (thesis 6.4).
+    """
 
     request: ClientRequest
     round: int
 
 
 EXACT_ROUNDS = 100
-"""Up to this number of unanswered rounds, a leader keeps the time of each. Beyond it, the number kept grows logarithmically."""
+"""Up to this number of unanswered rounds, a leader keeps the time of each.
+
+Beyond it, the number kept grows logarithmically.
+"""
 
 
 MAX_PENDING_READS = 10_000
@@ -48,7 +55,10 @@ MAX_PENDING_READS = 10_000
 def rescaled_moment(at_ms: float, now_ms: float, factor: float) -> float:
     """The point in time whose distance from `now_ms` is `factor` times as long.
 
-    >>> rescaled_moment(90.0, now_ms=100.0, factor=2.0), rescaled_moment(-inf, now_ms=100.0, factor=2.0)
+    >>> (
+    ...     rescaled_moment(90.0, now_ms=100.0, factor=2.0),
+    ...     rescaled_moment(-inf, now_ms=100.0, factor=2.0),
+    ... )
     (80.0, -inf)
     """
     return now_ms + (at_ms - now_ms) * factor
@@ -60,13 +70,18 @@ class LeaderState(Struct):
     round: number of the latest heartbeat round.
     round_is_sent: whether its messages were sent.
     answered: the latest round that each server has answered; the leader's own entry is `round`.
-    sent: (round, time) of the rounds that no majority has answered yet, oldest first; beyond EXACT_ROUNDS only some of them.
-    quorum_heard_ms: when the latest message was sent that a majority has answered; at first, the time of the election.
-    lease_until_ms: until then no other server can be elected, if clocks drift no more than configured (thesis 6.4.1).
+    sent: (round, time) of the rounds that no majority has answered yet, oldest first; beyond
+        EXACT_ROUNDS only some of them.
+    quorum_heard_ms: when the latest message was sent that a majority has answered; at first, the
+        time of the election.
+    lease_until_ms: until then no other server can be elected, if clocks drift no more than
+        configured (thesis 6.4.1).
     early_reads: reads that arrived before this leader committed an entry of its own term.
     reads: reads that wait for a round, oldest first.
-    transferred: whether this leader ever sent a TimeoutNow; such an election ignores the lease, so the lease is void from then on.
-    check_quorum_from_ms: until then it does not step down, since rounds that were sent under other timeouts say nothing about the new ones.
+    transferred: whether this leader ever sent a TimeoutNow; such an election ignores the lease, so
+        the lease is void from then on.
+    check_quorum_from_ms: until then it does not step down, since rounds that were sent under other
+        timeouts say nothing about the new ones.
     """
 
     quorum_heard_ms: float
@@ -83,26 +98,38 @@ class LeaderState(Struct):
     check_quorum_from_ms: float = -inf
 
     def remember_round(self, now_ms: float) -> None:
-        """Record when the latest round is sent. With many unanswered rounds, one that closely follows a recorded one is skipped.
+        """Record when the latest round is sent.
 
-        Its answer then confirms the recorded round before it, which is slightly older, so a leader never overestimates when it was last
-        heard. It must be close in time as well as in number, since a burst of reads starts many rounds in one instant. The oldest rounds
-        are kept: if new ones replaced them, none of the recorded rounds might ever be answered.
+        With many unanswered rounds, one that closely follows a recorded one is skipped.
+
+        Its answer then confirms the recorded round before it, which is slightly older, so a leader
+        never overestimates when it was last heard. It must be close in time as well as in number,
+        since a burst of reads starts many rounds in one instant. The oldest rounds are kept: if new
+        ones replaced them, none of the recorded rounds might ever be answered.
         """
         sent = self.sent
         if sent:
             (first, first_ms), (last, last_ms) = sent[0], sent[-1]
-            if self.round - last <= (last - first) / EXACT_ROUNDS and now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS:
+            if (
+                self.round - last <= (last - first) / EXACT_ROUNDS
+                and now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS
+            ):
                 return
         sent.append((self.round, now_ms))
 
     def rescale(self, now_ms: float, factor: float) -> None:
-        """Multiply the distance of every stored time from `now_ms` by `factor`, after a change of the clock's rate."""
+        """Multiply the distance of every stored time from `now_ms` by `factor`, after a change of
+        the clock's rate.
+        """
         self.quorum_heard_ms = rescaled_moment(self.quorum_heard_ms, now_ms, factor)
         self.lease_until_ms = rescaled_moment(self.lease_until_ms, now_ms, factor)
         self.check_quorum_from_ms = rescaled_moment(self.check_quorum_from_ms, now_ms, factor)
-        self.sent = deque((number, rescaled_moment(sent_ms, now_ms, factor)) for number, sent_ms in self.sent)
+        self.sent = deque(
+            (number, rescaled_moment(sent_ms, now_ms, factor)) for number, sent_ms in self.sent
+        )
         if self.transfer:
-            self.transfer = LeaderTransfer(self.transfer.target, rescaled_moment(self.transfer.deadline_ms, now_ms, factor))
+            self.transfer = LeaderTransfer(
+                self.transfer.target, rescaled_moment(self.transfer.deadline_ms, now_ms, factor)
+            )
         if self.change:
             self.change.began_ms = rescaled_moment(self.change.began_ms, now_ms, factor)

@@ -1,7 +1,10 @@
-"""A server's log. Indexes start at 1, as in the paper; index 0 has term 0. Entries up to `base_index` are compacted away (§7).
+"""A server's log.
 
-The log records what was changed since the last save, so no rule has to. It also tracks the cluster configuration, which applies as soon as
-its entry is in the log (§6).
+Indexes start at 1, as in the paper; index 0 has term 0. Entries up to `base_index` are compacted
+away (§7).
+
+The log records what was changed since the last save, so no rule has to. It also tracks the cluster
+configuration, which applies as soon as its entry is in the log (§6).
 """
 
 from bisect import bisect_left, bisect_right
@@ -25,16 +28,26 @@ class Log:
     entries: those after `base_index`, whose term is `base_term`.
     last_index, last_term: of the last entry; 0 in an empty log.
     configuration: the latest one, committed or not (§6).
-    configurations: all of them with their indexes, oldest first; the first one applies at `base_index`.
+    configurations: all of them with their indexes, oldest first; the first one applies at
+        `base_index`.
     version: changes with every modification.
     changed_from: the first index written since `forget_changes`, or 0.
     truncated: whether entries were removed since then.
     """
 
     __slots__ = (
-        "_batch", "base_index", "base_term", "changed_from", "configuration", "configurations", "entries", "last_index", "last_term",
-        "truncated", "version",
-    )  # fmt: skip
+        "_batch",
+        "base_index",
+        "base_term",
+        "changed_from",
+        "configuration",
+        "configurations",
+        "entries",
+        "last_index",
+        "last_term",
+        "truncated",
+        "version",
+    )
 
     def __init__(
         self,
@@ -70,14 +83,25 @@ class Log:
 
     def configuration_at(self, index: Index) -> Configuration:
         """The configuration that applied when `index` was the last entry."""
-        return next(configuration for at, configuration in reversed(self.configurations) if at <= index)
+        return next(
+            configuration for at, configuration in reversed(self.configurations) if at <= index
+        )
 
     def term_at(self, index: Index) -> Term:
-        """The term of the entry at `index`, which must lie between `base_index` and `last_index`."""
-        return self.entries[index - self.base_index - 1].term if index > self.base_index else self.base_term
+        """The term of the entry at `index`, which must lie between `base_index` and
+        `last_index`.
+        """
+        return (
+            self.entries[index - self.base_index - 1].term
+            if index > self.base_index
+            else self.base_term
+        )
 
     def has(self, index: Index, term: Term) -> bool:
-        """Whether the entry at `index` has this term. Compacted entries were committed, so they match in every leader's log."""
+        """Whether the entry at `index` has this term.
+
+        Compacted entries were committed, so they match in every leader's log.
+        """
         if index == self.last_index:
             return term == self.last_term
         return index < self.base_index or (index < self.last_index and self.term_at(index) == term)
@@ -88,9 +112,11 @@ class Log:
         return tuple(self.entries[begin : begin + limit])
 
     def batch(self, index: Index, limit: int, limit_bytes: int) -> tuple[Entry, ...]:
-        """Up to `limit` entries after `index` whose values have up to `limit_bytes` together, but at least one entry.
+        """Up to `limit` entries after `index` whose values have up to `limit_bytes` together, but
+        at least one entry.
 
-        The latest result is cached, because a leader asks for the same entries for each follower, with the same limits.
+        The latest result is cached, because a leader asks for the same entries for each follower,
+        with the same limits.
         """
         if self._batch[0] != index:
             self._batch = index, up_to(self.after(index, limit), limit_bytes)
@@ -107,9 +133,11 @@ class Log:
         return index
 
     def merge(self, prev_log_index: Index, entries: tuple[Entry, ...]) -> Index:
-        """Write a leader's entries after `prev_log_index` and return the index of the last of them (Figure 2, steps 3 and 4).
+        """Write a leader's entries after `prev_log_index` and return the index of the last of them
+        (Figure 2, steps 3 and 4).
 
-        Entries that match are left alone, since a late message must not remove the entries that follow.
+        Entries that match are left alone, since a late message must not remove the entries that
+        follow.
 
         >>> log = Log([Entry(1), Entry(1), Entry(2)])
         >>> log.merge(1, (Entry(1),)), log.last_index
@@ -126,39 +154,54 @@ class Log:
         return prev_log_index + len(entries)
 
     def compact(self, index: Index) -> None:
-        """Remove the entries up to `index`, which a snapshot covers. ValueError if the log does not hold that index."""
+        """Remove the entries up to `index`, which a snapshot covers.
+
+        ValueError if the log does not hold that index.
+        """
         if not self.base_index <= index <= self.last_index:
             raise ValueError(
-                f"the log holds the indexes from {self.base_index} to {self.last_index}, so it can't be compacted up to {index}"
+                f"the log holds the indexes from {self.base_index} to {self.last_index}, "
+                f"so it can't be compacted up to {index}"
             )
         self.version += 1
         term, configuration = self.term_at(index), self.configuration_at(index)
         del self.entries[: index - self.base_index]
         self.base_index, self.base_term = index, term
-        self.configurations = [(index, configuration), *(it for it in self.configurations if it[0] > index)]
+        self.configurations = [
+            (index, configuration),
+            *(it for it in self.configurations if it[0] > index),
+        ]
         if self.changed_from:  # compacted entries can't be saved any more
             self.changed_from = max(self.changed_from, index + 1)
 
     def is_ahead_of(self, last_log_index: Index, last_log_term: Term) -> bool:
-        """Whether this log is more up-to-date than one with this last entry (§5.4.1): the later term wins, then the longer log."""
+        """Whether this log is more up-to-date than one with this last entry (§5.4.1): the later
+        term wins, then the longer log.
+        """
         return (self.last_term, self.last_index) > (last_log_term, last_log_index)
 
     def conflict_at(self, index: Index) -> tuple[Term, Index]:
-        """The term at `index` and the first index of that term; past the end of the log, 0 and the first missing index (end of §5.3)."""
+        """The term at `index` and the first index of that term; past the end of the log, 0 and the
+        first missing index (end of §5.3).
+        """
         if index > self.last_index:
             return 0, self.last_index + 1
         term = self.term_at(index)
         return term, self.base_index + bisect_left(self.entries, term, key=_term) + 1
 
     def last_index_of(self, term: Term) -> Index:
-        """The last index of a term, or 0 if the log has no entry of it. Terms never decrease along a log, so a binary search finds it."""
+        """The last index of a term, or 0 if the log has no entry of it.
+
+        Terms never decrease along a log, so a binary search finds it.
+        """
         index = self.base_index + bisect_right(self.entries, term, key=_term)
         return index if self.term_at(index) == term else 0
 
     def replace_from(self, index: Index, entries: tuple[Entry, ...]) -> None:
         """Remove everything from `index` on and append these entries there.
 
-        Compacted entries were committed, and are kept. ValueError if there would be a gap before `index`.
+        Compacted entries were committed, and are kept. ValueError if there would be a gap before
+        `index`.
 
         >>> log = Log([Entry(1), Entry(2), Entry(3)])
         >>> log.replace_from(3, ()), log.last_index, log.last_term
@@ -167,14 +210,17 @@ class Log:
         if index <= self.base_index:
             index, entries = self.base_index + 1, entries[self.base_index + 1 - index :]
         if index > self.last_index + 1:
-            raise ValueError(f"the log ends at index {self.last_index}, so it can't go on at index {index}")
+            raise ValueError(
+                f"the log ends at index {self.last_index}, so it can't go on at index {index}"
+            )
         self._mark(index)
         if index <= self.last_index:
             del self.entries[index - self.base_index - 1 :]
             self.last_index = index - 1
             self.last_term = self.term_at(index - 1)
             self.truncated = True
-            while self.configuration_index >= index:  # §6: a removed entry's configuration no longer applies
+            # §6: a removed entry's configuration no longer applies
+            while self.configuration_index >= index:
                 self.configurations.pop()
             self.configuration = self.configurations[-1][1]
         self._extend(entries)
@@ -200,7 +246,10 @@ class Log:
 
 
 def up_to(entries: tuple[Entry, ...], limit_bytes: int) -> tuple[Entry, ...]:
-    """The first entries whose values have up to `limit_bytes` together, but at least one. The expected value of a CAS counts too."""
+    """The first entries whose values have up to `limit_bytes` together, but at least one.
+
+    The expected value of a CAS counts too.
+    """
     total = 0
     for count, entry in enumerate(entries):
         command = entry.command

@@ -1,9 +1,14 @@
-"""One Raft server: "Rules for Servers" of Figure 2. Every input goes through `step`, which returns a Ready.
+"""One Raft server: "Rules for Servers" of Figure 2.
+
+Every input goes through `step`, which returns a Ready.
 
 - `start` is called once, before the first `step`.
-- Readys are carried out in order, and nothing is sent or applied before everything saved so far is synced; `Saved` reports that.
-- Rules only change the state. `step` compares it with what was last saved, so no rule can forget to save a change.
-- Conditions that hold for every message, such as a later term (§5.1), are checked once, before the match.
+- Readys are carried out in order, and nothing is sent or applied before everything saved so far is
+  synced; `Saved` reports that.
+- Rules only change the state. `step` compares it with what was last saved, so no rule can forget to
+  save a change.
+- Conditions that hold for every message, such as a later term (§5.1), are checked once, before the
+  match.
 """
 
 from collections.abc import Callable, Iterable
@@ -13,7 +18,11 @@ from raftcore.consensus.election import deny_vote
 from raftcore.consensus.extensions.membership import start_change
 from raftcore.consensus.extensions.pre_vote import deny_pre_vote
 from raftcore.consensus.extensions.reads import confirm_rounds, start_early_reads, start_round
-from raftcore.consensus.extensions.transfer import mark_as_transferred, start_transfer, why_no_transfer
+from raftcore.consensus.extensions.transfer import (
+    mark_as_transferred,
+    start_transfer,
+    why_no_transfer,
+)
 from raftcore.consensus.node_io import (
     DeadlineReached,
     ProposalBatch,
@@ -60,8 +69,9 @@ from raftcore.vocabulary.reasons import Reason
 class RaftNode:
     """A Raft server without clock, network and disk.
 
-    It starts as a follower with what its disk holds: `saved`, `snapshot` and the `entries` after it. `bootstrap` is the configuration until
-    the log or the snapshot contains one. `draw` returns random numbers in [0, 1) for election timeouts.
+    It starts as a follower with what its disk holds: `saved`, `snapshot` and the `entries` after
+    it. `bootstrap` is the configuration until the log or the snapshot contains one. `draw` returns
+    random numbers in [0, 1) for election timeouts.
     """
 
     def __init__(
@@ -186,7 +196,8 @@ class RaftNode:
 
     def _count_votes(self) -> None:
         me = self.state
-        if me.role is CANDIDATE and self.rules.is_quorum(me.configuration, me.votes):  # candidates, §5.2
+        # candidates, §5.2
+        if me.role is CANDIDATE and self.rules.is_quorum(me.configuration, me.votes):
             self.rules.start_leading(me)
             start_round(me)
             self._replicate()
@@ -216,7 +227,10 @@ class RaftNode:
             me.deadline_ms = me.now_ms + me.heartbeat_ms
 
     def _broadcast(self) -> None:
-        """Send the heartbeat round that was just started. Servers whose removal is committed receive their last message."""
+        """Send the heartbeat round that was just started.
+
+        Servers whose removal is committed receive their last message.
+        """
         me = self.state
         for peer in me.progress:
             self.rules.start_heartbeat(me, peer)
@@ -231,7 +245,11 @@ class RaftNode:
         me, rules = self.state, self.rules
         for request in requests:
             is_read = type(request.command) is Get and request.command.mode is not ReadMode.LOG
-            reply = rules.answer_read(me, request) if is_read else rules.answer_client_request(me, request)
+            reply = (
+                rules.answer_read(me, request)
+                if is_read
+                else rules.answer_client_request(me, request)
+            )
             if reply:
                 me.send(request.client_id, reply)
         if me.leader_state:
@@ -240,7 +258,9 @@ class RaftNode:
             self._replicate()
 
     def _replicate(self) -> None:
-        """Send each follower what it lacks (Figure 2: "If last log index ≥ nextIndex for a follower")."""
+        """Send each follower what it lacks (Figure 2: "If last log index ≥ nextIndex for a
+        follower").
+        """
         me = self.state
         for peer, progress in me.progress.items():
             if me.log.last_index >= progress.next_index:
@@ -271,7 +291,9 @@ class RaftNode:
             self._advance_commit()
 
     def _advance_commit(self) -> None:
-        """Commit what a quorum has saved, then continue with reads and membership changes that waited for it."""
+        """Commit what a quorum has saved, then continue with reads and membership changes that
+        waited for it.
+        """
         me, rules = self.state, self.rules
         before, log_end = me.commit_index, me.log.last_index
         rules.advance_commit_index(me)
@@ -281,7 +303,11 @@ class RaftNode:
         if me.leader_state.early_reads:
             start_early_reads(me)
             self._broadcast()
-        if before < me.log.configuration_index or me.configuration.is_joint or me.leader_state.change:
+        if (
+            before < me.log.configuration_index
+            or me.configuration.is_joint
+            or me.leader_state.change
+        ):
             self._advance_change()
             if me.log.last_index > log_end:
                 self._replicate()
@@ -299,7 +325,11 @@ class RaftNode:
         self._replicate()
 
     def _advance_change(self) -> None:
-        """Continue a membership change. Then commit and confirm reads again: a new configuration may need fewer servers for that (§6)."""
+        """Continue a membership change.
+
+        Then commit and confirm reads again: a new configuration may need fewer servers for that
+        (§6).
+        """
         me, log_end = self.state, self.state.log.last_index
         self.rules.advance_change(me)
         if me.leader_state and me.log.last_index > log_end:
@@ -352,11 +382,24 @@ class RaftNode:
     def _ready(self) -> Ready:
         """Collect what the rules have changed and sent since the last step."""
         me = self.state
-        has_changed = me.log.version != self._saved_version or me.current_term != self._saved_term or me.voted_for != self._saved_vote
+        has_changed = (
+            me.log.version != self._saved_version
+            or me.current_term != self._saved_term
+            or me.voted_for != self._saved_vote
+        )
         save = self._records_to_save() if has_changed else ()
         apply_from = me.last_applied + 1
         apply = self._newly_committed() if me.commit_index != me.last_applied else ()  # all servers
-        ready = Ready(save, me.outbox, me.installed_snapshot, apply, apply_from, me.reads, me.events, me.deadline_ms)
+        ready = Ready(
+            save,
+            me.outbox,
+            me.installed_snapshot,
+            apply,
+            apply_from,
+            me.reads,
+            me.events,
+            me.deadline_ms,
+        )
         me.outbox, me.reads, me.events = [], [], []
         me.installed_snapshot = None
         return ready

@@ -27,7 +27,9 @@ from raftcore.vocabulary.persistent_state import Record, Snapshot
 
 
 class DeadlineReached(Struct, frozen=True, gc=False):
-    """The deadline of the last Ready has passed: an election timeout, or a leader's next heartbeat."""
+    """The deadline of the last Ready has passed: an election timeout, or a leader's
+    next heartbeat.
+    """
 
 
 class Saved(Struct, frozen=True, gc=False):
@@ -54,7 +56,9 @@ class ProposeConfChange(Struct, frozen=True, gc=False):
 
 
 class ProposeTransfer(Struct, frozen=True, gc=False):
-    """A request to the leader to transfer its leadership, after `why_no_transfer` has allowed it."""
+    """A request to the leader to transfer its leadership, after `why_no_transfer` has
+    allowed it.
+    """
 
     target: ServerId
 
@@ -83,7 +87,8 @@ Stimulus: TypeAlias = (
 class Ready(Struct, gc=False):
     """What the server must do after a step, in the order of the fields.
 
-    save: records to write and sync before anything below is done (Figure 2: "before responding to RPCs").
+    save: records to write and sync before anything below is done (Figure 2: "before responding to
+        RPCs").
     send: messages and their targets.
     install: a leader's snapshot that replaces the state machine's state, or None.
     apply: committed entries for the state machine; the first one has index `apply_from`.

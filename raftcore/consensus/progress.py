@@ -1,4 +1,6 @@
-"""What a leader knows of each follower: nextIndex and matchIndex (Figure 2) and flow control, as in etcd's `tracker.Progress`."""
+"""What a leader knows of each follower: nextIndex and matchIndex (Figure 2) and flow control, as in
+etcd's `tracker.Progress`.
+"""
 
 from collections import deque
 from math import inf
@@ -15,11 +17,14 @@ class Progress(Struct):
     next_index: the next entry to send.
     match_index: the highest entry known to be replicated.
     match_round: the leader's heartbeat round when it learned match_index.
-    state: PROBE, one message at a time until the leader knows where the logs agree; REPLICATE, pipelined; SNAPSHOT, while it sends
-        `snapshot`, of which the follower holds the first `offset` bytes, as the leader learned in round `offset_round`.
-    snapshot_ms: when the leader began to send the snapshot, or the latest reply to one of its chunks arrived.
+    state: PROBE, one message at a time until the leader knows where the logs agree; REPLICATE,
+        pipelined; SNAPSHOT, while it sends `snapshot`, of which the follower holds the first
+        `offset` bytes, as the leader learned in round `offset_round`.
+    snapshot_ms: when the leader began to send the snapshot, or the latest reply to one of its
+        chunks arrived.
     in_flight: the last index of each unanswered AppendEntries that carries entries, oldest first.
-    catching_up: whether the follower has installed a snapshot and may still lack many of the entries after it.
+    catching_up: whether the follower has installed a snapshot and may still lack many of the
+        entries after it.
     """
 
     next_index: Index
@@ -53,11 +58,14 @@ class Progress(Struct):
         self.in_flight.clear()
 
     def update_offset(self, offset: int, answered_round: int, known_round: int) -> bool:
-        """Record how many bytes of the snapshot the follower holds; return whether that is new. `known_round`: the leader's latest round.
+        """Record how many bytes of the snapshot the follower holds; return whether that is new.
 
-        A smaller offset than before is accepted only in a reply to a message that was sent after the leader learned the larger one: then
-        the follower has crashed and lost the data. Any other smaller offset comes from a late reply, and resending from there would send
-        the same data many times.
+        `known_round`: the leader's latest round.
+
+        A smaller offset than before is accepted only in a reply to a message that was sent after
+        the leader learned the larger one: then the follower has crashed and lost the data. Any
+        other smaller offset comes from a late reply, and resending from there would send the same
+        data many times.
         """
         if offset == self.offset or (offset < self.offset and answered_round <= self.offset_round):
             return False
@@ -66,15 +74,22 @@ class Progress(Struct):
 
     @property
     def needed_after(self) -> Index | None:
-        """The index after which this leader must keep all entries for the follower; None if the follower is not catching up by snapshot."""
+        """The index after which this leader must keep all entries for the follower; None if the
+        follower is not catching up by snapshot.
+        """
         if self.snapshot:
             return self.snapshot.last_included_index
         return self.match_index if self.catching_up else None
 
     def update_match(self, match_index: Index, known_round: int) -> bool:
-        """Record that the logs are equal up to match_index; return whether anything changed. `known_round`: the leader's latest round."""
+        """Record that the logs are equal up to match_index; return whether anything changed.
+
+        `known_round`: the leader's latest round.
+        """
         changed = False
-        if self.state is not REPLICATE and (self.snapshot is None or match_index >= self.snapshot.last_included_index):
+        if self.state is not REPLICATE and (
+            self.snapshot is None or match_index >= self.snapshot.last_included_index
+        ):
             self.state = REPLICATE
             self.catching_up = self.snapshot is not None
             self.snapshot = None

@@ -1,8 +1,9 @@
 """Log replication (§5.3) and the commitment rule (§5.4.2).
 
-A leader probes with one message at a time until it knows where a follower's log agrees with its own; each refusal skips a whole conflicting
-term. After that it pipelines. Each reply carries all that is needed to interpret it, so late, repeated and reordered replies do no harm. A
-reply counts only in the term of its request.
+A leader probes with one message at a time until it knows where a follower's log agrees with its
+own; each refusal skips a whole conflicting term. After that it pipelines. Each reply carries all
+that is needed to interpret it, so late, repeated and reordered replies do no harm. A reply counts
+only in the term of its request.
 """
 
 from raftcore.consensus.extensions.snapshots import send_chunk, start_install_snapshot
@@ -10,7 +11,13 @@ from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER, PROBE, REPLICATE, SNAPSHOT, Index, ServerId
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply, ClientRequest, Entry
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    Entry,
+)
 from raftcore.vocabulary.quorum import quorum_index
 from raftcore.vocabulary.reasons import STALE_TERM, Reason
 
@@ -18,17 +25,41 @@ from raftcore.vocabulary.reasons import STALE_TERM, Reason
 
 
 def answer_client_request(me: NodeState, request: ClientRequest) -> ClientReply | None:
-    """Append the command and return None: the client is answered once the entry is applied. Only a leader accepts commands (§8)."""
+    """Append the command and return None: the client is answered once the entry is applied.
+
+    Only a leader accepts commands (§8).
+    """
     if me.role is not LEADER:
-        return ClientReply(request.client_id, request.sequence_num, me.id, ok=False, leader_id=me.leader_id, reason=Reason.NOT_LEADER)
-    if me.leader_state and me.leader_state.transfer:  # thesis 3.10: otherwise the target might never catch up
-        return ClientReply(request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.TRANSFERRING)
-    me.log.append(Entry(me.current_term, request.command, request.client_id, request.sequence_num, request.session_id, me.now_ms))
+        return ClientReply(
+            request.client_id,
+            request.sequence_num,
+            me.id,
+            ok=False,
+            leader_id=me.leader_id,
+            reason=Reason.NOT_LEADER,
+        )
+    # thesis 3.10: otherwise the target might never catch up
+    if me.leader_state and me.leader_state.transfer:
+        return ClientReply(
+            request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.TRANSFERRING
+        )
+    me.log.append(
+        Entry(
+            me.current_term,
+            request.command,
+            request.client_id,
+            request.sequence_num,
+            request.session_id,
+            me.now_ms,
+        )
+    )
     return None
 
 
 def start_append_entries(me: NodeState, follower: ServerId) -> None:
-    """Send a follower the entries that it lacks, up to the limit in flight (§5.3), or a snapshot if they are compacted away (§7)."""
+    """Send a follower the entries that it lacks, up to the limit in flight (§5.3), or a snapshot if
+    they are compacted away (§7).
+    """
     progress, config = me.progress[follower], me.config
     next_index, last_index = progress.next_index, me.log.last_index
     if next_index > last_index or progress.state is SNAPSHOT:
@@ -39,7 +70,9 @@ def start_append_entries(me: NodeState, follower: ServerId) -> None:
     probing = progress.state is PROBE
     limit = 1 if probing else config.max_messages_in_flight
     while next_index <= last_index and len(progress.in_flight) < limit:
-        entries = me.log.batch(next_index - 1, config.max_entries_per_message, config.max_bytes_per_message)
+        entries = me.log.batch(
+            next_index - 1, config.max_entries_per_message, config.max_bytes_per_message
+        )
         send_entries(me, follower, next_index - 1, entries)
         next_index += len(entries)
         progress.in_flight.append(next_index - 1)
@@ -59,23 +92,40 @@ def start_heartbeat(me: NodeState, follower: ServerId) -> None:
         send_entries(me, follower, progress.next_index - 1, ())
 
 
-def send_entries(me: NodeState, follower: ServerId, prev_log_index: Index, entries: tuple[Entry, ...]) -> None:
+def send_entries(
+    me: NodeState, follower: ServerId, prev_log_index: Index, entries: tuple[Entry, ...]
+) -> None:
     """Send an AppendEntries with the entries after `prev_log_index`."""
     log, leader_state = me.log, me.leader_state
     assert leader_state
     prev_log_term = log.term_at(prev_log_index)
-    message = AppendEntries(me.current_term, me.id, prev_log_index, prev_log_term, entries, me.commit_index, leader_state.round)
+    message = AppendEntries(
+        me.current_term,
+        me.id,
+        prev_log_index,
+        prev_log_term,
+        entries,
+        me.commit_index,
+        leader_state.round,
+    )
     me.send(follower, message)
 
 
 def handle_append_entries_reply(me: NodeState, reply: AppendEntriesReply) -> None:
-    """Update nextIndex and matchIndex (Figure 2, leaders), and the heartbeat round that the follower has answered (thesis 6.4).
+    """Update nextIndex and matchIndex (Figure 2, leaders), and the heartbeat round that the
+    follower has answered (thesis 6.4).
 
-    A reply to a request of an earlier term is ignored, even if the follower was already in this term when it refused.
+    A reply to a request of an earlier term is ignored, even if the follower was already in this
+    term when it refused.
     """
     follower, leader_state = reply.follower_id, me.leader_state
     progress = me.progress.get(follower)
-    if progress is None or leader_state is None or reply.term != me.current_term or reply.reason is STALE_TERM:
+    if (
+        progress is None
+        or leader_state is None
+        or reply.term != me.current_term
+        or reply.reason is STALE_TERM
+    ):
         return
     if reply.round > leader_state.answered.get(follower, 0):
         leader_state.answered[follower] = reply.round
@@ -93,9 +143,10 @@ _LOG_REASONS = (Reason.LOG_GAP, Reason.LOG_CONFLICT)
 def handle_refusal(me: NodeState, progress: Progress, reply: AppendEntriesReply) -> None:
     """Decrement nextIndex and retry (Figure 2, leaders).
 
-    A refusal at or below matchIndex is normally a late one, and ignored. If the request was sent after the leader learned matchIndex, and
-    the follower's log is the reason, then the follower has lost entries that it had acknowledged, for example because its disk lied. The
-    leader then forgets matchIndex.
+    A refusal at or below matchIndex is normally a late one, and ignored. If the request was sent
+    after the leader learned matchIndex, and the follower's log is the reason, then the follower has
+    lost entries that it had acknowledged, for example because its disk lied. The leader then
+    forgets matchIndex.
     """
     if reply.prev_log_index <= progress.match_index:
         if reply.round <= progress.match_round or reply.reason not in _LOG_REASONS:
@@ -114,7 +165,9 @@ def backtrack(log: Log, reply: AppendEntriesReply) -> Index:
 
 
 def advance_commit_index(me: NodeState) -> None:
-    """Commit the highest index that a quorum has saved, if its entry is of the leader's own term (§5.3, §5.4.2, Figure 8)."""
+    """Commit the highest index that a quorum has saved, if its entry is of the leader's own term
+    (§5.3, §5.4.2, Figure 8).
+    """
     if me.commit_index == me.log.last_index:
         return
     reached = {peer: progress.match_index for peer, progress in me.progress.items()}
@@ -134,7 +187,11 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
 
     me.follow(request.leader_id, request.round)
     if not me.log.has(request.prev_log_index, request.prev_log_term):  # 2
-        return reject_append(me, request, Reason.LOG_GAP if request.prev_log_index > me.log.last_index else Reason.LOG_CONFLICT)
+        return reject_append(
+            me,
+            request,
+            Reason.LOG_GAP if request.prev_log_index > me.log.last_index else Reason.LOG_CONFLICT,
+        )
 
     last_new_index = me.log.merge(request.prev_log_index, request.entries)  # 3, 4
     if request.leader_commit > me.commit_index:  # 5
@@ -143,8 +200,18 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
 
 
 def reject_append(me: NodeState, request: AppendEntries, reason: Reason) -> AppendEntriesReply:
-    """Refuse because of the log, and name the conflicting term and its first index (end of §5.3)."""
+    """Refuse because of the log, and name the conflicting term and its first index
+    (end of §5.3).
+    """
     conflict_term, conflict_index = me.log.conflict_at(request.prev_log_index)
     return AppendEntriesReply(
-        me.current_term, me.id, False, 0, request.prev_log_index, conflict_term, conflict_index, reason, request.round
+        me.current_term,
+        me.id,
+        False,
+        0,
+        request.prev_log_index,
+        conflict_term,
+        conflict_index,
+        reason,
+        request.round,
     )

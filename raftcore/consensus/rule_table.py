@@ -1,4 +1,6 @@
-"""The table of the rules that a server follows. A student's function or a planted bug can replace any of them:
+"""The table of the rules that a server follows.
+
+A student's function or a planted bug can replace any of them:
 
 Rules(answer_request_vote=mine)
 """
@@ -14,7 +16,14 @@ from msgspec import Struct
 from msgspec.structs import astuple
 
 from raftcore.consensus import election, replication
-from raftcore.consensus.extensions import membership, pre_vote, reads, snapshots, stickiness, transfer
+from raftcore.consensus.extensions import (
+    membership,
+    pre_vote,
+    reads,
+    snapshots,
+    stickiness,
+    transfer,
+)
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Result
@@ -41,38 +50,57 @@ from raftcore.vocabulary.sessions import answer_repeated_command
 
 
 class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
-    """The rules of Figure 2 and of the thesis, each a function of the server's state and its arguments. The defaults are correct.
+    """The rules of Figure 2 and of the thesis, each a function of the server's state and its
+    arguments. The defaults are correct.
 
-    A custom rule may assign fields as Figure 2 does (`me.voted_for = …`, `me.commit_index = …`) or call the state's methods
-    (`me.vote_for(…)`). Only leadership must start with `me.become_leader()` and end with `me.step_down()` or `me.become_follower(term)`.
+    A custom rule may assign fields as Figure 2 does (`me.voted_for = …`, `me.commit_index = …`) or
+    call the state's methods (`me.vote_for(…)`). Only leadership must start with
+    `me.become_leader()` and end with `me.step_down()` or `me.become_follower(term)`.
 
-    Raises ConfigError for a value that is not callable or does not accept the rule's arguments. What a custom rule returns, sends and
-    writes is validated each time it runs (raftcore/custom_rules).
+    Raises ConfigError for a value that is not callable or does not accept the rule's arguments.
+    What a custom rule returns, sends and writes is validated each time it runs
+    (raftcore/custom_rules).
     """
 
     start_election: Callable[[NodeState], None] = election.start_election
-    answer_request_vote: Callable[[NodeState, RequestVote], RequestVoteReply] = election.answer_request_vote
-    handle_request_vote_reply: Callable[[NodeState, RequestVoteReply], None] = election.handle_request_vote_reply
+    answer_request_vote: Callable[[NodeState, RequestVote], RequestVoteReply] = (
+        election.answer_request_vote
+    )
+    handle_request_vote_reply: Callable[[NodeState, RequestVoteReply], None] = (
+        election.handle_request_vote_reply
+    )
     is_quorum: Callable[[Configuration, AbstractSet[ServerId]], bool] = is_quorum
     start_leading: Callable[[NodeState], None] = election.start_leading
     hears_leader: Callable[[NodeState, RequestVote | PreVote], bool] = stickiness.hears_leader
 
     start_pre_vote: Callable[[NodeState], None] = pre_vote.start_pre_vote
     answer_pre_vote: Callable[[NodeState, PreVote], PreVoteReply | None] = pre_vote.answer_pre_vote
-    handle_pre_vote_reply: Callable[[NodeState, PreVoteReply], None] = pre_vote.handle_pre_vote_reply
+    handle_pre_vote_reply: Callable[[NodeState, PreVoteReply], None] = (
+        pre_vote.handle_pre_vote_reply
+    )
     answer_timeout_now: Callable[[NodeState, TimeoutNow], bool] = transfer.answer_timeout_now
     advance_transfer: Callable[[NodeState], None] = transfer.advance_transfer
 
-    answer_client_request: Callable[[NodeState, ClientRequest], ClientReply | None] = replication.answer_client_request
+    answer_client_request: Callable[[NodeState, ClientRequest], ClientReply | None] = (
+        replication.answer_client_request
+    )
     start_append_entries: Callable[[NodeState, ServerId], None] = replication.start_append_entries
     start_heartbeat: Callable[[NodeState, ServerId], None] = replication.start_heartbeat
-    answer_append_entries: Callable[[NodeState, AppendEntries], AppendEntriesReply] = replication.answer_append_entries
-    handle_append_entries_reply: Callable[[NodeState, AppendEntriesReply], None] = replication.handle_append_entries_reply
+    answer_append_entries: Callable[[NodeState, AppendEntries], AppendEntriesReply] = (
+        replication.answer_append_entries
+    )
+    handle_append_entries_reply: Callable[[NodeState, AppendEntriesReply], None] = (
+        replication.handle_append_entries_reply
+    )
     advance_commit_index: Callable[[NodeState], None] = replication.advance_commit_index
 
     take_snapshot: Callable[[NodeState, Index, bytes], None] = snapshots.take_snapshot
-    answer_install_snapshot: Callable[[NodeState, InstallSnapshot], InstallSnapshotReply] = snapshots.answer_install_snapshot
-    handle_install_snapshot_reply: Callable[[NodeState, InstallSnapshotReply], None] = snapshots.handle_install_snapshot_reply
+    answer_install_snapshot: Callable[[NodeState, InstallSnapshot], InstallSnapshotReply] = (
+        snapshots.answer_install_snapshot
+    )
+    handle_install_snapshot_reply: Callable[[NodeState, InstallSnapshotReply], None] = (
+        snapshots.handle_install_snapshot_reply
+    )
 
     why_no_change: Callable[[NodeState, Configuration], str] = membership.why_no_change
     advance_change: Callable[[NodeState], None] = membership.advance_change
@@ -80,7 +108,9 @@ class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     answer_read: Callable[[NodeState, ClientRequest], ClientReply | None] = reads.answer_read
     has_lost_majority: Callable[[NodeState], bool] = reads.has_lost_majority
-    answer_repeated_command: Callable[[Session | None, Entry], Result | None] = answer_repeated_command
+    answer_repeated_command: Callable[[Session | None, Entry], Result | None] = (
+        answer_repeated_command
+    )
 
     def __post_init__(self) -> None:
         for name in self.custom:
@@ -89,7 +119,8 @@ class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     @property
     def custom(self) -> list[str]:
         """The names of the rules that were replaced."""
-        if all(map(is_, astuple(self), self.__struct_defaults__)):  # as nearly always, and much faster than the loop
+        # as nearly always, and much faster than the loop
+        if all(map(is_, astuple(self), self.__struct_defaults__)):
             return []
         places = zip(self.__struct_fields__, self.__struct_defaults__, strict=True)
         return [name for name, correct in places if getattr(self, name) is not correct]
@@ -104,7 +135,9 @@ def rule_types(name: str) -> tuple[list[Any], Any]:
 
 def _check(name: str, rule: object) -> None:
     if not callable(rule):
-        raise ConfigError(f"{name}={short_repr(rule)} is not a rule; give a function: Rules({name}=mine)")
+        raise ConfigError(
+            f"{name}={short_repr(rule)} is not a rule; give a function: Rules({name}=mine)"
+        )
     arguments, _ = rule_types(name)
     try:
         parameters = signature(rule)
@@ -114,5 +147,9 @@ def _check(name: str, rule: object) -> None:
         parameters.bind(*arguments)
     except TypeError:
         called = getattr(rule, "__qualname__", short_repr(rule))
-        kinds = ", ".join(kind.__name__ if isinstance(kind, type) else "a message" for kind in arguments)
-        raise ConfigError(f"the rule {name} is given ({kinds}), and {called}{parameters} does not accept that") from None
+        kinds = ", ".join(
+            kind.__name__ if isinstance(kind, type) else "a message" for kind in arguments
+        )
+        raise ConfigError(
+            f"the rule {name} is given ({kinds}), and {called}{parameters} does not accept that"
+        ) from None

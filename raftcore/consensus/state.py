@@ -1,6 +1,9 @@
-"""The server state of Figure 2, and the methods that change it. Rules read and write this state and nothing else.
+"""The server state of Figure 2, and the methods that change it.
 
-Fields are in the paper's order, grouped by lifetime. The methods emit the events that describe the change.
+Rules read and write this state and nothing else.
+
+Fields are in the paper's order, grouped by lifetime. The methods emit the events that describe the
+change.
 """
 
 from collections.abc import Callable, Iterable
@@ -11,7 +14,16 @@ from msgspec.structs import replace
 from raftcore.consensus.leader_state import LeaderState, rescaled_moment
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
-from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Address, Index, Role, ServerId, Term
+from raftcore.vocabulary.basic_types import (
+    CANDIDATE,
+    FOLLOWER,
+    LEADER,
+    Address,
+    Index,
+    Role,
+    ServerId,
+    Term,
+)
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import (
     ConfigurationChanged,
@@ -26,7 +38,14 @@ from raftcore.vocabulary.events import (
     VoteGranted,
 )
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Envelope, InstallSnapshot, Message
+from raftcore.vocabulary.messages import (
+    ClientReply,
+    ClientRequest,
+    Entry,
+    Envelope,
+    InstallSnapshot,
+    Message,
+)
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.reasons import Reason
 
@@ -34,7 +53,8 @@ from raftcore.vocabulary.reasons import Reason
 class SnapshotTransfer:
     """A snapshot that this follower is receiving in chunks. It is lost in a crash.
 
-    All chunks come from the same term and thus from the same leader: an offset is only meaningful in that leader's data (Figure 13).
+    All chunks come from the same term and thus from the same leader: an offset is only meaningful
+    in that leader's data (Figure 13).
     """
 
     def __init__(self, chunk: InstallSnapshot) -> None:
@@ -48,17 +68,49 @@ class SnapshotTransfer:
 class NodeState:
     """One server's state.
 
-    configuration: the latest one in the log. peers: its other members. progress: the followers that a leader sends to, including removed
-    ones that have yet to learn it.
+    configuration: the latest one in the log. peers: its other members. progress: the followers that
+    a leader sends to, including removed ones that have yet to learn it.
     """
 
     __slots__ = (
-        "asked_ms", "clock_rate", "commit_index", "config", "configuration", "current_term", "deadline_ms", "draw", "events",
-        "first_round", "heartbeat_ms", "id", "incoming_snapshot", "installed_snapshot", "last_applied", "leader_heard_ms", "leader_id",
-        "leader_round", "leader_state", "lease_ms", "log", "max_timeout_ms", "min_timeout_ms", "now_ms", "outbox", "pre_votes",
-        "progress", "reads", "removed_peers", "role", "snapshot", "synced_index", "timeout_range_ms", "transfer_target", "voted_for",
-        "votes", "withdrew_pre_vote",
-    )  # fmt: skip
+        "asked_ms",
+        "clock_rate",
+        "commit_index",
+        "config",
+        "configuration",
+        "current_term",
+        "deadline_ms",
+        "draw",
+        "events",
+        "first_round",
+        "heartbeat_ms",
+        "id",
+        "incoming_snapshot",
+        "installed_snapshot",
+        "last_applied",
+        "leader_heard_ms",
+        "leader_id",
+        "leader_round",
+        "leader_state",
+        "lease_ms",
+        "log",
+        "max_timeout_ms",
+        "min_timeout_ms",
+        "now_ms",
+        "outbox",
+        "pre_votes",
+        "progress",
+        "reads",
+        "removed_peers",
+        "role",
+        "snapshot",
+        "synced_index",
+        "timeout_range_ms",
+        "transfer_target",
+        "voted_for",
+        "votes",
+        "withdrew_pre_vote",
+    )
 
     def __init__(
         self,
@@ -70,7 +122,10 @@ class NodeState:
         snapshot: Snapshot | None = None,
         entries: Iterable[Entry] = (),
     ) -> None:
-        """`bootstrap` is the configuration until log or snapshot contain one. `draw` returns a random number in [0, 1) for each timeout."""
+        """`bootstrap` is the configuration until log or snapshot contain one.
+
+        `draw` returns a random number in [0, 1) for each timeout.
+        """
         self.id = server_id
         self.config = config
         self.draw = draw
@@ -95,7 +150,8 @@ class NodeState:
         # volatile state on candidates and leaders
         self.votes: set[ServerId] = set()
         self.pre_votes: set[ServerId] = set()  # not empty while it asks for pre-votes
-        self.asked_ms = 0.0  # identifies the attempt in replies, so a change of the clock's rate leaves it alone
+        # identifies the attempt in replies, so a change of the clock's rate leaves it alone
+        self.asked_ms = 0.0
         self.withdrew_pre_vote = False  # see answer_pre_vote
         self.progress: dict[ServerId, Progress] = {}
         self.leader_state: LeaderState | None = None
@@ -104,7 +160,8 @@ class NodeState:
     def _reset_step(self) -> None:
         """Set what follows from the log, and the outputs of a step, to their initial values."""
         self.configuration = self.log.configuration
-        self.removed_peers: tuple[ServerId, ...] = ()  # receive messages until they know of their removal
+        # receive messages until they know of their removal
+        self.removed_peers: tuple[ServerId, ...] = ()
         self.first_round = 0  # the first round received from the current leader
         self.transfer_target: ServerId | None = None  # of a transfer whose result is not known yet
         self.now_ms = 0.0
@@ -128,15 +185,20 @@ class NodeState:
 
     @property
     def can_campaign(self) -> bool:
-        """Whether this server may start an election: it is a voter, or an uncommitted configuration has just removed it from the voters.
+        """Whether this server may start an election: it is a voter, or an uncommitted configuration
+        has just removed it from the voters.
 
-        A removed voter may hold entries that the remaining voters lack. It then leads without counting itself (thesis 4.2.2).
+        A removed voter may hold entries that the remaining voters lack. It then leads without
+        counting itself (thesis 4.2.2).
         """
         pending = self.log.configuration_index > self.commit_index
         return self.is_voter or (pending and self.id in self.log.configurations[-2][1].all_voters)
 
     def adopt_configuration(self) -> None:
-        """Use the log's latest configuration. A leader keeps sending to removed servers until they know that they are removed."""
+        """Use the log's latest configuration.
+
+        A leader keeps sending to removed servers until they know that they are removed.
+        """
         before, self.configuration = self.configuration.members, self.log.configuration
         self.emit_configuration()
         if self.role is LEADER:
@@ -147,7 +209,11 @@ class NodeState:
             self.removed_peers = tuple(peer for peer in self.progress if peer not in self.peers)
 
     def emit_configuration(self) -> None:
-        self.emit(ConfigurationChanged(self.now_ms, self.id, self.log.configuration_index, self.configuration))
+        self.emit(
+            ConfigurationChanged(
+                self.now_ms, self.id, self.log.configuration_index, self.configuration
+            )
+        )
 
     def drop_removed_peers(self) -> None:
         for peer in self.removed_peers:
@@ -178,7 +244,9 @@ class NodeState:
         self.count_vote(self.id)
 
     def become_leader(self) -> None:
-        """Start to lead: nextIndex is the end of the log for every follower, and matchIndex is 0 (Figure 2)."""
+        """Start to lead: nextIndex is the end of the log for every follower, and matchIndex is 0
+        (Figure 2).
+        """
         self._set_role(LEADER)
         self.progress = {peer: Progress(self.log.last_index + 1) for peer in self.peers}
         self.leader_state = LeaderState(quorum_heard_ms=self.now_ms)
@@ -187,7 +255,9 @@ class NodeState:
         self._set_leader(self.id)
 
     def follow(self, leader_id: ServerId, heard_round: int = 0) -> None:
-        """Accept the sender of a current AppendEntries or InstallSnapshot as leader, and reset the election timer (§5.2)."""
+        """Accept the sender of a current AppendEntries or InstallSnapshot as leader, and reset the
+        election timer (§5.2).
+        """
         self.leader_heard_ms = self.now_ms
         self.leader_round = max(self.leader_round, heard_round)
         self.pre_votes = set()
@@ -201,7 +271,9 @@ class NodeState:
     def step_down(self) -> None:
         """Become a follower in the same term. The vote of this term stays as it is."""
         if self.leader_state and self.leader_state.transfer:
-            self.emit(TransferEnded(self.now_ms, self.id, self.leader_state.transfer.target, done=False))
+            self.emit(
+                TransferEnded(self.now_ms, self.id, self.leader_state.transfer.target, done=False)
+            )
             self.leader_state.transfer = None
         self._set_role(FOLLOWER)
 
@@ -217,15 +289,30 @@ class NodeState:
         self.emit(RoleChanged(self.now_ms, self.id, role, self.current_term))
 
     def _end_leadership(self, leader_state: LeaderState) -> None:
-        """Refuse the reads that wait, so that their clients ask another server, and end a transfer or a membership change."""
+        """Refuse the reads that wait, so that their clients ask another server, and end a transfer
+        or a membership change.
+        """
         self.reset_election_timer()  # a leader has none
         self.leader_state = None
         for request in [*leader_state.early_reads, *(read.request for read in leader_state.reads)]:
-            self.send(request.client_id, ClientReply(request.client_id, request.sequence_num, self.id, ok=False, reason=Reason.NOT_LEADER))
+            self.send(
+                request.client_id,
+                ClientReply(
+                    request.client_id,
+                    request.sequence_num,
+                    self.id,
+                    ok=False,
+                    reason=Reason.NOT_LEADER,
+                ),
+            )
         if leader_state.transfer:
             self.transfer_target = leader_state.transfer.target
         if leader_state.change:
-            self.emit(MembershipChangeEnded(self.now_ms, self.id, f"{self.id} is no longer the leader; ask the new one"))
+            self.emit(
+                MembershipChangeEnded(
+                    self.now_ms, self.id, f"{self.id} is no longer the leader; ask the new one"
+                )
+            )
 
     def _set_leader(self, leader_id: ServerId) -> None:
         self.leader_id = leader_id
@@ -233,9 +320,18 @@ class NodeState:
         self.emit_transfer_result()
 
     def emit_transfer_result(self) -> None:
-        """Emit how the transfer ended that was in progress when this server lost its leadership, once the next leader is known."""
+        """Emit how the transfer ended that was in progress when this server lost its leadership,
+        once the next leader is known.
+        """
         if self.transfer_target and self.leader_id:
-            self.emit(TransferEnded(self.now_ms, self.id, self.transfer_target, done=self.leader_id == self.transfer_target))
+            self.emit(
+                TransferEnded(
+                    self.now_ms,
+                    self.id,
+                    self.transfer_target,
+                    done=self.leader_id == self.transfer_target,
+                )
+            )
             self.transfer_target = None
 
     # ---- votes, commit and time
@@ -261,38 +357,49 @@ class NodeState:
         self.deadline_ms = self.now_ms + self.min_timeout_ms + self.timeout_range_ms * self.draw()
 
     def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
-        """Let the election timeout end after this time, as if the clock had jumped: then the leader may have been heard longer ago, too."""
+        """Let the election timeout end after this time, as if the clock had jumped: then the leader
+        may have been heard longer ago, too.
+        """
         self.deadline_ms = now_ms + remaining_ms
         self.leader_heard_ms = min(self.leader_heard_ms, self.deadline_ms - self.min_timeout_ms)
 
     def set_clock_rate(self, rate: float, now_ms: float) -> None:
-        """Let this server's clock count `rate` milliseconds for each simulated one, from `now_ms` on.
+        """Let this server's clock count `rate` milliseconds for each simulated one, from `now_ms`
+        on.
 
-        Elapsed and remaining time by this server's own clock do not change, so every stored time is converted. Leases depend on all of them
-        (thesis 6.4.1).
+        Elapsed and remaining time by this server's own clock do not change, so every stored time is
+        converted. Leases depend on all of them (thesis 6.4.1).
         """
         self._rescale_times(now_ms, self.clock_rate / rate)
         self.clock_rate = rate
         self._scale_timeouts()
 
     def set_config(self, config: Config, now_ms: float) -> None:
-        """Use other timeouts from `now_ms` on. All timers start again, and a leader sends a heartbeat at once, as after its election.
+        """Use other timeouts from `now_ms` on.
 
-        Elapsed times count as the same share of the shortest election timeout as before. If all servers change at once, votes are refused
-        at least until a lease ends, as before (thesis 6.4.1).
+        All timers start again, and a leader sends a heartbeat at once, as after its election.
+
+        Elapsed times count as the same share of the shortest election timeout as before. If all
+        servers change at once, votes are refused at least until a lease ends, as before
+        (thesis 6.4.1).
         """
-        self._rescale_times(now_ms, config.election_timeout_ms[0] / self.config.election_timeout_ms[0])
+        self._rescale_times(
+            now_ms, config.election_timeout_ms[0] / self.config.election_timeout_ms[0]
+        )
         self.now_ms, self.config = now_ms, config
         self._scale_timeouts()
         if self.leader_state is None:
             self.reset_election_timer()
             return
-        self.deadline_ms = now_ms  # a heartbeat one interval later could arrive after a follower's new timeout
+        # a heartbeat one interval later could arrive after a follower's new timeout
+        self.deadline_ms = now_ms
         self.leader_state.check_quorum_from_ms = now_ms + self.max_timeout_ms
         if change := self.leader_state.change:  # the round of catching up begins again
             change.target_index, change.began_ms = self.log.last_index, now_ms
         if self.leader_state.transfer:
-            self.leader_state.transfer = replace(self.leader_state.transfer, deadline_ms=now_ms + self.max_timeout_ms)
+            self.leader_state.transfer = replace(
+                self.leader_state.transfer, deadline_ms=now_ms + self.max_timeout_ms
+            )
 
     def _rescale_times(self, now_ms: float, factor: float) -> None:
         """Multiply the distance of every stored time from `now_ms` by `factor`."""
@@ -303,15 +410,26 @@ class NodeState:
         if self.leader_state:
             self.leader_state.rescale(now_ms, factor)
             if self.leader_state.lease_until_ms > -inf:
-                self.emit(QuorumHeard(now_ms, self.id, self.leader_state.quorum_heard_ms, self.leader_state.lease_until_ms))
+                self.emit(
+                    QuorumHeard(
+                        now_ms,
+                        self.id,
+                        self.leader_state.quorum_heard_ms,
+                        self.leader_state.lease_until_ms,
+                    )
+                )
 
     def _scale_timeouts(self) -> None:
         """Convert the configured durations into simulated time."""
         shortest, longest = self.config.election_timeout_ms
-        self.min_timeout_ms, self.timeout_range_ms = self.scaled_ms(shortest), self.scaled_ms(longest - shortest)
+        self.min_timeout_ms, self.timeout_range_ms = (
+            self.scaled_ms(shortest),
+            self.scaled_ms(longest - shortest),
+        )
         self.heartbeat_ms = self.scaled_ms(self.config.heartbeat_ms)
         self.max_timeout_ms = self.scaled_ms(longest)
-        self.lease_ms = self.scaled_ms(shortest / (1 + self.config.max_clock_drift))  # voters' clocks may run faster (thesis 6.4.1)
+        # voters' clocks may run faster (thesis 6.4.1)
+        self.lease_ms = self.scaled_ms(shortest / (1 + self.config.max_clock_drift))
 
     def scaled_ms(self, duration_ms: float) -> float:
         """How long a duration by this server's clock lasts in simulated time."""
@@ -328,10 +446,21 @@ class NodeState:
     def emit_progress(self, follower: ServerId) -> None:
         """Emit what this leader now knows of a follower."""
         progress = self.progress[follower]
-        self.emit(ProgressChanged(self.now_ms, self.id, follower, progress.next_index, progress.match_index, progress.state))
+        self.emit(
+            ProgressChanged(
+                self.now_ms,
+                self.id,
+                follower,
+                progress.next_index,
+                progress.match_index,
+                progress.state,
+            )
+        )
 
 
-def log_base(snapshot: Snapshot | None, bootstrap: Configuration) -> tuple[Index, Term, Configuration]:
+def log_base(
+    snapshot: Snapshot | None, bootstrap: Configuration
+) -> tuple[Index, Term, Configuration]:
     """The index and term before the first entry of the log, and the configuration there."""
     if snapshot is None:
         return 0, 0, bootstrap

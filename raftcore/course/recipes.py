@@ -1,11 +1,13 @@
-"""Situations worth watching: clusters that stand just before the interesting moment, and continue from there.
+"""Situations worth watching: clusters that stand just before the interesting moment, and continue
+from there.
 
 from raftcore.course.recipes import RECIPES
 
 cluster = RECIPES["Figure 8"].cluster()
 cluster.run_for(1_000)
 
-Each is a function that makes its cluster by ordinary actions. tests/course/test_recipes.py proves the sentence that it is described with.
+Each is a function that makes its cluster by ordinary actions. tests/course/test_recipes.py proves
+the sentence that it is described with.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -28,16 +30,24 @@ from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.validation import as_list
 
 SEED = 22
-"""With this seed S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8 S5 is elected."""
+"""With this seed S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8
+S5 is elected.
+"""
 
 LEAD_MS = 20.0
 """Simulated time before an election timeout: enough to see that it comes."""
 
-Group: TypeAlias = Literal["Elections", "Partitions", "Replication", "Clients", "Membership", "Disks"]
+Group: TypeAlias = Literal[
+    "Elections", "Partitions", "Replication", "Clients", "Membership", "Disks"
+]
 
 
 class Recipe(Struct, frozen=True):
-    """A situation. watch: what to watch, in a sentence with its section. cluster: makes the same cluster at each call."""
+    """A situation.
+
+    watch: what to watch, in a sentence with its section. cluster: makes the same cluster at each
+    call.
+    """
 
     name: str
     group: Group
@@ -49,7 +59,9 @@ RECIPES: dict[str, Recipe] = {}
 """All recipes by name, those of a group one after the other."""
 
 
-def recipe(group: Group, name: str, watch: str) -> Callable[[Callable[[], Cluster]], Callable[[], Cluster]]:
+def recipe(
+    group: Group, name: str, watch: str
+) -> Callable[[Callable[[], Cluster]], Callable[[], Cluster]]:
     """Add this function to RECIPES."""
 
     def add(cluster: Callable[[], Cluster]) -> Callable[[], Cluster]:
@@ -67,9 +79,16 @@ def led_by_s1(size: int = 5, config: Config = DEFAULTS) -> Cluster:
 
 
 def run_to_next_election(cluster: Cluster) -> None:
-    """Run until shortly before a follower's election timer runs out. What a crashed leader has sent arrives first, and restarts timers."""
+    """Run until shortly before a follower's election timer runs out.
+
+    What a crashed leader has sent arrives first, and restarts timers.
+    """
     cluster.run_for(40)
-    timers = [server.timer_ms[1] for server in cluster.view.servers.values() if server.timer_ms and server.role is Role.FOLLOWER]
+    timers = [
+        server.timer_ms[1]
+        for server in cluster.view.servers.values()
+        if server.timer_ms and server.role is Role.FOLLOWER
+    ]
     cluster.run_to(min(timers) - LEAD_MS)
 
 
@@ -80,24 +99,34 @@ BY_HAND = Config(
     check_quorum=False,
     leader_guard=False,
 )
-"""Figure 2 of the paper, in which no timer runs out and no heartbeat is sent for several minutes of simulated time."""
+"""Figure 2 of the paper, in which no timer runs out and no heartbeat is sent for several minutes of
+simulated time.
+"""
 
 WAIT_MS = (100_000.0, 100_000.0)
 
 
 def by_hand(
-    logs: Mapping[ServerId, str], senders: Iterable[ServerId] = (), rules: Rules | None = None, entries_per_message: int = 64
+    logs: Mapping[ServerId, str],
+    senders: Iterable[ServerId] = (),
+    rules: Rules | None = None,
+    entries_per_message: int = 64,
 ) -> Cluster:
-    """A cluster in which an election starts only when you let a server time out, and what `senders` send waits until you deliver it.
+    """A cluster in which an election starts only when you let a server time out, and what `senders`
+    send waits until you deliver it.
 
-    logs: as for Cluster, with a log for each server. rules: by default Raft's own. entries_per_message: the most that an AppendEntries has.
-    Raises ConfigError and ServerNotFound.
+    logs: as for Cluster, with a log for each server. rules: by default Raft's own.
+    entries_per_message: the most that an AppendEntries has. Raises ConfigError and ServerNotFound.
     """
     given: object = logs
     size, names = len(logs) if isinstance(given, Mapping) else 1, as_list(senders)
     if names is None:
-        raise ConfigError(f"senders={short_repr(senders)} must be a list of servers, for example ['S1']")
-    cluster = Cluster(size, 1, replace(BY_HAND, max_entries_per_message=entries_per_message), rules, logs=logs)
+        raise ConfigError(
+            f"senders={short_repr(senders)} must be a list of servers, for example ['S1']"
+        )
+    cluster = Cluster(
+        size, 1, replace(BY_HAND, max_entries_per_message=entries_per_message), rules, logs=logs
+    )
     for sender in names:
         for target in cluster.server_ids:
             if target != sender:
@@ -112,7 +141,10 @@ def by_hand(
 @recipe(
     "Elections",
     "Leader crash",
-    "S1, the leader, has crashed. Another server replaces it, and keeps x = 1, which was committed (§5.2).",
+    (
+        "S1, the leader, has crashed. Another server replaces it, and keeps x = 1, "
+        "which was committed (§5.2)."
+    ),
 )
 def leader_crash() -> Cluster:
     cluster = led_by_s1()
@@ -122,7 +154,14 @@ def leader_crash() -> Cluster:
     return cluster
 
 
-@recipe("Elections", "Split vote", "S2 and S3 become candidates together, and each gets two of five votes: nobody wins term 2 (§5.2).")
+@recipe(
+    "Elections",
+    "Split vote",
+    (
+        "S2 and S3 become candidates together, and each gets two of five votes: "
+        "nobody wins term 2 (§5.2)."
+    ),
+)
 def split_vote() -> Cluster:
     cluster = led_by_s1(config=Config(pre_vote=False))
     cluster.crash("S1")
@@ -144,7 +183,10 @@ def s5_returns(config: Config) -> Cluster:
 @recipe(
     "Elections",
     "Disruptive server",
-    "S5 was cut off, and started one term after another. Now it deposes S1, but can't win: its log is behind (thesis 4.2.3).",
+    (
+        "S5 was cut off, and started one term after another. Now it deposes S1, but can't win: "
+        "its log is behind (thesis 4.2.3)."
+    ),
 )
 def disruptive_server() -> Cluster:
     return s5_returns(Config(pre_vote=False, leader_guard=False))
@@ -153,7 +195,10 @@ def disruptive_server() -> Cluster:
 @recipe(
     "Elections",
     "Pre-vote",
-    "S5 was cut off, but with pre-vote it started no term. It follows S1 again, which still leads (thesis 9.6).",
+    (
+        "S5 was cut off, but with pre-vote it started no term. It follows S1 again, "
+        "which still leads (thesis 9.6)."
+    ),
 )
 def pre_vote() -> Cluster:
     return s5_returns(DEFAULTS)
@@ -165,7 +210,10 @@ def pre_vote() -> Cluster:
 @recipe(
     "Partitions",
     "Minority leader",
-    "S1 still leads term 1, and the majority has elected another leader. Only that one can commit what a client sends (§5.3).",
+    (
+        "S1 still leads term 1, and the majority has elected another leader. "
+        "Only that one can commit what a client sends (§5.3)."
+    ),
 )
 def minority_leader() -> Cluster:
     cluster = led_by_s1(config=Config(check_quorum=False))
@@ -181,7 +229,10 @@ def minority_leader() -> Cluster:
 @recipe(
     "Partitions",
     "One-way partition",
-    "S1 can send, but hears no answers, so it can't commit. After an election timeout it steps down, and another leads (thesis 6.2).",
+    (
+        "S1 can send, but hears no answers, so it can't commit. "
+        "After an election timeout it steps down, and another leads (thesis 6.2)."
+    ),
 )
 def one_way_partition() -> Cluster:
     cluster = led_by_s1()
@@ -195,7 +246,10 @@ def one_way_partition() -> Cluster:
 @recipe(
     "Partitions",
     "Flapping link",
-    "Only the link between S1 and S2 fails, again and again. Without pre-vote that deposes one leader after another (thesis 9.6).",
+    (
+        "Only the link between S1 and S2 fails, again and again. "
+        "Without pre-vote that deposes one leader after another (thesis 9.6)."
+    ),
 )
 def flapping_link() -> Cluster:
     cluster = led_by_s1(config=Config(pre_vote=False, leader_guard=False))
@@ -208,7 +262,10 @@ def flapping_link() -> Cluster:
 @recipe(
     "Partitions",
     "Late entries",
-    "x = 1, which S1 sent in term 1, arrives only now. The others are in term 2, and x is 2: they refuse the old entry (§5.1).",
+    (
+        "x = 1, which S1 sent in term 1, arrives only now. The others are in term 2, and x is 2: "
+        "they refuse the old entry (§5.1)."
+    ),
 )
 def late_entries() -> Cluster:
     cluster = led_by_s1()
@@ -227,7 +284,11 @@ def late_entries() -> Cluster:
 
 def entries_in_flight(view: ClusterView) -> list[int]:
     """The messages that bring new entries."""
-    return [number for number, sent in view.messages.items() if isinstance(sent.message, AppendEntries) and sent.message.entries]
+    return [
+        number
+        for number, sent in view.messages.items()
+        if isinstance(sent.message, AppendEntries) and sent.message.entries
+    ]
 
 
 # ---- replication
@@ -236,7 +297,10 @@ def entries_in_flight(view: ClusterView) -> list[int]:
 @recipe(
     "Replication",
     "Slow follower",
-    "S5 needs 100 ms for each write to its disk. The others commit without it, and it catches up (§5.3).",
+    (
+        "S5 needs 100 ms for each write to its disk. The others commit without it, "
+        "and it catches up (§5.3)."
+    ),
 )
 def slow_follower() -> Cluster:
     cluster = led_by_s1()
@@ -250,7 +314,10 @@ def slow_follower() -> Cluster:
 @recipe(
     "Replication",
     "Figure 7",
-    "S1 is about to lead. It makes all other logs, those of the followers (a) to (f), equal to its own (§5.3).",
+    (
+        "S1 is about to lead. It makes all other logs, those of the followers (a) to (f), "
+        "equal to its own (§5.3)."
+    ),
 )
 def figure_7() -> Cluster:
     cluster = Cluster(7, seed=42, logs=FIGURE_7)  # only S1 times out
@@ -261,7 +328,10 @@ def figure_7() -> Cluster:
 @recipe(
     "Replication",
     "Figure 8",
-    "Three of five servers have the entry of term 2, but it was never committed: S5 is elected and replaces it (§5.4.2).",
+    (
+        "Three of five servers have the entry of term 2, but it was never committed: "
+        "S5 is elected and replaces it (§5.4.2)."
+    ),
 )
 def figure_8() -> Cluster:
     cluster = Cluster(5, SEED, logs=FIGURE_8_C)
@@ -287,20 +357,32 @@ def snapshot_for_a_follower() -> Cluster:
 # ---- clients
 
 
-@recipe("Clients", "Lost answer", "The answer to “APPEND x b” was lost, so C1 sends it again. The servers know it, and apply it once (§8).")
+@recipe(
+    "Clients",
+    "Lost answer",
+    (
+        "The answer to “APPEND x b” was lost, so C1 sends it again. The servers know it, "
+        "and apply it once (§8)."
+    ),
+)
 def lost_answer() -> Cluster:
     cluster = led_by_s1(3, Config(client_retry_ms=100))
     cluster.client("C1").append("x", "a")
     cluster.submit("C1", "APPEND x b")
     cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
-    cluster.drop_message(next(number for number, sent in cluster.view.messages.items() if sent.target == "C1"))
+    cluster.drop_message(
+        next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
+    )
     return cluster
 
 
 @recipe(
     "Clients",
     "Stale lease read",
-    "S1's clock is too slow, so it trusts its lease for too long. It answers x = 1, although x = 2 is committed (thesis 6.4.1).",
+    (
+        "S1's clock is too slow, so it trusts its lease for too long. It answers x = 1, "
+        "although x = 2 is committed (thesis 6.4.1)."
+    ),
 )
 def stale_lease_read() -> Cluster:
     cluster = led_by_s1(3, Config(reads=ReadMode.LEASE))
@@ -319,7 +401,10 @@ def stale_lease_read() -> Cluster:
 @recipe(
     "Membership",
     "Partition in a joint change",
-    "The voters change from S1–S3 to S3–S5, which needs a majority of both. S4 and S5 are cut off: nothing commits until you heal (§6).",
+    (
+        "The voters change from S1–S3 to S3–S5, which needs a majority of both. "
+        "S4 and S5 are cut off: nothing commits until you heal (§6)."
+    ),
 )
 def partition_in_a_joint_change() -> Cluster:
     cluster = led_by_s1(3)
@@ -337,7 +422,10 @@ def partition_in_a_joint_change() -> Cluster:
 @recipe(
     "Disks",
     "Full disk",
-    "S1's disk is full. S1 can't store x = 2, so it halts. C1 tries again, and the next leader commits it (Figure 2).",
+    (
+        "S1's disk is full. S1 can't store x = 2, so it halts. C1 tries again, "
+        "and the next leader commits it (Figure 2)."
+    ),
 )
 def full_disk() -> Cluster:
     cluster = led_by_s1(3)
@@ -350,13 +438,18 @@ def full_disk() -> Cluster:
 @recipe(
     "Disks",
     "Power failure",
-    "All servers lost power while S1 was writing x = 2. They still have x = 1, which was committed (Figure 2).",
+    (
+        "All servers lost power while S1 was writing x = 2. They still have x = 1, "
+        "which was committed (Figure 2)."
+    ),
 )
 def power_failure() -> Cluster:
     cluster = led_by_s1(3)
     cluster.client("C1").set("x", "1")
     cluster.submit("C1", "SET x 2")
-    cluster.run_until(lambda view: view.servers["S1"].log.last_index > view.servers["S1"].synced_index)
+    cluster.run_until(
+        lambda view: view.servers["S1"].log.last_index > view.servers["S1"].synced_index
+    )
     for name in cluster.server_ids:
         cluster.crash(name)
     for name in cluster.server_ids:
@@ -368,7 +461,10 @@ def power_failure() -> Cluster:
 @recipe(
     "Disks",
     "Disk that loses writes",
-    "S2 and S3 lost x = 1 at a power failure, though their disks had reported it as written. They elect a leader without it (Figure 2).",
+    (
+        "S2 and S3 lost x = 1 at a power failure, though their disks had reported it as written. "
+        "They elect a leader without it (Figure 2)."
+    ),
 )
 def disk_that_loses_writes() -> Cluster:
     cluster = led_by_s1(3)

@@ -1,9 +1,11 @@
-"""Compares custom rules with reference rules while a cluster runs, call by call, up to the first difference.
+"""Compares custom rules with reference rules while a cluster runs, call by call, up to the first
+difference.
 
-The reference is executed first, on a copy of the state (state_copy.py), so the run is the same as without it. Compared is what the rule
-returns, the state of Figure 2, the log, and the messages and events that it adds. Two correct rules may differ in the reason for a refusal,
-in the hints where to try next (end of §5.3), in how far they lower `next_index`, and in the order of messages to different servers: that
-is no difference.
+The reference is executed first, on a copy of the state (state_copy.py), so the run is the same as
+without it. Compared is what the rule returns, the state of Figure 2, the log, and the messages and
+events that it adds. Two correct rules may differ in the reason for a refusal, in the hints where to
+try next (end of §5.3), in how far they lower `next_index`, and in the order of messages to
+different servers: that is no difference.
 
 A comparison takes about as long as two calls of a custom rule (0.07 ms), however long the log is.
 """
@@ -28,7 +30,13 @@ from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, SNAPSHO
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    InstallSnapshotReply,
+    PreVoteReply,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import STALE_TERM
 
 REFERENCE_RULE = "Raft's Own Rule"
@@ -38,18 +46,31 @@ REFERENCE_RULE = "Raft's Own Rule"
 class RuleComparison:
     """Compares the custom rules of one run with a table of reference rules.
 
-    on_difference: called once, with the first difference. difference: that one; None if there is none so far.
+    on_difference: called once, with the first difference. difference: that one; None if there is
+    none so far.
     """
 
-    def __init__(self, reference: Rules, trace: Trace | None, on_difference: Callable[[Violation], object]) -> None:
+    def __init__(
+        self, reference: Rules, trace: Trace | None, on_difference: Callable[[Violation], object]
+    ) -> None:
         self._reference, self._trace, self._on_difference = reference, trace, on_difference
         self.difference: Violation | None = None
 
     def watch(self, rules: Rules, server: ServerId, clock: Clock) -> Rules:
-        """A copy of the table for this server, in which calls of custom rules are compared until there is a difference."""
-        return replace(rules, **{name: self._compared(name, getattr(rules, name), server, clock) for name in rules.custom})
+        """A copy of the table for this server, in which calls of custom rules are compared until
+        there is a difference.
+        """
+        return replace(
+            rules,
+            **{
+                name: self._compared(name, getattr(rules, name), server, clock)
+                for name in rules.custom
+            },
+        )
 
-    def _compared(self, name: str, rule: Callable[..., Any], server: ServerId, clock: Clock) -> Callable[..., Any]:
+    def _compared(
+        self, name: str, rule: Callable[..., Any], server: ServerId, clock: Clock
+    ) -> Callable[..., Any]:
         reference, title = getattr(self._reference, name), rule_title(name, rule)
 
         @rule_wrapper
@@ -71,7 +92,10 @@ class RuleComparison:
                 if difference in actual:
                     what = difference_text(arguments[-1], expected, actual, difference)
                 else:
-                    what = f"has no error, and its reference has: {safe_repr(expected[difference], show=str)}"
+                    what = (
+                        "has no error, and its reference has: "
+                        f"{safe_repr(expected[difference], show=str)}"
+                    )
                 self._report(server, clock.now_ms, f"{title} {what}{call.request}")
             return answer
 
@@ -79,13 +103,17 @@ class RuleComparison:
 
     def _report(self, server: ServerId, now_ms: float, what: str) -> None:
         evidence = (len(self._trace) - 1,) if self._trace else ()
-        self.difference = Violation(REFERENCE_RULE, now_ms, f"on {server}, {what}", (server,), evidence)
+        self.difference = Violation(
+            REFERENCE_RULE, now_ms, f"on {server}, {what}", (server,), evidence
+        )
         self._on_difference(self.difference)
 
 
 def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
     """What came of the reference, by the words that say it, and did not come of the other rule."""
-    return (what for what in expected if what not in actual or not is_same(expected[what], actual[what]))
+    return (
+        what for what in expected if what not in actual or not is_same(expected[what], actual[what])
+    )
 
 
 class RuleCall:
@@ -103,7 +131,10 @@ class RuleCall:
         if len(self._arguments) == 1:
             return ""
         request = self._arguments[-1]
-        return f"; it was given {value_text(sorted(request) if isinstance(request, AbstractSet) else request)}"
+        return (
+            "; it was given "
+            f"{value_text(sorted(request) if isinstance(request, AbstractSet) else request)}"
+        )
 
     def try_on_copy(self, rule: Callable[..., Any]) -> dict[str, Any]:
         """What would come of this rule. The state stays as it is."""
@@ -111,7 +142,8 @@ class RuleCall:
         arguments = (me, *self._arguments[1:]) if me else self._arguments
         try:
             answer = rule(*arguments)
-        except Exception as error:  # noqa: BLE001  a custom rule may have left what the reference can't work with
+        except Exception as error:  # noqa: BLE001
+            # a custom rule may have left what the reference can't work with
             return {"raised": error}
         start = self._start._replace(sent=0, emitted=0, written_from=0) if me else None
         return dict(_effects(answer, me, start))
@@ -124,7 +156,8 @@ class RuleCall:
 class _Start(NamedTuple):
     """The state before a call.
 
-    new_index: the first index that the rule may write; entries: how many of them are compared. refused: see _refused_next_index.
+    new_index: the first index that the rule may write; entries: how many of them are compared.
+    refused: see _refused_next_index.
     """
 
     sent: int
@@ -139,8 +172,14 @@ class _Start(NamedTuple):
     @classmethod
     def of(cls, me: NodeState, request: Any) -> "_Start":
         has_entries = isinstance(request, AppendEntries)
-        new_index, count = (request.prev_log_index + 1, len(request.entries)) if has_entries else (me.log.last_index + 1, 1)
-        refused = _refused_next_index(me, request) if isinstance(request, AppendEntriesReply) else None
+        new_index, count = (
+            (request.prev_log_index + 1, len(request.entries))
+            if has_entries
+            else (me.log.last_index + 1, 1)
+        )
+        refused = (
+            _refused_next_index(me, request) if isinstance(request, AppendEntriesReply) else None
+        )
         before = len(me.outbox), len(me.events), me.deadline_ms, me.log.changed_from
         return cls(*before, new_index, count, refused, monotonic_indexes(me))
 
@@ -158,7 +197,10 @@ def _first_decrease(before: dict[str, Index], now: dict[str, Index]) -> str:
 
 
 def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[ServerId, Index] | None:
-    """A follower that does not have the entry before its nextIndex, and this nextIndex. Raft always lowers it then (§5.3)."""
+    """A follower that does not have the entry before its nextIndex, and this nextIndex.
+
+    Raft always lowers it then (§5.3).
+    """
     progress = me.progress.get(reply.follower_id)
     is_current = reply.term == me.current_term and reply.reason is not STALE_TERM
     if progress is None or progress.state is SNAPSHOT or reply.success or not is_current:
@@ -177,18 +219,36 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
     if me.role is not LEADER:
         yield "reset the election timer:", me.deadline_ms != start.deadline_ms
     log = me.log
-    rewritten = log.changed_from and log.changed_from < start.new_index and log.changed_from != start.written_from
+    rewritten = (
+        log.changed_from
+        and log.changed_from < start.new_index
+        and log.changed_from != start.written_from
+    )
     yield "wrote the log from index", log.changed_from if rewritten else start.new_index
-    yield f"left me.log.after({start.new_index - 1}, {start.entries}) =", log.after(max(start.new_index - 1, log.base_index), start.entries)
+    yield (
+        f"left me.log.after({start.new_index - 1}, {start.entries}) =",
+        log.after(max(start.new_index - 1, log.base_index), start.entries),
+    )
     if start.refused:
         follower, next_index = start.refused
         yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
     yield "sent", sorted(me.outbox[start.sent :], key=lambda envelope: envelope[0])
-    yield "emitted", sorted({type(event).__name__ for event in me.events[start.emitted :] if not isinstance(event, _STATE_EVENTS)})
+    yield (
+        "emitted",
+        sorted(
+            {
+                type(event).__name__
+                for event in me.events[start.emitted :]
+                if not isinstance(event, _STATE_EVENTS)
+            }
+        ),
+    )
 
 
 def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
-    """The state of Figure 2 that matters in this role, and that of the thesis where the configuration asks for it."""
+    """The state of Figure 2 that matters in this role, and that of the thesis where the
+    configuration asks for it.
+    """
     log, config, leader_state = me.log, me.config, me.leader_state
     for name in ("role", "current_term", "voted_for", "commit_index", "snapshot"):
         yield name, getattr(me, name)
@@ -207,16 +267,26 @@ def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
     yield "reads", list(me.reads)
     if leader_state:
         yield "match_index", {peer: progress.match_index for peer, progress in me.progress.items()}
-        yield "followers with next_index > match_index", [peer for peer, it in me.progress.items() if it.next_index > it.match_index]
+        yield (
+            "followers with next_index > match_index",
+            [peer for peer, it in me.progress.items() if it.next_index > it.match_index],
+        )
         for name in ("reads", "early_reads", "lease_until_ms", "transfer", "transferred", "change"):
             yield f"leader_state.{name}", getattr(leader_state, name)
-        if config.check_quorum or config.reads is not ReadMode.LOG:  # both count who has answered which round
+        # both count who has answered which round
+        if config.check_quorum or config.reads is not ReadMode.LOG:
             yield "leader_state.answered", leader_state.answered
 
 
 _STATE_EVENTS = (
-    ev.Committed, ev.LeaderRecognized, ev.ProgressChanged, ev.QuorumHeard, ev.RoleChanged, ev.VoteCounted, ev.VoteGranted,
-)  # fmt: skip
+    ev.Committed,
+    ev.LeaderRecognized,
+    ev.ProgressChanged,
+    ev.QuorumHeard,
+    ev.RoleChanged,
+    ev.VoteCounted,
+    ev.VoteGranted,
+)
 """Events that follow from the state, which is compared itself."""
 
 _REPLIES = (AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply)
@@ -227,15 +297,25 @@ _VERDICT = ("term", "success", "vote_granted", "installed")
 def is_same(expected: Any, actual: Any) -> bool:
     """Whether the values are equal, or replies that differ only as those of two correct rules may.
 
-    >>> is_same(RequestVoteReply(2, "S1", False, STALE_TERM), RequestVoteReply(2, "S1", False)), is_same("S1", "S2")
+    >>> (
+    ...     is_same(RequestVoteReply(2, "S1", False, STALE_TERM), RequestVoteReply(2, "S1", False)),
+    ...     is_same("S1", "S2"),
+    ... )
     (True, False)
     """
     if type(expected) is not type(actual) or not isinstance(expected, _REPLIES):
         return bool(expected == actual)
-    return all(getattr(expected, name) == getattr(actual, name) for name in _compared_fields(expected))
+    return all(
+        getattr(expected, name) == getattr(actual, name) for name in _compared_fields(expected)
+    )
 
 
 def _compared_fields(reply: Struct) -> list[str]:
     is_stale = getattr(reply, "reason", None) is STALE_TERM
-    ignored = (*_HINTS, "offset") if getattr(reply, "installed", False) else _HINTS  # the leader sends no more chunks
-    return [name for name in reply.__struct_fields__ if (name in _VERDICT if is_stale else name not in ignored)]
+    # the leader sends no more chunks
+    ignored = (*_HINTS, "offset") if getattr(reply, "installed", False) else _HINTS
+    return [
+        name
+        for name in reply.__struct_fields__
+        if (name in _VERDICT if is_stale else name not in ignored)
+    ]

@@ -71,7 +71,10 @@ def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedStat
 
 
 def _hear_leader(me: NodeState, request: AppendEntries, known_leader: ServerId | None) -> None:
-    """Note when the leader was heard, and in which of its heartbeat rounds. known_leader: the one that was followed before."""
+    """Note when the leader was heard, and in which of its heartbeat rounds.
+
+    known_leader: the one that was followed before.
+    """
     is_current = request.term == me.current_term and request.leader_id == me.leader_id
     if is_current and me.leader_heard_ms != me.now_ms:
         me.leader_heard_ms = me.now_ms
@@ -81,14 +84,18 @@ def _hear_leader(me: NodeState, request: AppendEntries, known_leader: ServerId |
         me.pre_votes = set()
 
 
-def _complete_append_reply(me: NodeState, request: AppendEntries, reply: AppendEntriesReply) -> AppendEntriesReply:
+def _complete_append_reply(
+    me: NodeState, request: AppendEntries, reply: AppendEntriesReply
+) -> AppendEntriesReply:
     """Results: "term" and "success"."""
     if request.term < me.current_term:
         return reply if reply.success or reply.reason else replace(reply, reason=STALE_TERM)
     answered = reply.round or request.round
     tried = request.prev_log_index
     if reply.success:
-        return replace(reply, match_index=reply.match_index or tried + len(request.entries), round=answered)
+        return replace(
+            reply, match_index=reply.match_index or tried + len(request.entries), round=answered
+        )
     reason = reply.reason or (Reason.LOG_GAP if tried > me.log.last_index else Reason.LOG_CONFLICT)
     return replace(
         reply,
@@ -99,7 +106,9 @@ def _complete_append_reply(me: NodeState, request: AppendEntries, reply: AppendE
     )
 
 
-def _complete_snapshot_reply(me: NodeState, request: InstallSnapshot, reply: InstallSnapshotReply) -> InstallSnapshotReply:
+def _complete_snapshot_reply(
+    me: NodeState, request: InstallSnapshot, reply: InstallSnapshotReply
+) -> InstallSnapshotReply:
     """Results: "term" (Figure 13)."""
     if request.term < me.current_term:
         return reply if reply.installed or reply.reason else replace(reply, reason=STALE_TERM)
@@ -107,9 +116,11 @@ def _complete_snapshot_reply(me: NodeState, request: InstallSnapshot, reply: Ins
 
 
 def _complete_refusal(me: NodeState, reply: ClientReply | None) -> ClientReply | None:
-    """A server that is not the leader rejects a request (§8), and so does a leader during a transfer (thesis 3.10).
+    """A server that is not the leader rejects a request (§8), and so does a leader during a
+    transfer (thesis 3.10).
 
-    A reply without a reason is the result of the command. From any other leader it stays one, and the checks report it.
+    A reply without a reason is the result of the command. From any other leader it stays one, and
+    the checks report it.
     """
     if reply is None or reply.ok or reply.reason:
         return reply
@@ -118,7 +129,9 @@ def _complete_refusal(me: NodeState, reply: ClientReply | None) -> ClientReply |
     return replace(reply, reason=Reason.TRANSFERRING) if me.leader_state.transfer else reply
 
 
-def _complete_vote(me: NodeState, request: RequestVote, reply: RequestVoteReply, voted_for: ServerId | None) -> RequestVoteReply:
+def _complete_vote(
+    me: NodeState, request: RequestVote, reply: RequestVoteReply, voted_for: ServerId | None
+) -> RequestVoteReply:
     """Results: "term" and "voteGranted". The reason of a refusal is for those who watch."""
     if reply.vote_granted or reply.reason:
         return reply
@@ -126,4 +139,8 @@ def _complete_vote(me: NodeState, request: RequestVote, reply: RequestVoteReply,
         return replace(reply, reason=STALE_TERM)
     if voted_for not in (None, request.candidate_id):
         return replace(reply, reason=Reason.ALREADY_VOTED)
-    return replace(reply, reason=Reason.LOG_BEHIND) if me.log.is_ahead_of(request.last_log_index, request.last_log_term) else reply
+    return (
+        replace(reply, reason=Reason.LOG_BEHIND)
+        if me.log.is_ahead_of(request.last_log_index, request.last_log_term)
+        else reply
+    )

@@ -43,34 +43,55 @@ def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object])
 
 def nondeterminism_message(suspects: Suspects) -> str:
     """The sentence about such a rule, with the place of its definition."""
-    sentence = f"{' or '.join(suspects)} is not deterministic, so this run can't be repeated; a rule may depend only on its arguments"
+    sentence = (
+        f"{' or '.join(suspects)} is not deterministic, so this run can't be repeated; "
+        "a rule may depend only on its arguments"
+    )
     places = " and ".join(filter(None, map(definition_place, suspects.values())))
     return f"{sentence} (defined in {places})" if places else sentence
 
 
 def _recorded_calls(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> list[RuleCall]:
     answers: list[RuleCall] = []
-    by_server = {server: _recording_rules(table, answers) for server, table in rules.by_server.items()}
-    repeat(replace(rules, by_server=by_server, everywhere=_recording_rules(rules.everywhere, answers)))
+    by_server = {
+        server: _recording_rules(table, answers) for server, table in rules.by_server.items()
+    }
+    repeat(
+        replace(rules, by_server=by_server, everywhere=_recording_rules(rules.everywhere, answers))
+    )
     return answers
 
 
 def _recording_rules(rules: Rules, answers: list[RuleCall]) -> Rules:
-    return replace(rules, **{name: _recording_rule(name, getattr(rules, name), answers) for name in rules.custom})
+    return replace(
+        rules,
+        **{name: _recording_rule(name, getattr(rules, name), answers) for name in rules.custom},
+    )
 
 
-def _recording_rule(name: str, rule: Callable[..., Any], answers: list[RuleCall]) -> Callable[..., Any]:
+def _recording_rule(
+    name: str, rule: Callable[..., Any], answers: list[RuleCall]
+) -> Callable[..., Any]:
     title = rule_title(name, rule)
 
     @wraps(rule)
     def call_rule(*arguments: Any) -> Any:
         answer = rule(*arguments)
         me = arguments[0]
-        answers.append((title, hash(repr((answer, _effects(me) if isinstance(me, NodeState) else ())))))
+        answers.append(
+            (title, hash(repr((answer, _effects(me) if isinstance(me, NodeState) else ()))))
+        )
         return answer
 
     return call_rule
 
 
 def _effects(me: NodeState) -> tuple[object, ...]:
-    return reported_state(me), me.commit_index, me.log.last_index, me.log.last_term, me.deadline_ms, me.outbox
+    return (
+        reported_state(me),
+        me.commit_index,
+        me.log.last_index,
+        me.log.last_term,
+        me.deadline_ms,
+        me.outbox,
+    )

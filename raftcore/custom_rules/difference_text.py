@@ -9,10 +9,18 @@ from msgspec.structs import asdict, fields
 
 from raftcore.consensus.leader_state import PendingRead
 from raftcore.custom_rules.errors import safe_repr
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientRequest, Entry, Envelope, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientRequest,
+    Entry,
+    Envelope,
+    RequestVoteReply,
+)
 
 Effects: TypeAlias = Mapping[str, Any]
-"""What came of a call, by the words that say it (comparison.py), such as "returned" or "left me.voted_for ="."""
+"""What came of a call, by the words that say it (comparison.py), such as "returned" or "left
+me.voted_for =".
+"""
 
 MAX_VALUES = 10
 """Entries of a message that are shown. More than these do not fit into a sentence."""
@@ -24,12 +32,19 @@ NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
 
 
 def difference_text(request: Any, expected: Effects, actual: Effects, effect: str) -> str:
-    """What both did, such as "left me.commit_index = 5; Raft leaves 3". request: what the rule was given beside the state."""
+    """What both did, such as "left me.commit_index = 5; Raft leaves 3".
+
+    request: what the rule was given beside the state.
+    """
     right, wrong = expected[effect], actual[effect]
     if effect == "returned":
         return _answers(request, right, wrong)
     if effect == TIMER:
-        return "restarted the election timer; Raft does not" if wrong else "did not restart the election timer; Raft does"
+        return (
+            "restarted the election timer; Raft does not"
+            if wrong
+            else "did not restart the election timer; Raft does"
+        )
     if effect == LOWERED:
         return "did not lower nextIndex; Raft does"
     if effect == DECREASED:
@@ -37,7 +52,10 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
     if effect == "sent":
         return _sent(right, wrong)
     if effect in READS:
-        return f"{_DID[_place_of_read(request, actual)]}; Raft {_DOES[_place_of_read(request, expected)]}"
+        return (
+            f"{_DID[_place_of_read(request, actual)]}; Raft "
+            f"{_DOES[_place_of_read(request, expected)]}"
+        )
     if effect == "wrote the log from index":
         return f"wrote the log from index {wrong} on; Raft writes it from index {right} on"
     if effect.startswith("left me.log.after"):
@@ -50,17 +68,37 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
     if effect == NEXT_ABOVE_MATCH:
         names = ", ".join(sorted(set(right) ^ set(wrong)))
         return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
-    return f"{effect} {value_text(wrong)}; Raft {'leaves ' * effect.startswith('left')}{value_text(right)}"
+    return (
+        f"{effect} {value_text(wrong)}; Raft "
+        f"{'leaves ' * effect.startswith('left')}{value_text(right)}"
+    )
 
 
 READS = ("left me.reads =", "left me.leader_state.reads =", "left me.leader_state.early_reads =")
-_DID = ("answered the read at once", "let the read wait for a heartbeat", "let the read wait for a commit", "forgot the read")
-_DOES = ("answers it at once", "lets it wait for a new heartbeat", "lets it wait for a commit", "refuses it")
+_DID = (
+    "answered the read at once",
+    "let the read wait for a heartbeat",
+    "let the read wait for a commit",
+    "forgot the read",
+)
+_DOES = (
+    "answers it at once",
+    "lets it wait for a new heartbeat",
+    "lets it wait for a commit",
+    "refuses it",
+)
 
 
 def _place_of_read(request: ClientRequest, effects: Effects) -> int:
     """Which of READS has the read, or 3 if none has it."""
-    return next((place for place, effect in enumerate(READS) if request in map(_request_of, effects.get(effect, ()))), 3)
+    return next(
+        (
+            place
+            for place, effect in enumerate(READS)
+            if request in map(_request_of, effects.get(effect, ()))
+        ),
+        3,
+    )
 
 
 def _request_of(read: ClientRequest | PendingRead) -> ClientRequest:
@@ -68,7 +106,8 @@ def _request_of(read: ClientRequest | PendingRead) -> ClientRequest:
 
 
 def value_text(value: Any) -> str:
-    """A value of a rule as a student would write it: a message without the fields that are as usual, and without the times of entries.
+    """A value of a rule as a student would write it: a message without the fields that are as
+    usual, and without the times of entries.
 
     >>> value_text((RequestVoteReply(2, "S1", True), Entry(3, at_ms=12.5)))
     "(RequestVoteReply(term=2, voter_id='S1', vote_granted=True), Entry(term=3))"
@@ -79,10 +118,16 @@ def value_text(value: Any) -> str:
         return f"{len(value)} bytes"
     if isinstance(value, Struct):
         usual = {field.name: field.default for field in fields(value)}
-        shown = (f"{name}={value_text(it)}" for name, it in asdict(value).items() if name != "at_ms" and it != usual[name])
+        shown = (
+            f"{name}={value_text(it)}"
+            for name, it in asdict(value).items()
+            if name != "at_ms" and it != usual[name]
+        )
         return safe_repr(f"{type(value).__name__}({', '.join(shown)})", show=str)
     if isinstance(value, tuple) and any(isinstance(it, Struct) for it in value[:1]):
-        return safe_repr(f"({', '.join(map(value_text, value[:MAX_VALUES]))}{',' * (len(value) == 1)})", show=str)
+        return safe_repr(
+            f"({', '.join(map(value_text, value[:MAX_VALUES]))}{',' * (len(value) == 1)})", show=str
+        )
     return safe_repr(value)
 
 
@@ -92,21 +137,34 @@ def _answers(request: Any, right: Any, wrong: Any) -> str:
         return f"{did} {request.candidate_id} a vote in term {request.term}; Raft {does} it"
     if isinstance(right, AppendEntriesReply) and right.success != wrong.success:
         did, does = ("accepted", "refuses") if wrong.success else ("refused", "accepts")
-        what = f"the entries after index {request.prev_log_index}" if request.entries else "a heartbeat"
-        return f"{did} {what} from {request.leader_id}; Raft {does} {'them' if request.entries else 'it'}"
+        what = (
+            f"the entries after index {request.prev_log_index}"
+            if request.entries
+            else "a heartbeat"
+        )
+        return (
+            f"{did} {what} from {request.leader_id}; Raft {does} "
+            f"{'them' if request.entries else 'it'}"
+        )
     return f"answered {_fields(wrong, right)}; Raft answers {_fields(right, wrong)}"
 
 
 def _fields(one: Any, other: Any) -> str:
-    """The fields in which a message differs from a similar one; without one, those that are not as usual.
+    """The fields in which a message differs from a similar one; without one, those that are not as
+    usual.
 
-    >>> _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True)), _fields(RequestVoteReply(2, "S1", True), None)
+    >>> (
+    ...     _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True)),
+    ...     _fields(RequestVoteReply(2, "S1", True), None),
+    ... )
     ('term=2', "RequestVoteReply(term=2, voter_id='S1', vote_granted=True)")
     """
     if not isinstance(one, Struct) or type(one) is not type(other):
         return value_text(one)
     usual = asdict(other)
-    return ", ".join(f"{name}={value_text(value)}" for name, value in asdict(one).items() if value != usual[name])
+    return ", ".join(
+        f"{name}={value_text(value)}" for name, value in asdict(one).items() if value != usual[name]
+    )
 
 
 def _terms(entries: Sequence[Entry]) -> str:
@@ -115,7 +173,11 @@ def _terms(entries: Sequence[Entry]) -> str:
     >>> _terms((Entry(1), Entry(3))), _terms(())
     ('entries of the terms 1 3', 'nothing')
     """
-    return f"entries of the terms {' '.join(str(entry.term) for entry in entries)}" if entries else "nothing"
+    return (
+        f"entries of the terms {' '.join(str(entry.term) for entry in entries)}"
+        if entries
+        else "nothing"
+    )
 
 
 def _sent(right: Sequence[Envelope], wrong: Sequence[Envelope]) -> str:
@@ -125,6 +187,13 @@ def _sent(right: Sequence[Envelope], wrong: Sequence[Envelope]) -> str:
         if target not in actual:
             return f"sent nothing to {target}; Raft sends {type(message).__name__}"
         if actual[target] != message:
-            return f"sent {target} {_fields(actual[target], message)}; Raft sends {_fields(message, actual[target])}"
+            return (
+                f"sent {target} {_fields(actual[target], message)}; "
+                f"Raft sends {_fields(message, actual[target])}"
+            )
     extra = next((target for target, _ in wrong if target not in expected), None)
-    return f"sent a message to {extra}; Raft sends none" if extra else "sent a message twice; Raft sends it once"
+    return (
+        f"sent a message to {extra}; Raft sends none"
+        if extra
+        else "sent a message twice; Raft sends it once"
+    )

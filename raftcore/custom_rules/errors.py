@@ -1,4 +1,5 @@
-"""Error messages for custom rules: one sentence with the line it concerns, and a traceback of a few frames.
+"""Error messages for custom rules: one sentence with the line it concerns, and a traceback of a few
+frames.
 
 Exceptions and values that a rule created may fail even when they are converted to text.
 """
@@ -13,13 +14,24 @@ from typing import Any
 
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.source_lines import definition_place, frames_of, is_user_code, line_of, user_frame
+from raftcore.vocabulary.source_lines import (
+    definition_place,
+    frames_of,
+    is_user_code,
+    line_of,
+    user_frame,
+)
 
 safe_repr = partial(short_repr, limit=200)
-"""A value that a custom rule created, as text; longer than in other errors, so that a message or an entry can be recognised."""
+"""A value that a custom rule created, as text; longer than in other errors, so that a message or an
+entry can be recognised.
+"""
 
 RULE_WRAPPERS: set[CodeType] = set()
-"""The code objects of the functions that wrap custom rules. Tracebacks are shown only from the last of them on."""
+"""The code objects of the functions that wrap custom rules.
+
+Tracebacks are shown only from the last of them on.
+"""
 
 
 def rule_wrapper(function: Callable[..., Any]) -> Callable[..., Any]:
@@ -52,23 +64,36 @@ def error_at(sentence: str, place: str) -> RuleError:
 
 
 def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
-    """The line that the rule with this code executes; "" if none is known. frames: those of its thread, innermost first.
+    """The line that the rule with this code executes; "" if none is known.
 
-    While the guard validates what the rule has done, the rule has no frame. Then it is the line of its definition.
+    frames: those of its thread, innermost first.
+
+    While the guard validates what the rule has done, the rule has no frame. Then it is the line of
+    its definition.
     """
-    own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))  # without the code that has called the rule
-    rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)] or [frame for frame in own if frame.f_code is code]
+    # without the code that has called the rule
+    own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))
+    rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)] or [
+        frame for frame in own if frame.f_code is code
+    ]
     if rule:
         running = rule[0].f_code  # the jump at the end of a loop may have no line
         return line_of(running.co_filename, rule[0].f_lineno or running.co_firstlineno)
-    return line_of(code.co_filename, code.co_firstlineno) if code and is_user_code(code.co_filename) else ""
+    return (
+        line_of(code.co_filename, code.co_firstlineno)
+        if code and is_user_code(code.co_filename)
+        else ""
+    )
 
 
 FROZEN, QUOTE = "immutable type: ", "'"
 """What msgspec says when a message or an entry is changed."""
 
 RECURSIVE_CALLS = 10
-"""A line of an endless recursion is on the stack at least so often. A decorator's wrapper may be there a few times without one."""
+"""A line of an endless recursion is on the stack at least so often.
+
+A decorator's wrapper may be there a few times without one.
+"""
 
 
 def raised_error(name: str, error: BaseException) -> RuleError:
@@ -81,17 +106,25 @@ def raised_error(name: str, error: BaseException) -> RuleError:
     kind, text = type(error).__name__, " ".join(safe_repr(error, show=str).split())  # on one line
     raised = f"raised {kind}{f': {text}' if text else ''}"
     if isinstance(error, AttributeError) and text.startswith(FROZEN):
-        raised = f"changed a field of {text.removeprefix(FROZEN).strip(QUOTE)}, which it may only read"
+        raised = (
+            f"changed a field of {text.removeprefix(FROZEN).strip(QUOTE)}, which it may only read"
+        )
     failure = error_at(f"{name} {raised}", line_of(code.co_filename, frame.tb_lineno))
     failure.finding = f"{kind} in {code.co_name}"
-    if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):  # such as a timeout
+    # such as a timeout
+    if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):
         clear_frames(trace)  # their variables may hold what filled the memory
     return failure.with_traceback(shortened_traceback(inner))
 
 
 def _recursive_call(trace: TracebackType) -> TracebackType:
-    """The user's frame where a recursion begins. Where it ends depends on the depth of the caller's stack, so a replay would differ."""
-    frames = [frame for frame in frames_of(trace) if is_user_code(frame.tb_frame.f_code.co_filename)]
+    """The user's frame where a recursion begins.
+
+    Where it ends depends on the depth of the caller's stack, so a replay would differ.
+    """
+    frames = [
+        frame for frame in frames_of(trace) if is_user_code(frame.tb_frame.f_code.co_filename)
+    ]
     lines = [(frame.tb_frame.f_code, frame.tb_lineno) for frame in frames]
     line = next((line for line, calls in Counter(lines).items() if calls >= RECURSIVE_CALLS), None)
     return frames[lines.index(line)] if line else user_frame(trace)
@@ -107,7 +140,9 @@ def rule_frames(trace: TracebackType | None) -> TracebackType | None:
 
 
 def shortened_traceback(trace: TracebackType | None) -> TracebackType | None:
-    """The traceback with its first two and last two frames only; an endless recursion has thousands."""
+    """The traceback with its first two and last two frames only; an endless recursion has
+    thousands.
+    """
     frames = list(frames_of(trace))
     kept: TracebackType | None = None
     for frame in reversed(frames if len(frames) <= 4 else [*frames[:2], *frames[-2:]]):

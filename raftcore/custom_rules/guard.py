@@ -1,7 +1,7 @@
 """Wraps custom rules to validate what they return, send and write.
 
-A violation raises a RuleError that names the rule and the line (errors.py). Fields that the rule assigned directly produce the same events
-as the state's methods (inferred_events.py).
+A violation raises a RuleError that names the rule and the line (errors.py). Fields that the rule
+assigned directly produce the same events as the state's methods (inferred_events.py).
 """
 
 from collections.abc import Callable, Iterator
@@ -14,8 +14,18 @@ from msgspec.structs import replace
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.completion import complete
-from raftcore.custom_rules.errors import raised_error, rule_error, rule_title, rule_wrapper, safe_repr
-from raftcore.custom_rules.inferred_events import emit_inferred_events, emit_lost_votes, reported_state
+from raftcore.custom_rules.errors import (
+    raised_error,
+    rule_error,
+    rule_title,
+    rule_wrapper,
+    safe_repr,
+)
+from raftcore.custom_rules.inferred_events import (
+    emit_inferred_events,
+    emit_lost_votes,
+    reported_state,
+)
 from raftcore.custom_rules.state_writes import StateWrites
 from raftcore.custom_rules.type_checks import type_check
 from raftcore.vocabulary.basic_types import LEADER, Address, Index
@@ -24,9 +34,15 @@ from raftcore.vocabulary.messages import AppendEntries, InstallSnapshot, Message
 
 
 def guarded(rules: Rules) -> Rules:
-    """A copy of the table with each custom rule wrapped, so that it raises RuleError for invalid results."""
+    """A copy of the table with each custom rule wrapped, so that it raises RuleError for invalid
+    results.
+    """
     custom = rules.custom
-    return replace(rules, **{name: _guarded(name, getattr(rules, name)) for name in custom}) if custom else rules
+    return (
+        replace(rules, **{name: _guarded(name, getattr(rules, name)) for name in custom})
+        if custom
+        else rules
+    )
 
 
 def _guarded(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
@@ -36,7 +52,10 @@ def _guarded(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
-    """Wrap a rule that only computes a result. It receives copies of sets, so it may keep or change them."""
+    """Wrap a rule that only computes a result.
+
+    It receives copies of sets, so it may keep or change them.
+    """
     check_result = _return_type_check(name, rule)
 
     @rule_wrapper
@@ -58,14 +77,22 @@ def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
-    """Wrap a rule that changes the state: validate its result, its writes, its events and its messages."""
+    """Wrap a rule that changes the state: validate its result, its writes, its events and its
+    messages.
+    """
     check_result = _return_type_check(name, rule)
 
     @rule_wrapper
     @wraps(rule)
     def checked_rule(me: NodeState, *arguments: Any) -> Any:
         failure, answer = None, None
-        before, applied, emitted, sent, outbox = reported_state(me), me.last_applied, len(me.events), len(me.outbox), me.outbox
+        before, applied, emitted, sent, outbox = (
+            reported_state(me),
+            me.last_applied,
+            len(me.events),
+            len(me.outbox),
+            me.outbox,
+        )
         events, votes = me.events, me.votes
         writes = StateWrites(me)
         try:
@@ -103,8 +130,15 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], N
     def check_result(answer: Any) -> None:
         flaw = check(answer)
         if flaw:
-            wanted = "it must return nothing and write its decision into the state" if kind is NoneType else flaw
-            sentence = f"{rule_title(name, rule)} returned {safe_repr(answer)}; {wanted.replace('it must be', 'it must return', 1)}"
+            wanted = (
+                "it must return nothing and write its decision into the state"
+                if kind is NoneType
+                else flaw
+            )
+            sentence = (
+                f"{rule_title(name, rule)} returned {safe_repr(answer)}; "
+                f"{wanted.replace('it must be', 'it must return', 1)}"
+            )
             raise rule_error(sentence, rule)
 
     return check_result
@@ -113,7 +147,10 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], N
 def _flaw_of_role_change(me: NodeState, applied: Index) -> str:
     """Whether the rule assigned a field that only the state's methods or the server may change."""
     if (me.role is LEADER) is (me.leader_state is None):  # a leader also needs a LeaderState
-        moves = "leadership begins with me.become_leader(), and ends with me.step_down() or me.become_follower(term)"
+        moves = (
+            "leadership begins with me.become_leader(), and ends with me.step_down() or "
+            "me.become_follower(term)"
+        )
         return f"wrote me.role = {me.role}; {moves}"
     if me.last_applied != applied and me.installed_snapshot is None:
         return "wrote me.last_applied; the server applies what is committed: write me.commit_index"
@@ -123,7 +160,9 @@ def _flaw_of_role_change(me: NodeState, applied: Index) -> str:
 def _flaws_emitted(me: NodeState, emitted: int, sent: int) -> Iterator[str]:
     """What is wrong with the events and messages of this rule."""
     for event in me.events[emitted:]:
-        if flaw := _EVENT(event) or ("" if event.at_ms == me.now_ms else "its at_ms must be me.now_ms"):
+        if flaw := _EVENT(event) or (
+            "" if event.at_ms == me.now_ms else "its at_ms must be me.now_ms"
+        ):
             yield f"produced {safe_repr(event)}; {flaw}"
     for envelope in me.outbox[sent:]:
         if type(envelope) is not tuple or len(envelope) != 2:
@@ -136,17 +175,30 @@ def _flaws_emitted(me: NodeState, emitted: int, sent: int) -> Iterator[str]:
 
 def _flaw_of_message(me: NodeState, target: Address, message: Any) -> str:
     if type(message) is AppendEntries and type(message.entries) is tuple:
-        own = me.log.after(message.prev_log_index, len(message.entries)) if type(message.prev_log_index) is int else ()
+        own = (
+            me.log.after(message.prev_log_index, len(message.entries))
+            if type(message.prev_log_index) is int
+            else ()
+        )
         if own == message.entries:  # checked when they were written
             message = replace(message, entries=())
-    return _MESSAGE(message) or (_flaw_of_chunk(me, target, message) if type(message) is InstallSnapshot else "")
+    return _MESSAGE(message) or (
+        _flaw_of_chunk(me, target, message) if type(message) is InstallSnapshot else ""
+    )
 
 
 def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> str:
-    """What is wrong with a chunk that is from no snapshot of this server. A follower must not install a state that never existed."""
+    """What is wrong with a chunk that is from no snapshot of this server.
+
+    A follower must not install a state that never existed.
+    """
     end = chunk.offset + len(chunk.data)
     for held in (me.snapshot, me.progress[target].snapshot if target in me.progress else None):
-        if held and held.data[chunk.offset : end] == chunk.data and (end == len(held.data) or not chunk.done):
+        if (
+            held
+            and held.data[chunk.offset : end] == chunk.data
+            and (end == len(held.data) or not chunk.done)
+        ):
             return ""
     return "it must be a chunk of me.snapshot, and done only in the last one"
 

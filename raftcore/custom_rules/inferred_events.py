@@ -1,7 +1,9 @@
-"""Adds the events for fields that a custom rule assigned directly, such as "increment currentTerm" in Figure 2.
+"""Adds the events for fields that a custom rule assigned directly, such as "increment currentTerm"
+in Figure 2.
 
-The state's methods (become_follower, vote_for, count_vote …) emit events themselves, and Raft's own rules use them. A custom rule need not:
-the state before and after it is compared, and missing events are added. The node itself emits commits (node.py).
+The state's methods (become_follower, vote_for, count_vote …) emit events themselves, and Raft's own
+rules use them. A custom rule need not: the state before and after it is compared, and missing
+events are added. The node itself emits commits (node.py).
 """
 
 from collections.abc import Iterator
@@ -26,7 +28,9 @@ from raftcore.vocabulary.persistent_state import Snapshot
 
 
 class ReportedState(NamedTuple):
-    """The part of the state that events describe. progress: next_index, match_index and state of each follower.
+    """The part of the state that events describe.
+
+    progress: next_index, match_index and state of each follower.
 
     wanted, target: of a leader's membership change and transfer in progress.
     """
@@ -45,18 +49,36 @@ class ReportedState(NamedTuple):
 
 def reported_state(me: NodeState) -> ReportedState:
     """The current values."""
-    progress = [(follower, it.next_index, it.match_index, it.state) for follower, it in me.progress.items()]
+    progress = [
+        (follower, it.next_index, it.match_index, it.state) for follower, it in me.progress.items()
+    ]
     votes, pre_votes = frozenset(me.votes), frozenset(me.pre_votes)
-    change, transfer = (me.leader_state.change, me.leader_state.transfer) if me.leader_state else (None, None)
+    change, transfer = (
+        (me.leader_state.change, me.leader_state.transfer) if me.leader_state else (None, None)
+    )
     wanted, target = change.wanted if change else None, transfer.target if transfer else None
-    return ReportedState(me.role, me.current_term, me.voted_for, votes, pre_votes, me.leader_id, me.snapshot, progress, wanted, target)
+    return ReportedState(
+        me.role,
+        me.current_term,
+        me.voted_for,
+        votes,
+        pre_votes,
+        me.leader_id,
+        me.snapshot,
+        progress,
+        wanted,
+        target,
+    )
 
 
 def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> None:
-    """Emit an event for each change since `before` that the rule did not emit itself. `emitted`: number of events before the rule ran.
+    """Emit an event for each change since `before` that the rule did not emit itself.
 
-    A change of role resets the other values in the trace, except for a vote in the same term. So the role event is inserted before the
-    events that belong to the new role, and the values that still apply are emitted again after it.
+    `emitted`: number of events before the rule ran.
+
+    A change of role resets the other values in the trace, except for a vote in the same term. So
+    the role event is inserted before the events that belong to the new role, and the values that
+    still apply are emitted again after it.
     """
     now = reported_state(me)
     if now == before:
@@ -67,7 +89,10 @@ def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> 
         me.events.insert(position, role)
         position += 1
     if position > emitted:  # a role event resets everything but the vote
-        known = [*(event for event in known if isinstance(event, VoteGranted)), *me.events[position:]]
+        known = [
+            *(event for event in known if isinstance(event, VoteGranted)),
+            *me.events[position:],
+        ]
     for event in current:
         if event not in known:
             me.emit(event)
@@ -77,37 +102,74 @@ def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> 
     me.emit_transfer_result()
 
 
-def emit_lost_votes(me: NodeState, before: ReportedState, emitted: int, votes: set[ServerId]) -> None:
-    """Emit the votes that the rule added to `votes`, which was me.votes, before a change of role replaced it. Nothing else shows them."""
+def emit_lost_votes(
+    me: NodeState, before: ReportedState, emitted: int, votes: set[ServerId]
+) -> None:
+    """Emit the votes that the rule added to `votes`, which was me.votes, before a change of role
+    replaced it. Nothing else shows them.
+    """
     if me.votes is not votes:
-        counted = [VoteCounted(me.now_ms, me.id, voter, before.term) for voter in sorted(votes - before.votes, key=repr)]
-        me.events[emitted:emitted] = [event for event in counted if event not in me.events[emitted:]]
+        counted = [
+            VoteCounted(me.now_ms, me.id, voter, before.term)
+            for voter in sorted(votes - before.votes, key=repr)
+        ]
+        me.events[emitted:emitted] = [
+            event for event in counted if event not in me.events[emitted:]
+        ]
 
 
 def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None:
-    """Emit that the rule assigned me.snapshot, unless it has. before: the snapshot before the rule ran."""
+    """Emit that the rule assigned me.snapshot, unless it has.
+
+    before: the snapshot before the rule ran.
+    """
     snapshot = me.snapshot
-    if snapshot is before or snapshot is None or any(isinstance(event, SnapshotInstalled | SnapshotTaken) for event in me.events[emitted:]):
+    if (
+        snapshot is before
+        or snapshot is None
+        or any(
+            isinstance(event, SnapshotInstalled | SnapshotTaken) for event in me.events[emitted:]
+        )
+    ):
         return
     index, term = snapshot.last_included_index, snapshot.last_included_term
     if me.installed_snapshot:
-        me.emit(SnapshotInstalled(me.now_ms, me.id, index, term, me.log.last_index > index, snapshot.data))
+        me.emit(
+            SnapshotInstalled(
+                me.now_ms, me.id, index, term, me.log.last_index > index, snapshot.data
+            )
+        )
     else:
         me.emit(SnapshotTaken(me.now_ms, me.id, index, term, len(snapshot.data)))
 
 
 def _emit_ends(me: NodeState, before: ReportedState, now: ReportedState, emitted: int) -> None:
-    """Emit that the rule has ended a membership change or a transfer by assigning None, unless it has emitted that."""
+    """Emit that the rule has ended a membership change or a transfer by assigning None, unless it
+    has emitted that.
+    """
     kinds = set(map(type, me.events[emitted:]))
     if before.wanted and not now.wanted and MembershipChangeEnded not in kinds:
-        me.emit(MembershipChangeEnded(me.now_ms, me.id, "" if me.configuration == before.wanted else "a custom rule has ended it"))
+        me.emit(
+            MembershipChangeEnded(
+                me.now_ms,
+                me.id,
+                "" if me.configuration == before.wanted else "a custom rule has ended it",
+            )
+        )
     if before.target and not now.target and TransferEnded not in kinds:
         me.emit(TransferEnded(me.now_ms, me.id, before.target, done=False))
 
 
 def _after_latest_role(events: list[Event], emitted: int) -> int:
     """The position after the latest role event, or `emitted` if there was none."""
-    return max((at for at, event in enumerate(events, 1) if at > emitted and isinstance(event, RoleChanged)), default=emitted)
+    return max(
+        (
+            at
+            for at, event in enumerate(events, 1)
+            if at > emitted and isinstance(event, RoleChanged)
+        ),
+        default=emitted,
+    )
 
 
 def _events_for(me: NodeState, facts: ReportedState) -> Iterator[Event]:

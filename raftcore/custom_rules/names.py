@@ -8,7 +8,13 @@ from contextlib import suppress
 from typing import Any
 
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.rule_code import RuleNames, is_definition_of, is_written_as_rule, resolve_rule, rules_code
+from raftcore.custom_rules.rule_code import (
+    RuleNames,
+    is_definition_of,
+    is_written_as_rule,
+    resolve_rule,
+    rules_code,
+)
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import COLON, SERVER_CLASS, CustomRule, is_dotted_name
@@ -17,14 +23,19 @@ from raftcore.vocabulary.keywords import short_repr
 
 
 def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) -> CustomRule:
-    """The name of a custom rule or server class. It is importable if the import returns this very function."""
+    """The name of a custom rule or server class.
+
+    It is importable if the import returns this very function.
+    """
     module, called = getattr(function, "__module__", None), getattr(function, "__qualname__", None)
     if is_dotted_name(module) and is_dotted_name(called) and module != "__main__":
         name = CustomRule(server, rule, f"{module}{COLON}{called}", importable=True)
         with suppress(ImportError, AttributeError, ValueError):
             if resolve_rule(name) is function:
                 return name
-    return CustomRule(server, rule, f"{module or '?'}{COLON}{called or short_repr(function)}", importable=False)
+    return CustomRule(
+        server, rule, f"{module or '?'}{COLON}{called or short_repr(function)}", importable=False
+    )
 
 
 def import_rule(name: CustomRule) -> Any:
@@ -34,20 +45,33 @@ def import_rule(name: CustomRule) -> Any:
     try:
         found = resolve_rule(name)
     except (ImportError, AttributeError, ValueError) as error:
-        raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which can't be imported here ({error}); {_ADVICE}") from None
+        raise UnknownRulesError(
+            f"{_whose(name)} was {name.display_name}, which can't be imported here ({error}); "
+            f"{_ADVICE}"
+        ) from None
     if name.rule == SERVER_CLASS and not (isinstance(found, type) and issubclass(found, Server)):
-        raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not a subclass of Server; {_ADVICE}")
+        raise UnknownRulesError(
+            f"{_whose(name)} was {name.display_name}, which is not a subclass of Server; {_ADVICE}"
+        )
     if not is_definition_of(name, found) or (name.rule != SERVER_CLASS and isinstance(found, type)):
-        raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not a function defined there; {_ADVICE}")
+        raise UnknownRulesError(
+            f"{_whose(name)} was {name.display_name}, which is not a function defined there; "
+            f"{_ADVICE}"
+        )
     if not is_written_as_rule(name, found):
-        raise UnknownRulesError(f"{_whose(name)} was {name.display_name}, which is not such a rule; {_ADVICE}")
+        raise UnknownRulesError(
+            f"{_whose(name)} was {name.display_name}, which is not such a rule; {_ADVICE}"
+        )
     return found
 
 
 def check_place(name: CustomRule) -> None:
     """Raise UnknownRulesError unless Raft has a rule of this name."""
     if name.rule not in (SERVER_CLASS, *Rules.__struct_fields__):
-        raise UnknownRulesError(f"this Raft has no rule {short_repr(name.rule)}; its rules are {', '.join(Rules.__struct_fields__)}")
+        raise UnknownRulesError(
+            f"this Raft has no rule {short_repr(name.rule)}; "
+            f"its rules are {', '.join(Rules.__struct_fields__)}"
+        )
 
 
 def _whose(name: CustomRule) -> str:
@@ -60,7 +84,9 @@ _ADVICE = "pass the rules yourself: from_scenario(scenario, rules=Rules(…))"
 
 
 def refuse_foreign(names: Collection[CustomRule], swapped: bool = False) -> None:
-    """Raise UnknownRulesError for rules that are not part of this package. The message says how to pass them.
+    """Raise UnknownRulesError for rules that are not part of this package.
+
+    The message says how to pass them.
 
     swapped: whether a SwapRules action names them, and not the scenario itself.
     """
@@ -69,10 +95,15 @@ def refuse_foreign(names: Collection[CustomRule], swapped: bool = False) -> None
         return
     was = ", ".join(f"{_whose(name)} was {name.display_name}" for name in foreign[:3])
     code_names = RuleNames(trusted=True)
-    imports = "".join(f"{code_names.definition(name)}; " for name in foreign[:3] if name.has_valid_name)
-    functions = ", ".join(f"{short_repr(name.function)}: {code_names.of(name)}" for name in foreign[:3])
+    imports = "".join(
+        f"{code_names.definition(name)}; " for name in foreign[:3] if name.has_valid_name
+    )
+    functions = ", ".join(
+        f"{short_repr(name.function)}: {code_names.of(name)}" for name in foreign[:3]
+    )
     rules = f"Rulebook(functions={{{functions}}})" if swapped else rules_code(names, code_names)
     raise UnknownRulesError(
-        f"{was}. Only rules of raftcore are imported by name. If you trust the other rules, pass them "
+        f"{was}. Only rules of raftcore are imported by name. If you trust the other rules, "
+        "pass them "
         f"yourself: {imports}Cluster.from_scenario(scenario, rules={rules})"
     )

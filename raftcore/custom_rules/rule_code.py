@@ -24,50 +24,72 @@ USED_NAMES = {
     *("answers", "dict", "done", "len", "server", "sorted", "view"),
     *(f"s{number}" for number in range(1, MAX_SERVERS + 1)),
     *("Bounds", "ModelPath", "model_path"),  # raftcore/modelcheck/path.py
-    *("KEY_VALUE", "Verdict", "check", "history", "why_not_live", "why_not_live_after_heal"),  # raftcore/fuzz/hunt.py
+    # raftcore/fuzz/hunt.py
+    *("KEY_VALUE", "Verdict", "check", "history", "why_not_live", "why_not_live_after_heal"),
 }
 """Names that generated code uses itself, so no rule gets one of them."""
 
 
 def resolve_rule(rule: CustomRule) -> Any:
-    """Import what has this name; None if it leads through anything but classes. Raises ImportError, AttributeError and ValueError."""
+    """Import what has this name; None if it leads through anything but classes.
+
+    Raises ImportError, AttributeError and ValueError.
+    """
     root, *members = rule.name.split(".")
     found = getattr(import_module(rule.module), root)
     for member in members:
-        found = getattr(found, member) if isinstance(found, type) else None  # a library may import a package when it is asked for it
+        # a library may import a package when it is asked for it
+        found = getattr(found, member) if isinstance(found, type) else None
     return found
 
 
 def is_definition_of(rule: CustomRule, found: object) -> bool:
-    """Whether this was defined under the rule's name. A module also has the names that it imports from others."""
-    return callable(found) and (getattr(found, "__module__", None), getattr(found, "__qualname__", None)) == (rule.module, rule.name)
+    """Whether this was defined under the rule's name.
+
+    A module also has the names that it imports from others.
+    """
+    return callable(found) and (
+        getattr(found, "__module__", None),
+        getattr(found, "__qualname__", None),
+    ) == (rule.module, rule.name)
 
 
 def is_written_as_rule(rule: CustomRule, function: Callable[..., Any]) -> bool:
-    """Whether it fits its place: a subclass of Server, or a function whose first parameter has the type of that of Raft's own rule.
+    """Whether it fits its place: a subclass of Server, or a function whose first parameter has the
+    type of that of Raft's own rule.
 
     Other functions of this package may fork or end the process.
     """
     if isinstance(function, type):
         return rule.rule == SERVER_CLASS and issubclass(function, Server)
-    return rule.rule in Rules.__struct_fields__ and _first_type(function) == _first_type(getattr(Rules(), rule.rule))
+    return rule.rule in Rules.__struct_fields__ and _first_type(function) == _first_type(
+        getattr(Rules(), rule.rule)
+    )
 
 
 def _first_type(function: Callable[..., Any]) -> object:
-    return next((parameter.annotation for parameter in signature(function).parameters.values()), None)
+    return next(
+        (parameter.annotation for parameter in signature(function).parameters.values()), None
+    )
 
 
 def _is_defined_in_package(rule: CustomRule) -> bool:
     try:
-        return rule.is_builtin and is_definition_of(rule, found := resolve_rule(rule)) and is_written_as_rule(rule, found)
+        return (
+            rule.is_builtin
+            and is_definition_of(rule, found := resolve_rule(rule))
+            and is_written_as_rule(rule, found)
+        )
     except (ImportError, AttributeError, ValueError):
         return False
 
 
 class RuleNames:
-    """By which name generated code calls each custom rule: its own if it is imported, or one made from its place in the table.
+    """By which name generated code calls each custom rule: its own if it is imported, or one made
+    from its place in the table.
 
-    trusted: import rules also where they are not part of this package. No two rules get the same name.
+    trusted: import rules also where they are not part of this package. No two rules get the same
+    name.
     """
 
     def __init__(self, trusted: bool, reference: Reference = None) -> None:
@@ -93,12 +115,20 @@ class RuleNames:
             root, alias = rule.name.partition(".")[0], name.partition(".")[0]
             return f"from {rule.module} import {root}" + (f" as {alias}" if alias != root else "")
         if rule.has_valid_name:
-            return f"# The rule {rule.rule} was {rule.display_name}. If you trust it, import it as {name} first."
-        return f"# The rule {rule.rule} was {rule.display_name}, which can not be imported: define it as {name} first."
+            return (
+                f"# The rule {rule.rule} was {rule.display_name}. If you trust it, "
+                f"import it as {name} first."
+            )
+        return (
+            f"# The rule {rule.rule} was {rule.display_name}, which can not be imported: "
+            f"define it as {name} first."
+        )
 
     def _unique(self, name: str, meaning: str) -> str:
         versions = chain([name], (f"{name}_{number}" for number in count(2)))
-        return next(version for version in versions if self._meaning.setdefault(version, meaning) == meaning)
+        return next(
+            version for version in versions if self._meaning.setdefault(version, meaning) == meaning
+        )
 
 
 def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
@@ -113,12 +143,16 @@ def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
     if None in tables:
         parts["everywhere"] = table_code(tables.pop(None), rule_names)
     if tables:
-        parts["by_server"] = f"{{{', '.join(f'{server!r}: {table_code(rules, rule_names)}' for server, rules in tables.items())}}}"
+        parts["by_server"] = (
+            f"{{{', '.join(f'{server!r}: {table_code(rules, rule_names)}' for server, rules in tables.items())}}}"
+        )
     if rule_names.reference is not None:
         parts["reference"] = table_code(rule_names.reference, rule_names)
     if len(parts) == 1 and parts.keys() <= {"everywhere", "by_server"}:
         return next(iter(parts.values()))
-    return f"Rulebook({', '.join(f'{name}={part}' for name, part in parts.items())})" if parts else ""
+    return (
+        f"Rulebook({', '.join(f'{name}={part}' for name, part in parts.items())})" if parts else ""
+    )
 
 
 def table_code(rules: Iterable[CustomRule], rule_names: RuleNames) -> str:

@@ -1,7 +1,8 @@
 """Copies a server's state, so that a rule can be tried without changing the run.
 
-The copy shares the entries of a long log until it writes some, so what it costs does not grow with the log. It copies what a leader knows
-of each follower, pending reads, and a snapshot as far as it has been received.
+The copy shares the entries of a long log until it writes some, so what it costs does not grow with
+the log. It copies what a leader knows of each follower, pending reads, and a snapshot as far as it
+has been received.
 """
 
 from collections.abc import Iterable
@@ -15,7 +16,10 @@ from raftcore.vocabulary.messages import Entry
 T = TypeVar("T")
 
 LONG_LOG = 1_000
-"""Logs with more entries are shared. Others are copied as a list, with which a student's function can do what it does in a lab."""
+"""Logs with more entries are shared.
+
+Others are copied as a list, with which a student's function can do what it does in a lab.
+"""
 
 
 class EntriesView:
@@ -47,7 +51,10 @@ class EntriesView:
         count = self._shared_count
         if isinstance(at, slice):
             start, stop, _ = at.indices(len(self))
-            return self._shared[start : min(stop, count)] + self._own[max(start - count, 0) : max(stop - count, 0)]
+            return (
+                self._shared[start : min(stop, count)]
+                + self._own[max(start - count, 0) : max(stop - count, 0)]
+            )
         at = at if at >= 0 else len(self) + at
         return self._shared[at] if at < count else self._own[at - count]
 
@@ -71,7 +78,10 @@ class EntriesView:
 
 
 def copy_state(me: NodeState) -> NodeState:
-    """A copy of the state with an empty outbox and no events. Its election timeouts are not drawn from the run's random stream."""
+    """A copy of the state with an empty outbox and no events.
+
+    Its election timeouts are not drawn from the run's random stream.
+    """
     state = _copy_slots(me)
     state.log = _copy_log(me.log)
     state.draw = lambda: 0.5
@@ -83,7 +93,11 @@ def copy_state(me: NodeState) -> NodeState:
     if me.leader_state:
         state.leader_state = leading = copy(me.leader_state)
         leading.answered, leading.sent = leading.answered.copy(), leading.sent.copy()
-        leading.early_reads, leading.reads, leading.change = leading.early_reads.copy(), leading.reads.copy(), copy(leading.change)
+        leading.early_reads, leading.reads, leading.change = (
+            leading.early_reads.copy(),
+            leading.reads.copy(),
+            copy(leading.change),
+        )
     if me.incoming_snapshot:
         state.incoming_snapshot = copy(me.incoming_snapshot)
         state.incoming_snapshot.data = bytearray(me.incoming_snapshot.data)
@@ -92,7 +106,11 @@ def copy_state(me: NodeState) -> NodeState:
 
 def _copy_log(log: Log) -> Log:
     copied = _copy_slots(log)
-    copied.entries = log.entries[:] if len(log.entries) <= LONG_LOG else cast("list[Entry]", EntriesView(log.entries))
+    copied.entries = (
+        log.entries[:]
+        if len(log.entries) <= LONG_LOG
+        else cast("list[Entry]", EntriesView(log.entries))
+    )
     copied.configurations = log.configurations.copy()
     copied.changed_from = 0
     return copied

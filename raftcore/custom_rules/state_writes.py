@@ -14,8 +14,17 @@ from raftcore.vocabulary.messages import ClientRequest, Entry
 from raftcore.vocabulary.persistent_state import Snapshot, is_snapshot_data
 
 READ_ONLY_FIELDS = (
-    "clock_rate", "config", "draw", "heartbeat_ms", "id", "lease_ms", "max_timeout_ms", "now_ms", "min_timeout_ms", "timeout_range_ms",
-)  # fmt: skip
+    "clock_rate",
+    "config",
+    "draw",
+    "heartbeat_ms",
+    "id",
+    "lease_ms",
+    "max_timeout_ms",
+    "now_ms",
+    "min_timeout_ms",
+    "timeout_range_ms",
+)
 """Fields that rules must not write: the server's name, configuration and clock."""
 
 FIELD_TYPES: Mapping[str, Any] = {
@@ -42,7 +51,10 @@ LOG_ADVICE = "wrote into me.log.entries; use me.log.append, me.log.merge or me.l
 
 
 class StateWrites:
-    """The state before a rule runs. Until `stop`, the log records separately from which index on this rule writes."""
+    """The state before a rule runs.
+
+    Until `stop`, the log records separately from which index on this rule writes.
+    """
 
     def __init__(self, me: NodeState) -> None:
         self._read_only, self._writable = _read_only_values(me), _writable_values(me)
@@ -52,25 +64,38 @@ class StateWrites:
         me.log.changed_from = 0
 
     def stop(self) -> None:
-        """Combine the recorded changes of the log with those from earlier in the step. Must be called even if the rule raised."""
+        """Combine the recorded changes of the log with those from earlier in the step.
+
+        Must be called even if the rule raised.
+        """
         log = self._log
         self._written_from = log.changed_from
         if self._changed_from and log.entries is self._entries:  # else the log was reset
             log.changed_from = min(self._written_from or self._changed_from, self._changed_from)
 
     def flaw(self, me: NodeState, known: tuple[Entry, ...]) -> str:
-        """The first invalid write, such as "wrote me.commit_index = None; it must be an int"; "" if all are valid.
+        """The first invalid write, such as "wrote me.commit_index = None; it must be an int"; "" if
+        all are valid.
 
         known: entries received from another server, which are valid already.
         """
-        for name, was, now in zip(READ_ONLY_FIELDS, self._read_only, _read_only_values(me), strict=True):
+        for name, was, now in zip(
+            READ_ONLY_FIELDS, self._read_only, _read_only_values(me), strict=True
+        ):
             if was is not now:
                 return f"wrote me.{name} = {safe_repr(now)}; rules must not write it"
-        for name, was, now in zip(_WRITABLE_FIELDS, self._writable, _writable_values(me), strict=True):
-            if (was is not now or name in _MUTABLE_FIELDS) and (flaw := _flaw_of_field(me, name, was, now)):
+        for name, was, now in zip(
+            _WRITABLE_FIELDS, self._writable, _writable_values(me), strict=True
+        ):
+            if (was is not now or name in _MUTABLE_FIELDS) and (
+                flaw := _flaw_of_field(me, name, was, now)
+            ):
                 return flaw
         if me.deadline_ms != self._deadline_ms and me.deadline_ms < me.now_ms:
-            return f"wrote me.deadline_ms = {me.deadline_ms:,g}; it must not be earlier than now, {me.now_ms:,g} ms"
+            return (
+                f"wrote me.deadline_ms = {me.deadline_ms:,g}; it must not be earlier than now, "
+                f"{me.now_ms:,g} ms"
+            )
         if type(me.log.entries) not in (list, type(self._entries)):
             return LOG_ADVICE
         return _flaw_of_log(me, self._written_from, known)
@@ -83,23 +108,41 @@ def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:
     flaw = type_check(kind)(now)
     if name == "progress" and type(now) is dict:
         return next(
-            (f"wrote into me.progress[{safe_repr(key)}]: {it}" for key, value in now.items() if (it := _flaw_of_follower(value))), flaw
+            (
+                f"wrote into me.progress[{safe_repr(key)}]: {it}"
+                for key, value in now.items()
+                if (it := _flaw_of_follower(value))
+            ),
+            flaw,
         )
     if not flaw and isinstance(now, Snapshot):
         return _flaw_of_snapshot(name, now, me.log.last_index)
     if not flaw:
         return ""
-    return f"wrote into me.{name}: {flaw}" if flaw.startswith("its ") else f"wrote me.{name} = {safe_repr(now)}; {flaw}"
+    return (
+        f"wrote into me.{name}: {flaw}"
+        if flaw.startswith("its ")
+        else f"wrote me.{name} = {safe_repr(now)}; {flaw}"
+    )
 
 
 def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
     """What is wrong with a snapshot that no server took."""
     if snapshot.last_included_index > last_index:
-        return f"wrote me.{name}, a snapshot up to {snapshot.last_included_index}; me.log ends at {last_index} and must reach it"
+        return (
+            f"wrote me.{name}, a snapshot up to {snapshot.last_included_index}; "
+            f"me.log ends at {last_index} and must reach it"
+        )
     if not snapshot.configuration.voters:
-        return f"wrote me.{name}, a snapshot whose configuration has no voters; give it that of the log: me.log.configuration_at(index)"
+        return (
+            f"wrote me.{name}, a snapshot whose configuration has no voters; "
+            "give it that of the log: me.log.configuration_at(index)"
+        )
     if not is_snapshot_data(snapshot.data):
-        return f"wrote me.{name}, a snapshot whose data is not from the state machine; use the data that the server or a leader sent"
+        return (
+            f"wrote me.{name}, a snapshot whose data is not from the state machine; "
+            "use the data that the server or a leader sent"
+        )
     return ""
 
 
@@ -123,4 +166,11 @@ def _flaw_of_log(me: NodeState, written_from: Index, known: tuple[Entry, ...]) -
     if written and written == known[-len(written) :]:
         return ""
     find = type_check(Entry)
-    return next((f"wrote {safe_repr(entry)} into me.log; {flaw}" for entry in written if (flaw := find(entry))), "")
+    return next(
+        (
+            f"wrote {safe_repr(entry)} into me.log; {flaw}"
+            for entry in written
+            if (flaw := find(entry))
+        ),
+        "",
+    )

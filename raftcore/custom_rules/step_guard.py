@@ -1,6 +1,8 @@
-"""Refuses to continue a run after a step that was interrupted half-way: its servers may be between two states.
+"""Refuses to continue a run after a step that was interrupted half-way: its servers may be between
+two states.
 
-States: idle → `with step_guard:` → running → idle, or broken if anything but a refusal was raised. A broken run stays broken.
+States: idle → `with step_guard:` → running → idle, or broken if anything but a refusal was raised.
+A broken run stays broken.
 Used only under the cluster's lock.
 """
 
@@ -20,12 +22,21 @@ from raftcore.vocabulary.errors import (
 )
 from raftcore.vocabulary.source_lines import frames_of, is_user_code
 
-FAILURES = (RuleError, IncompleteStepError, CorruptLogError, CorruptSnapshotError, DiskFullError, DiskReadError)
+FAILURES = (
+    RuleError,
+    IncompleteStepError,
+    CorruptLogError,
+    CorruptSnapshotError,
+    DiskFullError,
+    DiskReadError,
+)
 """The errors of this project that come from the middle of a step."""
 
 
 class StepGuard:
-    """`with step_guard:` encloses everything that changes the simulation. Raises IncompleteStepError after an interrupted step.
+    """`with step_guard:` encloses everything that changes the simulation.
+
+    Raises IncompleteStepError after an interrupted step.
 
     explain: returns the exception to raise for one that interrupts a step.
     """
@@ -41,7 +52,12 @@ class StepGuard:
             raise IncompleteStepError(self._message())
         self._is_running = True
 
-    def __exit__(self, _kind: type[BaseException] | None, error: BaseException | None, _trace: TracebackType | None) -> None:
+    def __exit__(
+        self,
+        _kind: type[BaseException] | None,
+        error: BaseException | None,
+        _trace: TracebackType | None,
+    ) -> None:
         if error is None or is_refusal(error):
             self._is_running = False
             return
@@ -54,13 +70,19 @@ class StepGuard:
         now_ms = self._clock.now_ms
         before_ms = max(ceil(now_ms) - 1, 0)
         return (
-            f"this run was interrupted half-way through a step at {now_ms:,g} ms ({self._cause}), and can't continue. You can still look "
+            f"this run was interrupted half-way through a step at {now_ms:,g} ms ({self._cause}), "
+            "and can't continue. You can still look "
             f"at it, and fork(at_ms={before_ms}) makes a run that continues from the moment before"
         )
 
 
 def is_refusal(error: BaseException) -> bool:
-    """Whether an error within a step refuses an action, which changes nothing. A custom server class can't refuse: the step has begun."""
+    """Whether an error within a step refuses an action, which changes nothing.
+
+    A custom server class can't refuse: the step has begun.
+    """
     if not isinstance(error, RaftLabError) or isinstance(error, FAILURES):
         return False
-    return not any(is_user_code(frame.tb_frame.f_code.co_filename) for frame in frames_of(error.__traceback__))
+    return not any(
+        is_user_code(frame.tb_frame.f_code.co_filename) for frame in frames_of(error.__traceback__)
+    )

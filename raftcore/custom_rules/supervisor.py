@@ -1,43 +1,65 @@
-"""Reports custom rules that leave an invalid state behind, or that never let simulated time pass."""
+"""Reports custom rules that leave an invalid state behind, or that never let
+simulated time pass.
+"""
 
 from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
-from raftcore.custom_rules.errors import hide_wrapper_frames, raised_error, safe_repr, shortened_traceback
+from raftcore.custom_rules.errors import (
+    hide_wrapper_frames,
+    raised_error,
+    safe_repr,
+    shortened_traceback,
+)
 from raftcore.custom_rules.step_guard import is_refusal
 from raftcore.custom_rules.timeout import RuleTimeout
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import definition_place, is_user_code, line_of, user_frame
 
 MAX_PER_INSTANT = 100_000
-"""Calls of the clock at one simulated time and without an action between them, in a run with custom rules."""
+"""Calls of the clock at one simulated time and without an action between them, in a run with custom
+rules.
+"""
 
 MAX_PER_INTERVAL, PER_INTERVAL_AND_CAUSE = 500_000, 100
-"""Calls of the clock within one heartbeat interval, in a run with custom rules, and how many more each action or link allows."""
+"""Calls of the clock within one heartbeat interval, in a run with custom rules, and how many more
+each action or link allows.
+"""
 
 MAX_SCHEDULED = 200_000
 """Messages in flight and timers together, in a run with custom rules."""
 
 SCHEDULED_AT_FIRST, SCHEDULED_PER_CAUSE = 20_000, 20
-"""The lower limit of a small run. It takes a minute to reach MAX_SCHEDULED, and correct rules need that much only with many causes."""
+"""The lower limit of a small run.
+
+It takes a minute to reach MAX_SCHEDULED, and correct rules need that much only with many causes.
+"""
 
 PER_CATCH_UP_MESSAGE = 10
-"""How many more calls each entry or chunk allows that a follower may lack. Without delays, it receives all of them in one instant."""
+"""How many more calls each entry or chunk allows that a follower may lack.
+
+Without delays, it receives all of them in one instant.
+"""
 
 RUNAWAY = "Endless messages"
 """The name of this problem in hunts."""
 
 
 def needs_blame(error: BaseException) -> bool:
-    """Whether custom code must have caused this exception of a step, and the exception does not say so."""
-    return not isinstance(error, RuleError | KeyboardInterrupt | SystemExit | RuleTimeout) and not is_refusal(error)
+    """Whether custom code must have caused this exception of a step, and the exception does not say
+    so.
+    """
+    return not isinstance(
+        error, RuleError | KeyboardInterrupt | SystemExit | RuleTimeout
+    ) and not is_refusal(error)
 
 
 def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> RuleError:
-    """The error for an exception outside all rules: a server class raised it, or an invalid state caused it.
+    """The error for an exception outside all rules: a server class raised it, or an invalid state
+    caused it.
 
-    It names the line of a custom server class if the exception came through one, and otherwise where the rules are defined. rules: the
-    custom ones, by title.
+    It names the line of a custom server class if the exception came through one, and otherwise
+    where the rules are defined. rules: the custom ones, by title.
     """
     assert error.__traceback__
     frame = user_frame(error.__traceback__)
@@ -46,9 +68,14 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     if server_class and is_user_code(code.co_filename) and frame.tb_next is None:
         return raised_error(server_class, error)
     where = line_of(code.co_filename, frame.tb_lineno)
-    if not is_user_code(code.co_filename) and (places := " and ".join(filter(None, map(definition_place, rules.values())))):
+    if not is_user_code(code.co_filename) and (
+        places := " and ".join(filter(None, map(definition_place, rules.values())))
+    ):
         where = f"defined in {places}"
-    failure = RuleError(f"{' and '.join(rules)} left an invalid state behind: {kind}: {safe_repr(error, show=str)} ({where})")
+    failure = RuleError(
+        f"{' and '.join(rules)} left an invalid state behind: {kind}: "
+        f"{safe_repr(error, show=str)} ({where})"
+    )
     failure.finding = f"{kind} in {code.co_name}"
     return failure.with_traceback(shortened_traceback(frame))
 
@@ -70,21 +97,30 @@ class _CallCounter:
 class RuleSupervisor:
     """Reports what custom rules do wrong as a RuleError.
 
-    rules: all custom rules of the run, by title; more may be added. catch_up_messages: the most that followers could need now.
+    rules: all custom rules of the run, by title; more may be added. catch_up_messages: the most
+    that followers could need now.
     """
 
-    def __init__(self, rules: Mapping[str, Callable[..., Any]], catch_up_messages: Callable[[], int] = lambda: 0) -> None:
+    def __init__(
+        self,
+        rules: Mapping[str, Callable[..., Any]],
+        catch_up_messages: Callable[[], int] = lambda: 0,
+    ) -> None:
         self._rules = rules
         self._catch_up_messages = catch_up_messages
         self._in_instant, self._in_interval = _CallCounter(), _CallCounter()
 
     def explain(self, error: BaseException) -> BaseException:
-        """What to raise for an exception of a step: the same one, or a RuleError that names the custom code."""
+        """What to raise for an exception of a step: the same one, or a RuleError that names the
+        custom code.
+        """
         if isinstance(error, RuleError):
             hide_wrapper_frames(error)
         return blame(self._rules, error) if self._rules and needs_blame(error) else error
 
-    def check_runaway(self, now_ms: float, pending: int, limit: int, causes: int, heartbeat_ms: float) -> None:
+    def check_runaway(
+        self, now_ms: float, pending: int, limit: int, causes: int, heartbeat_ms: float
+    ) -> None:
         """Check after up to `limit` calls of the clock that time still passes. Raises RuleError.
 
         pending: messages in flight and timers. causes: the run's actions and links. Slow links may
@@ -93,18 +129,26 @@ class RuleSupervisor:
         """
         if not self._rules:
             return
-        in_instant = self._in_instant.add((now_ms, causes), limit)  # without delays, any number of commands fit into one instant
+        # without delays, any number of commands fit into one instant
+        in_instant = self._in_instant.add((now_ms, causes), limit)
         in_interval = self._in_interval.add(now_ms // heartbeat_ms, limit)
         if self._exceeds(in_instant, MAX_PER_INSTANT):
-            raise self._runaway_error(f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes")
+            raise self._runaway_error(
+                f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes"
+            )
         if self._exceeds(in_interval, most := MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes):
-            raise self._runaway_error(f"{most:,} things happened within one heartbeat interval, and time hardly passes")
+            raise self._runaway_error(
+                f"{most:,} things happened within one heartbeat interval, and time hardly passes"
+            )
         most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
         if pending > most and in_interval > min(most, PER_INTERVAL_AND_CAUSE * causes):
             raise self._runaway_error(f"{most:,} messages and timers are pending")
 
     def _exceeds(self, calls: int, most: int) -> bool:
-        """Whether there are more calls than that, apart from those for followers that catch up. Counting these is slow, so it is last."""
+        """Whether there are more calls than that, apart from those for followers that catch up.
+
+        Counting these is slow, so it is last.
+        """
         return calls > most and calls > most + PER_CATCH_UP_MESSAGE * self._catch_up_messages()
 
     def _runaway_error(self, fact: str) -> RuleError:
@@ -116,4 +160,7 @@ class RuleSupervisor:
 def runaway_sentence(rules: Collection[str], fact: str) -> str:
     """Says that the rules with these titles cause an endless run, which the fact shows."""
     cause = "cause" if len(rules) > 1 else "causes"
-    return f"{' and '.join(rules)} {cause} an endless run: {fact}; send each message once, and set deadlines in the future"
+    return (
+        f"{' and '.join(rules)} {cause} an endless run: {fact}; send each message once, "
+        "and set deadlines in the future"
+    )

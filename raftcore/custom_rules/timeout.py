@@ -21,7 +21,13 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.errors import error_at, raised_error, rule_title, rule_wrapper, running_place
+from raftcore.custom_rules.errors import (
+    error_at,
+    raised_error,
+    rule_title,
+    rule_wrapper,
+    running_place,
+)
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import code_of, is_user_code
 

@@ -1,6 +1,9 @@
-"""Reports a custom rule that handles an election timeout and starts no new one. The timer would run out again at once, without end.
+"""Reports a custom rule that handles an election timeout and starts no new one.
 
-This is not part of the guard: grading compares single calls, and there this mistake must not cost the points of other criteria.
+The timer would run out again at once, without end.
+
+This is not part of the guard: grading compares single calls, and there this mistake must not cost
+the points of other criteria.
 """
 
 from collections.abc import Callable
@@ -18,8 +21,14 @@ TIMER_NOT_RESET = "Election timer not reset"
 
 
 def with_timer_check(rules: Rules) -> Rules:
-    """A copy of the table, in which the custom rules for an election timeout raise RuleError if they leave the timer expired."""
-    checked = {name: _checked(name, rules) for name in rules.custom if name in ("start_election", "start_pre_vote")}
+    """A copy of the table, in which the custom rules for an election timeout raise RuleError if
+    they leave the timer expired.
+    """
+    checked = {
+        name: _checked(name, rules)
+        for name in rules.custom
+        if name in ("start_election", "start_pre_vote")
+    }
     return replace(rules, **checked) if checked else rules
 
 
@@ -31,7 +40,10 @@ def _checked(name: str, rules: Rules) -> Callable[[NodeState], None]:
     def checked_rule(me: NodeState) -> None:
         rule(me)
         if me.deadline_ms <= me.now_ms and _is_called_again(name, me, rules):
-            flaw = "left the election timer expired, so it would be called again at once; call me.reset_election_timer()"
+            flaw = (
+                "left the election timer expired, so it would be called again at once; "
+                "call me.reset_election_timer()"
+            )
             failure = rule_error(f"{rule_title(name, rule)} {flaw}", rule)
             failure.finding = TIMER_NOT_RESET
             raise failure
@@ -40,6 +52,15 @@ def _checked(name: str, rules: Rules) -> Callable[[NodeState], None]:
 
 
 def _is_called_again(name: str, me: NodeState, rules: Rules) -> bool:
-    """Whether an expired timer leads to this rule again. A sole voter wins in the same step, and a leader has no election timer."""
-    handler, votes = ("start_pre_vote", me.pre_votes) if me.config.pre_vote else ("start_election", me.votes)
-    return name == handler and me.role is not LEADER and not (votes and rules.is_quorum(me.configuration, votes))
+    """Whether an expired timer leads to this rule again.
+
+    A sole voter wins in the same step, and a leader has no election timer.
+    """
+    handler, votes = (
+        ("start_pre_vote", me.pre_votes) if me.config.pre_vote else ("start_election", me.votes)
+    )
+    return (
+        name == handler
+        and me.role is not LEADER
+        and not (votes and rules.is_quorum(me.configuration, votes))
+    )

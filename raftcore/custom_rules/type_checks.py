@@ -1,6 +1,8 @@
-"""Checks the types of values in messages, events and the server's state, and describes what is wrong.
+"""Checks the types of values in messages, events and the server's state, and describes what is
+wrong.
 
-Types must match exactly: True is not an int here, and neither is a NumPy number, which would be written differently to disk.
+Types must match exactly: True is not an int here, and neither is a NumPy number, which would be
+written differently to disk.
 """
 
 from collections import deque
@@ -16,11 +18,16 @@ from raftcore.vocabulary.basic_types import is_client_name, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT
 
 TypeCheck: TypeAlias = Callable[[Any], str]
-"""Returns what is wrong with a value, such as "it must be an int" or "its term is None, and must be an int"; "" if nothing is."""
+"""Returns what is wrong with a value, such as "it must be an int" or "its term is None, and must be
+an int"; "" if nothing is.
+"""
 
 
 MAX_INT = MAX_COUNT // 2
-"""The largest integer that a rule may write. Raft adds to it, and files hold numbers up to MAX_COUNT."""
+"""The largest integer that a rule may write.
+
+Raft adds to it, and files hold numbers up to MAX_COUNT.
+"""
 
 
 def type_error_of(thing: Any) -> str:
@@ -56,7 +63,8 @@ type_check: Callable[[Any], TypeCheck] = _build_check  # mypy does not know that
 def _check_number(value: Any) -> str:
     if type(value) is int:
         return _check_int(value)
-    return "" if type(value) is float and value == value else "it must be a number"  # noqa: PLR0124  NaN is refused
+    # NaN is refused
+    return "" if type(value) is float and value == value else "it must be a number"  # noqa: PLR0124
 
 
 def _exact_check(kind: type) -> TypeCheck:
@@ -124,7 +132,9 @@ def _union_check(kind: Any) -> TypeCheck:
 
 
 def _container_check(kind: Any, origin: type) -> TypeCheck:
-    """Checks the type of a container and of its items; of a list or deque, which may be long, only the first and last."""
+    """Checks the type of a container and of its items; of a list or deque, which may be long, only
+    the first and last.
+    """
     parts, mismatch = get_args(kind), _must_be(kind)
     if origin is tuple and parts[-1] is not ...:
         return _tuple_check(kind)
@@ -134,7 +144,14 @@ def _container_check(kind: Any, origin: type) -> TypeCheck:
     def check(value: Any) -> str:
         if type(value) is not origin:
             return mismatch
-        return next((f"{safe_repr(it)} is in it, and {_and(flaw)}" for it in checked_items(value) if (flaw := check_part(it))), "")
+        return next(
+            (
+                f"{safe_repr(it)} is in it, and {_and(flaw)}"
+                for it in checked_items(value)
+                if (flaw := check_part(it))
+            ),
+            "",
+        )
 
     return check
 
@@ -145,7 +162,11 @@ def _tuple_check(kind: Any) -> TypeCheck:
     def check(value: Any) -> str:
         if type(value) is not tuple or len(value) != len(part_checks):
             return mismatch
-        return mismatch if any(check_part(part) for check_part, part in zip(part_checks, value, strict=True)) else ""
+        return (
+            mismatch
+            if any(check_part(part) for check_part, part in zip(part_checks, value, strict=True))
+            else ""
+        )
 
     return check
 
@@ -154,7 +175,11 @@ def _first_and_last(row: Any) -> Iterable[Any]:
     return (row[0], row[-1]) if row else ()
 
 
-_CHECKED_ITEMS: dict[type, Callable[[Any], Iterable[Any]]] = {list: _first_and_last, deque: _first_and_last, dict: dict.values}
+_CHECKED_ITEMS: dict[type, Callable[[Any], Iterable[Any]]] = {
+    list: _first_and_last,
+    deque: _first_and_last,
+    dict: dict.values,
+}
 
 
 def _struct_check(kind: type[Struct]) -> TypeCheck:
@@ -165,8 +190,16 @@ def _struct_check(kind: type[Struct]) -> TypeCheck:
         if type(value) is not kind:
             return mismatch
         if not part_checks:  # not earlier: a struct may contain its own type
-            part_checks.extend((name, type_check(hint)) for name, hint in get_type_hints(kind).items() if name != "sequence_num")
-            part_checks.extend((name, _FIELD_CHECKS[name]) for name in kind.__struct_fields__ if name in _FIELD_CHECKS)
+            part_checks.extend(
+                (name, type_check(hint))
+                for name, hint in get_type_hints(kind).items()
+                if name != "sequence_num"
+            )
+            part_checks.extend(
+                (name, _FIELD_CHECKS[name])
+                for name in kind.__struct_fields__
+                if name in _FIELD_CHECKS
+            )
         for name, check_part in part_checks:
             if flaw := check_part(getattr(value, name)):
                 return f"its {name} is {safe_repr(getattr(value, name))}, and {_and(flaw)}"
@@ -195,6 +228,9 @@ def describe_type(kind: Any) -> str:
         return "None"
     if get_origin(kind) is not None:
         parts = [part for part in get_args(kind) if part is not ...]
-        return f"a {get_origin(kind).__name__} of {' and '.join(getattr(part, '__name__', str(part)) for part in parts)}"
+        return (
+            f"a {get_origin(kind).__name__} of "
+            f"{' and '.join(getattr(part, '__name__', str(part)) for part in parts)}"
+        )
     name = "number" if kind is float else kind.__name__
     return f"{'an' if name[0] in 'AEIOUaeiou' else 'a'} {name}"

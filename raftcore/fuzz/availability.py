@@ -1,7 +1,7 @@
 """Checks that clients get answers after a heal, and while a quorum stays connected.
 
-Probe clients submit one command of each kind, and one read of each mode, and submit them again until each has an answer. After a heal,
-one more client must get its answer by a retry.
+Probe clients submit one command of each kind, and one read of each mode, and submit them again
+until each has an answer. After a heal, one more client must get its answer by a retry.
 """
 
 from collections.abc import Callable, Iterator
@@ -35,7 +35,10 @@ from raftcore.vocabulary.events import Completed, MessageDropped
 PROBE_KEY = "answered"
 """A key that no other client uses, so that the probes do not change what other clients see."""
 
-READ_PROBES: tuple[Command, ...] = (Get(PROBE_KEY, ReadMode.READ_INDEX), Get(PROBE_KEY, ReadMode.LEASE))
+READ_PROBES: tuple[Command, ...] = (
+    Get(PROBE_KEY, ReadMode.READ_INDEX),
+    Get(PROBE_KEY, ReadMode.LEASE),
+)
 """These must be answered although nobody writes, which needs the no-op of a new leader (§8)."""
 
 OTHER_PROBES: tuple[Command, ...] = (
@@ -52,7 +55,10 @@ FIRST_PROBE_CLIENT = 9
 
 
 class LivenessResult(Struct, frozen=True):
-    """The result of a liveness check. checked: the properties that Raft guarantees in this situation; the others were not checked."""
+    """The result of a liveness check.
+
+    checked: the properties that Raft guarantees in this situation; the others were not checked.
+    """
 
     checked: tuple[str, ...] = ()
     not_live: NotConverged | None = None
@@ -64,7 +70,8 @@ NOT_APPLICABLE = LivenessResult()
 def check_while_connected(cluster: Cluster) -> LivenessResult:
     """Check that clients are answered while some quorum stays connected.
 
-    Not applicable where no quorum stays connected for long enough, or where the configuration turns off what guarantees a leader:
+    Not applicable where no quorum stays connected for long enough, or where the configuration turns
+    off what guarantees a leader:
     pre-vote, check-quorum and the leader guard.
     """
     config = cluster.config
@@ -78,22 +85,33 @@ def check_while_connected(cluster: Cluster) -> LivenessResult:
     return check_clients_answered(cluster, reason_to_answer)
 
 
-def check_clients_answered(cluster: Cluster, reason_to_answer: Callable[[ClusterView], str]) -> LivenessResult:
+def check_clients_answered(
+    cluster: Cluster, reason_to_answer: Callable[[ClusterView], str]
+) -> LivenessResult:
     """Run until every probe client has an answer.
 
-    `reason_to_answer` returns why the cluster must be able to answer now, or "" where it need not. The check is not applicable unless
-    there is a reason for as long as an answer may take, nor while a backlog is worked off.
+    `reason_to_answer` returns why the cluster must be able to answer now, or "" where it need not.
+    The check is not applicable unless there is a reason for as long as an answer may take, nor
+    while a backlog is worked off.
     """
     if not cluster.config.has_extensions:  # Figure 2 has no no-op, so a read may wait for a write
         return _check_probes(cluster, OTHER_PROBES + READ_PROBES, reason_to_answer)
     reads = _check_probes(cluster, READ_PROBES, reason_to_answer)
-    return _check_probes(cluster, OTHER_PROBES, reason_to_answer) if reads.checked and reads.not_live is None else reads
+    return (
+        _check_probes(cluster, OTHER_PROBES, reason_to_answer)
+        if reads.checked and reads.not_live is None
+        else reads
+    )
 
 
-def _check_probes(cluster: Cluster, commands: tuple[Command, ...], reason_to_answer: Callable[[ClusterView], str]) -> LivenessResult:
+def _check_probes(
+    cluster: Cluster, commands: tuple[Command, ...], reason_to_answer: Callable[[ClusterView], str]
+) -> LivenessResult:
     bound_ms, began_ms = answer_limit_ms(cluster.config, len(cluster.server_ids)), cluster.now_ms
     bound_ms += snapshot_ms(cluster.view, cluster.config)
-    if not can_answer_in_time(cluster.config, len(cluster.server_ids)) or not reason_to_answer(cluster.view):
+    if not can_answer_in_time(cluster.config, len(cluster.server_ids)) or not reason_to_answer(
+        cluster.view
+    ):
         return NOT_APPLICABLE
     probes, since_ms = ProbeClients(cluster, commands), began_ms
     while cluster.now_ms < began_ms + 2 * bound_ms:
@@ -101,7 +119,10 @@ def _check_probes(cluster: Cluster, commands: tuple[Command, ...], reason_to_ans
         if probes.all_answered():
             return LivenessResult((ANSWERED,))
         reason, is_overdue = reason_to_answer(cluster.view), cluster.now_ms >= since_ms + bound_ms
-        if not reason or (is_overdue and works_off_backlog(cluster.trace.view_at(since_ms), cluster.view, cluster.config)):
+        if not reason or (
+            is_overdue
+            and works_off_backlog(cluster.trace.view_at(since_ms), cluster.view, cluster.config)
+        ):
             since_ms = cluster.now_ms
         elif is_overdue:
             return LivenessResult((ANSWERED,), probes.first_unanswered(since_ms, reason))
@@ -109,12 +130,19 @@ def _check_probes(cluster: Cluster, commands: tuple[Command, ...], reason_to_ans
 
 
 def check_retry_answered(cluster: Cluster) -> NotConverged | None:
-    """In a cluster without faults, lose the leader's first reply to a client. None unless the client then gets no answer in time.
+    """In a cluster without faults, lose the leader's first reply to a client.
 
-    Nothing is checked without sessions, since the command could be applied twice, nor if clients wait very long before they retry.
+    None unless the client then gets no answer in time.
+
+    Nothing is checked without sessions, since the command could be applied twice, nor if clients
+    wait very long before they retry.
     """
     config, leader = cluster.config, cluster.leader
-    if leader is None or not config.client_sessions or config.client_retry_ms > convergence_limit_ms(config):
+    if (
+        leader is None
+        or not config.client_sessions
+        or config.client_retry_ms > convergence_limit_ms(config)
+    ):
         return None
     client = next(_idle_clients(cluster.view))
     operation, mended = _submit_and_lose_reply(cluster, client, leader), cluster.view
@@ -123,15 +151,30 @@ def check_retry_answered(cluster: Cluster) -> NotConverged | None:
         cluster.run_for(config.heartbeat_ms)
     outcome, found = operation.answer, None
     if outcome is None and not works_off_backlog(mended, cluster.view, config):
-        found = NotConverged("unanswered", f"{client} has had no answer for {bound_ms:,.0f} ms", ANSWERED)
-    elif outcome is not None and outcome.ok is None and outcome.latency_ms >= config.client_limit_ms:
+        found = NotConverged(
+            "unanswered", f"{client} has had no answer for {bound_ms:,.0f} ms", ANSWERED
+        )
+    elif (
+        outcome is not None and outcome.ok is None and outcome.latency_ms >= config.client_limit_ms
+    ):
         found = gave_up(cluster.view, mended.at_ms, config, cluster.trace.view_at)
     elif outcome is not None:
         found = check_not_refused(cluster.view, outcome, config)
-    return replace(found, sentence=f"{found.sentence}, although all faults were healed and only one reply was lost") if found else None
+    return (
+        replace(
+            found,
+            sentence=(
+                f"{found.sentence}, although all faults were healed and only one reply was lost"
+            ),
+        )
+        if found
+        else None
+    )
 
 
-def _submit_and_lose_reply(cluster: Cluster, client: ClientId, leader: ServerId) -> SubmittedCommand:
+def _submit_and_lose_reply(
+    cluster: Cluster, client: ClientId, leader: ServerId
+) -> SubmittedCommand:
     def is_lost(_: ClusterView) -> bool:
         event = cluster.trace[-1]
         return type(event) is MessageDropped and event.target == client
@@ -168,7 +211,10 @@ class ProbeClients:
         return not self._waiting
 
     def _failed_after_retry(self, outcome: Completed) -> bool:
-        """Whether a server has answered that a compare-and-set failed. Without sessions, the outcome is unknown after a retry."""
+        """Whether a server has answered that a compare-and-set failed.
+
+        Without sessions, the outcome is unknown after a retry.
+        """
         config = self._cluster.config
         is_after_retry = config.client_retry_ms <= outcome.latency_ms < config.client_limit_ms
         return isinstance(outcome.command, Cas) and not config.client_sessions and is_after_retry
@@ -183,11 +229,16 @@ class ProbeClients:
         if leader and leader.log.term_at(leader.log.last_index) < leader.current_term:
             state += ", and has appended no no-op in its term (§8)"
         waited_ms = self._cluster.now_ms - since_ms
-        sentence = f"{client} has had no answer to {format_command(command)} for {waited_ms:,.0f} ms, although {reason}: {state}"
+        sentence = (
+            f"{client} has had no answer to {format_command(command)} for {waited_ms:,.0f} ms, "
+            f"although {reason}: {state}"
+        )
         return NotConverged(missing.kind if missing else "unanswered", sentence, ANSWERED)
 
 
 def _idle_clients(view: ClusterView) -> Iterator[ClientId]:
     """Clients that wait for nothing and whose links have no faults."""
     in_use = {name for pair in view.links for name in pair}.union(view.pending)
-    return (name for number in range(FIRST_PROBE_CLIENT, 10_000) if (name := f"C{number}") not in in_use)
+    return (
+        name for number in range(FIRST_PROBE_CLIENT, 10_000) if (name := f"C{number}") not in in_use
+    )

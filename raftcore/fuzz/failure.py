@@ -1,4 +1,6 @@
-"""A failed random run: the actions, the violation, and the signature by which the same failure is recognised in another run."""
+"""A failed random run: the actions, the violation, and the signature by which the same failure is
+recognised in another run.
+"""
 
 import traceback
 from collections.abc import Iterator
@@ -21,9 +23,10 @@ from raftcore.vocabulary.scenario import Scenario
 class Failure(Struct, frozen=True):
     """A violation, and the actions that led to it.
 
-    scenario: the client commands and faults, up to `faults_end_ms`. full_scenario: the same, followed by the actions that healed the
-    cluster, if the run came that far. evidence_kinds: the types of the events that show the violation, or the kind of NotConverged.
-    expired_timers: the election timers that ran out by themselves, as actions; shrinking makes them explicit.
+    scenario: the client commands and faults, up to `faults_end_ms`. full_scenario: the same,
+    followed by the actions that healed the cluster, if the run came that far. evidence_kinds: the
+    types of the events that show the violation, or the kind of NotConverged. expired_timers: the
+    election timers that ran out by themselves, as actions; shrinking makes them explicit.
     """
 
     scenario: Scenario
@@ -35,12 +38,17 @@ class Failure(Struct, frozen=True):
 
     @property
     def signature(self) -> tuple[str, tuple[str, ...]]:
-        """The violated property and the kinds of its evidence. Two failures with the same signature count as the same failure."""
+        """The violated property and the kinds of its evidence.
+
+        Two failures with the same signature count as the same failure.
+        """
         return self.violation.property, self.evidence_kinds
 
     @property
     def is_timeout(self) -> bool:
-        """Whether a custom rule did not return or caused an endless run, so that each such run takes until it reaches a limit."""
+        """Whether a custom rule did not return or caused an endless run, so that each such run
+        takes until it reaches a limit.
+        """
         return isinstance(self.violation, RuleFailure) and is_endless(self.violation.property)
 
 
@@ -50,7 +58,9 @@ def is_endless(finding: str) -> bool:
 
 
 def expired_timers(trace: Trace) -> Iterator[TimeOut]:
-    """The election timers that ran out by themselves, as the actions that would have the same effect."""
+    """The election timers that ran out by themselves, as the actions that would have the same
+    effect.
+    """
     deadlines_ms: dict[ServerId, float] = {}
     for event in trace:
         if isinstance(event, TimerSet):
@@ -60,13 +70,19 @@ def expired_timers(trace: Trace) -> Iterator[TimeOut]:
 
 
 def _starts_election(event: Event) -> TypeGuard[PreVoteStarted | RoleChanged]:
-    return isinstance(event, PreVoteStarted) or (isinstance(event, RoleChanged) and event.role is CANDIDATE)
+    return isinstance(event, PreVoteStarted) or (
+        isinstance(event, RoleChanged) and event.role is CANDIDATE
+    )
 
 
 def violation_of_exception(cluster: Cluster, error: Exception) -> Violation:
-    """An exception that a rule raised, as a violation that is named after the exception and the innermost function."""
+    """An exception that a rule raised, as a violation that is named after the exception and the
+    innermost function.
+    """
     if isinstance(error, RuleError):
         return RuleFailure(error.finding, cluster.now_ms, str(error), (), ())
     frame = traceback.extract_tb(error.__traceback__)[-1]
     name = f"{type(error).__name__} in {frame.name}"
-    return Violation(name, cluster.now_ms, f"{error} (line {frame.lineno} of {frame.filename})", (), ())
+    return Violation(
+        name, cluster.now_ms, f"{error} (line {frame.lineno} of {frame.filename})", (), ()
+    )

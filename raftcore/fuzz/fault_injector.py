@@ -1,4 +1,7 @@
-"""Random client operations and link faults on one cluster. Random runs and nemeses are made of them."""
+"""Random client operations and link faults on one cluster.
+
+Random runs and nemeses are made of them.
+"""
 
 from random import Random
 
@@ -8,7 +11,9 @@ from raftcore.vocabulary.commands import Get, ReadMode, Set
 
 WRITERS = ("C1", "C2", "C3")
 READERS = ("C6", "C7", "C8")
-"""Writing and reading clients are different, so that a read does not wait behind a write of the same client."""
+"""Writing and reading clients are different, so that a read does not wait behind a write of the
+same client.
+"""
 
 
 class FaultInjector:
@@ -25,7 +30,9 @@ class FaultInjector:
 
     @property
     def election_wait_ms(self) -> float:
-        """How long to wait for an election: twice the longest timeout, since the first vote may be split."""
+        """How long to wait for an election: twice the longest timeout, since the first vote may be
+        split.
+        """
         return 2 * self.cluster.config.election_timeout_ms[1]
 
     # ---- servers
@@ -39,7 +46,10 @@ class FaultInjector:
         return max(self.cluster.view.leaders, key=lambda leader: leader.current_term).id
 
     def oldest_leader(self) -> ServerId:
-        """The leader of the lowest term, which may be deposed without knowing it. There must be one."""
+        """The leader of the lowest term, which may be deposed without knowing it.
+
+        There must be one.
+        """
         return min(self.cluster.view.leaders, key=lambda leader: leader.current_term).id
 
     def others(self, name: ServerId) -> list[ServerId]:
@@ -59,7 +69,9 @@ class FaultInjector:
         self.cluster.submit(self._idle(READERS), Get(key, mode), leader)
 
     def flood_with_reads(self, leader: ServerId, times: int) -> None:
-        """Submit `times` reads within one round trip, each by its own client, so that many rounds of heartbeats are unanswered."""
+        """Submit `times` reads within one round trip, each by its own client, so that many rounds
+        of heartbeats are unanswered.
+        """
         key = self.random.choice("xyz")
         for number in range(times):
             self.cluster.submit(f"C{11 + number}", Get(key, ReadMode.READ_INDEX), leader)
@@ -68,7 +80,9 @@ class FaultInjector:
     def _idle(self, clients: tuple[ClientId, ...]) -> ClientId:
         """One of these clients that waits for nothing, or any of them where all wait."""
         pending = self.cluster.view.pending
-        return self.random.choice([client for client in clients if client not in pending] or clients)
+        return self.random.choice(
+            [client for client in clients if client not in pending] or clients
+        )
 
     # ---- links
 

@@ -20,18 +20,20 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     - commands: clients write and read
     - links: messages are lost, duplicated, delayed or reordered, or a link is cut in one direction
-    - crashes, pauses: servers stop, and continue later
+      - crashes, pauses: servers stop, and continue later
     - timeouts: election timers expire early, also so that two servers lead in turn
     - partitions: the network is partitioned and healed
     - membership: servers are added and removed
-    - transfers: leadership is transferred, also to a server that learns of it late, or that no other server hears
+    - transfers: leadership is transferred, also to a server that learns of it late, or that no
+      other server hears
     - snapshots: servers take snapshots
     - clocks: clocks drift, by at most `Config.max_clock_drift`
     - timing: the timeouts of all servers change, and the delay and loss of all links
     - disks: disks are slow or full, or fail to sync
     - bit_flips: bits on disks are flipped
     - leader_faults: a fault hits the leader, often right after its election or a command
-    - reads: clients read from leaders, also from new ones and from deposed ones that do not know it yet
+    - reads: clients read from leaders, also from new ones and from deposed ones that do not know it
+      yet
     - split_brains: candidates on both sides of a partition start elections in the same term
     - messages: single messages are lost, duplicated, delayed, or held and released later
     - timers: election timers are set, also so that several run out together
@@ -67,36 +69,60 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             weight = as_int(getattr(self, kind))
             if weight is None or weight < 0:
                 raise ConfigError(
-                    f"{kind}={short_repr(getattr(self, kind))} must be a whole number: 0 never, 1 as usual, 3 three times as often"
+                    f"{kind}={short_repr(getattr(self, kind))} must be a whole number: 0 never, "
+                    "1 as usual, 3 three times as often"
                 )
             force_setattr(self, kind, weight)
         if not any(getattr(self, kind) for kind in self.__struct_fields__):
-            raise ConfigError("all weights are 0, so nothing would happen; set at least one kind of fault to 1")
+            raise ConfigError(
+                "all weights are 0, so nothing would happen; set at least one kind of fault to 1"
+            )
 
     @classmethod
     def of(cls, faults: "FaultMix | str | Iterable[str] | None") -> "FaultMix | None":
-        """The mix that a user means: a mix, one kind, some kinds, or None for a mix that each seed draws. Raises ConfigError."""
+        """The mix that a user means: a mix, one kind, some kinds, or None for a mix that each seed
+        draws. Raises ConfigError.
+        """
         if faults is None or isinstance(faults, FaultMix):
             return faults
         return cls.only([faults] if isinstance(faults, str) else faults)
 
     @classmethod
     def only(cls, kinds: Iterable[str]) -> "FaultMix":
-        """These kinds with weight 1, beside the commands of clients. Raises ConfigError for an unknown kind."""
+        """These kinds with weight 1, beside the commands of clients.
+
+        Raises ConfigError for an unknown kind.
+        """
         wanted = as_list(kinds)
         if wanted is None:
-            raise ConfigError(f"faults={short_repr(kinds)} must be kinds of faults; choose from {', '.join(cls.__struct_fields__)}")
+            raise ConfigError(
+                f"faults={short_repr(kinds)} must be kinds of faults; "
+                f"choose from {', '.join(cls.__struct_fields__)}"
+            )
         for kind in wanted:
             if not isinstance(kind, str) or kind not in cls.__struct_fields__:
-                raise ConfigError(f"unknown kind of fault {short_repr(kind)}; choose from {', '.join(cls.__struct_fields__)}")
-        return cls(**{kind: int(kind in wanted or kind == "commands") for kind in cls.__struct_fields__})
+                raise ConfigError(
+                    f"unknown kind of fault {short_repr(kind)}; choose from "
+                    f"{', '.join(cls.__struct_fields__)}"
+                )
+        return cls(
+            **{kind: int(kind in wanted or kind == "commands") for kind in cls.__struct_fields__}
+        )
 
     @classmethod
     def sampled(cls, random: Random, rare: Random) -> "FaultMix":
-        """A random mix without some kinds, since a frequent fault can hide the effects of another (swarm testing, Groce et al. 2012).
+        """A random mix without some kinds, since a frequent fault can hide the effects of another
+        (swarm testing, Groce et al. 2012).
 
-        rare: draws the RARE kinds, so that these do not change the random numbers of all other runs.
+        rare: draws the RARE kinds, so that these do not change the random numbers of all other
+        runs.
         """
-        mix = {kind: random.choice([0, 0, 1, 3]) for kind in cls.__struct_fields__ if kind not in (*RARE, "partial_partitions")}
+        mix = {
+            kind: random.choice([0, 0, 1, 3])
+            for kind in cls.__struct_fields__
+            if kind not in (*RARE, "partial_partitions")
+        }
         has_rare = rare.choice([0, 0, 0, 1])
-        return cls(**(mix | {"commands": 1} | {kind: has_rare * rare.choice([0, 1, 1]) for kind in RARE}))
+        return cls(
+            **(mix | {"commands": 1} | {kind: has_rare * rare.choice([0, 1, 1]) for kind in RARE})
+        )

@@ -1,4 +1,6 @@
-"""Searches for a violation: runs random clusters until a check fails, and shrinks the failure to a few actions."""
+"""Searches for a violation: runs random clusters until a check fails, and shrinks the failure to a
+few actions.
+"""
 
 from collections.abc import Callable, Iterable
 from contextlib import closing, suppress
@@ -13,7 +15,12 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.codegen import INDENT, as_code
-from raftcore.custom_rules.determinism import NONDETERMINISTIC, Suspects, nondeterminism_message, nondeterministic_rule
+from raftcore.custom_rules.determinism import (
+    NONDETERMINISTIC,
+    Suspects,
+    nondeterminism_message,
+    nondeterministic_rule,
+)
 from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.failure import Failure
@@ -32,9 +39,13 @@ from raftcore.workers import count_cores
 
 
 class Counterexample(Struct, frozen=True):
-    """A shrunk failure. seed: of the run that failed. scenario: what reproduces it. actions: how many the run had before shrinking.
+    """A shrunk failure.
 
-    before_probes: for a violation of Answered, the scenario without the actions of the liveness checks, and the time when those began.
+    seed: of the run that failed. scenario: what reproduces it. actions: how many the run had before
+    shrinking.
+
+    before_probes: for a violation of Answered, the scenario without the actions of the liveness
+    checks, and the time when those began.
     """
 
     seed: int
@@ -47,9 +58,12 @@ class Counterexample(Struct, frozen=True):
     def cluster(self) -> Cluster:
         """A cluster at the moment of the violation; Lab(found.cluster()) shows it."""
         cluster = Cluster.from_scenario(
-            replace(self.scenario, actions=()), self.rules, checks="full" if self._is_of_state_invariants else True
+            replace(self.scenario, actions=()),
+            self.rules,
+            checks="full" if self._is_of_state_invariants else True,
         )
-        with suppress(Exception):  # the failure itself may be an exception, even of the first action
+        # the failure itself may be an exception, even of the first action
+        with suppress(Exception):
             for action in self.scenario.actions:
                 cluster.run_to(action.at_ms)
                 cluster.act(action)
@@ -61,7 +75,9 @@ class Counterexample(Struct, frozen=True):
         return any(self.violation.property == invariant.name for invariant in STATE_INVARIANTS)
 
     def _code(self, scenario: Scenario, until_ms: float) -> str:
-        return as_code(scenario, until_ms, True, self._is_of_state_invariants, self.rules.reference_names())
+        return as_code(
+            scenario, until_ms, True, self._is_of_state_invariants, self.rules.reference_names()
+        )
 
     def as_code(self) -> str:
         """Python code that reproduces the violation."""
@@ -69,15 +85,24 @@ class Counterexample(Struct, frozen=True):
 
     def as_test(self) -> str:
         """A test for pytest that fails until the rules are corrected."""
-        # The assertion makes its own requests. Corrected rules may refuse the recorded ones, such as a second transfer to the same server.
+        # The assertion makes its own requests. Corrected rules may refuse the recorded ones, such
+        # as a second transfer to the same server.
         scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
         imports, _, run = self._code(scenario, until_ms).partition("\n\n")
-        more, assertion = _ASSERTIONS.get(self.violation.property, ("", "assert not cluster.violations"))
-        body = "\n".join(INDENT + line for line in (*run.splitlines(), f"{assertion}  # was: {self.violation.property}"))
+        more, assertion = _ASSERTIONS.get(
+            self.violation.property, ("", "assert not cluster.violations")
+        )
+        body = "\n".join(
+            INDENT + line
+            for line in (*run.splitlines(), f"{assertion}  # was: {self.violation.property}")
+        )
         return f"{imports}\n{more}\n\ndef test_the_run_with_seed_{self.seed}() -> None:\n{body}\n"
 
     def __str__(self) -> str:
-        return f"seed {self.seed}: {self.violation}\n{len(self.scenario.actions)} actions, shrunk from {self.actions}"
+        return (
+            f"seed {self.seed}: {self.violation}\n{len(self.scenario.actions)} actions, "
+            f"shrunk from {self.actions}"
+        )
 
 
 _ASSERTIONS = {
@@ -94,10 +119,16 @@ _ASSERTIONS = {
 
 
 SHORT_ENOUGH = 12
-"""A failure with at most so many actions is returned at once. Otherwise other runs may lead to a shorter one."""
+"""A failure with at most so many actions is returned at once.
+
+Otherwise other runs may lead to a shorter one.
+"""
 
 MAX_SHRUNK, EXTRA_RUNS = 4, 60
-"""At most so many failures are shrunk. For that, up to EXTRA_RUNS more runs are tried, and twice as many as the first failure took."""
+"""At most so many failures are shrunk.
+
+For that, up to EXTRA_RUNS more runs are tried, and twice as many as the first failure took.
+"""
 
 
 @checks_keywords
@@ -111,26 +142,39 @@ def hunt(
     size: int | None = None,
     config: Config | None = None,
 ) -> Counterexample | None:
-    """Run random clusters until a check fails, and shrink the failure. Returns None where no check fails.
+    """Run random clusters until a check fails, and shrink the failure.
 
-    Where the shrunk failure is still long, a few more runs with the same signature are shrunk, and the shortest is returned.
+    Returns None where no check fails.
+
+    Where the shrunk failure is still long, a few more runs with the same signature are shrunk, and
+    the shortest is returned.
 
     - rules: the rules to test; None for correct Raft
     - faults: a FaultMix, or the names of its kinds; None lets each seed draw its own
     - seeds: how many, or which; they may have no end
     - wanted: the property to look for; None for any
-    - cores: worker processes; None for all cores. Each has a copy of the rules. Rules that cannot be pickled are tested on one core
-    - on_progress: called with each progress message; None shows them on the screen. The last one names the properties that no run exercised
-    - size, config: of the clusters; None lets each seed draw its own. With config=FIGURE_2, or with another one without
-        extensions, no seed draws membership changes, leadership transfers or snapshots. Without client sessions, correct servers violate
-        Client Integrity and Linearizability too, so these are checked only if they are `wanted`
+    - cores: worker processes; None for all cores. Each has a copy of the rules. Rules that cannot
+      be pickled are tested on one core
+    - on_progress: called with each progress message; None shows them on the screen. The last one
+      names the properties that no run exercised - size, config: of the clusters; None lets each
+      seed draw its own. With config=FIGURE_2, or with another one without extensions, no seed draws
+      membership changes, leadership transfers or snapshots. Without client sessions, correct
+      servers violate Client Integrity and Linearizability too, so these are checked only if they
+      are `wanted`
 
-    An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while another property is wanted, or if
-    servers go on answering each other in an idle cluster.
+    An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while
+    another property is wanted, or if servers go on answering each other in an idle cluster.
     """
-    book, mix, numbers, count = Rulebook.of(rules), FaultMix.of(faults), check_seeds(seeds), count_cores(cores)
+    book, mix, numbers, count = (
+        Rulebook.of(rules),
+        FaultMix.of(faults),
+        check_seeds(seeds),
+        count_cores(cores),
+    )
     _check_property(wanted)
-    work = partial(run_seed, rules=with_long_timeout(book), faults=mix, wanted=wanted, size=size, config=config)
+    work = partial(
+        run_seed, rules=with_long_timeout(book), faults=mix, wanted=wanted, size=size, config=config
+    )
     note = single_core_note(work, count)
     with progress_callback(on_progress) as show, closing(map_seeds(work, numbers, count)) as runs:
         try:
@@ -141,7 +185,11 @@ def hunt(
 
 
 def _shortest(
-    runs: Iterable[tuple[int, RunResult]], book: Rulebook, wanted: str | None, note: str, show: Callable[[str], object]
+    runs: Iterable[tuple[int, RunResult]],
+    book: Rulebook,
+    wanted: str | None,
+    note: str,
+    show: Callable[[str], object],
 ) -> Counterexample | None:
     best: Counterexample | None = None
     signature, shrunk, enough = None, 0, inf
@@ -152,12 +200,24 @@ def _shortest(
         if failure is None:
             show(f"seed {seed}: {_verdict(result, wanted)}{note}")
         elif signature in (None, failure.signature):
-            show(f"seed {seed}: {failure.violation.property} is violated; shrinking {len(failure.scenario.actions)} actions")
+            show(
+                f"seed {seed}: {failure.violation.property} is violated; "
+                f"shrinking {len(failure.scenario.actions)} actions"
+            )
             found = minimize(seed, failure, book, show)
-            show(f"seed {seed}: {found.violation.property} is violated after {len(found.scenario.actions)} actions")
+            show(
+                f"seed {seed}: {found.violation.property} is violated after "
+                f"{len(found.scenario.actions)} actions"
+            )
             best = min(best or found, found, key=lambda it: len(it.scenario.actions))
-            signature, shrunk, enough = failure.signature, shrunk + 1, min(enough, 3 * tried + EXTRA_RUNS)
-        if best and (len(best.scenario.actions) <= SHORT_ENOUGH or shrunk == MAX_SHRUNK or tried >= enough):
+            signature, shrunk, enough = (
+                failure.signature,
+                shrunk + 1,
+                min(enough, 3 * tried + EXTRA_RUNS),
+            )
+        if best and (
+            len(best.scenario.actions) <= SHORT_ENOUGH or shrunk == MAX_SHRUNK or tried >= enough
+        ):
             break
     if best is None:
         show(counts.summary(wanted) + note)
@@ -165,14 +225,21 @@ def _shortest(
 
 
 def _verdict(result: RunResult, wanted: str | None) -> str:
-    return result.verdict if wanted is None or wanted in result.properties else f"{wanted} was not exercised"
+    return (
+        result.verdict
+        if wanted is None or wanted in result.properties
+        else f"{wanted} was not exercised"
+    )
 
 
-def minimize(seed: int, failure: Failure, rules: Rulebook, on_progress: Callable[[str], object] = silent) -> Counterexample:
+def minimize(
+    seed: int, failure: Failure, rules: Rulebook, on_progress: Callable[[str], object] = silent
+) -> Counterexample:
     """Shrink a failure to a Counterexample.
 
-    A rule that does not return or causes an endless run takes its whole budget in each replay, so only one shorter scenario is tried. A
-    nondeterministic rule fails differently in each replay, so its scenario stays as it is.
+    A rule that does not return or causes an endless run takes its whole budget in each replay, so
+    only one shorter scenario is tried. A nondeterministic rule fails differently in each replay, so
+    its scenario stays as it is.
     """
     actions = len(failure.full_scenario.actions)
     if failure.is_timeout:
@@ -181,29 +248,61 @@ def minimize(seed: int, failure: Failure, rules: Rulebook, on_progress: Callable
         return _nondeterministic(seed, failure, rules, _nondeterministic_rule(failure, rules))
     else:
         short = shrink(failure, rules, on_progress)
-        rule = _nondeterministic_rule(short, rules)  # replays may have failed in the same way by chance
+        # replays may have failed in the same way by chance
+        rule = _nondeterministic_rule(short, rules)
         if rule or not _fails_again(short, rules):
             return _nondeterministic(seed, failure, rules, rule)
-    before_probes = (short.scenario, short.faults_end_ms) if short.violation.property == ANSWERED else None
-    return Counterexample(seed, short.full_scenario.until(short.violation.at_ms), short.violation, actions, rules, before_probes)
+    before_probes = (
+        (short.scenario, short.faults_end_ms) if short.violation.property == ANSWERED else None
+    )
+    return Counterexample(
+        seed,
+        short.full_scenario.until(short.violation.at_ms),
+        short.violation,
+        actions,
+        rules,
+        before_probes,
+    )
 
 
-def _nondeterministic(seed: int, failure: Failure, rules: Rulebook, rule: Suspects) -> Counterexample:
-    violation = RuleFailure(NONDETERMINISTIC, failure.violation.at_ms, nondeterminism_message(rule or rules.custom_code()), (), ())
-    return Counterexample(seed, failure.full_scenario.until(violation.at_ms), violation, len(failure.full_scenario.actions), rules)
+def _nondeterministic(
+    seed: int, failure: Failure, rules: Rulebook, rule: Suspects
+) -> Counterexample:
+    violation = RuleFailure(
+        NONDETERMINISTIC,
+        failure.violation.at_ms,
+        nondeterminism_message(rule or rules.custom_code()),
+        (),
+        (),
+    )
+    return Counterexample(
+        seed,
+        failure.full_scenario.until(violation.at_ms),
+        violation,
+        len(failure.full_scenario.actions),
+        rules,
+    )
 
 
 def _fails_again(failure: Failure, rules: Rulebook) -> bool:
     """Whether a replay fails in the same way. With Raft's own rules it always does."""
-    return not rules.names() or replay(failure.scenario, rules, failure.violation.property, failure.faults_end_ms) is not None
+    return (
+        not rules.names()
+        or replay(failure.scenario, rules, failure.violation.property, failure.faults_end_ms)
+        is not None
+    )
 
 
 def _nondeterministic_rule(failure: Failure, rules: Rulebook) -> Suspects:
-    """The custom rule whose results differ between replays of this failure; empty if there is none."""
+    """The custom rule whose results differ between replays of this failure; empty if
+    there is none.
+    """
 
     def repeat(book: Rulebook) -> None:
         with suppress(Exception):  # the rule may raise, as it did in the failure
-            Cluster.from_scenario(failure.full_scenario, book, checks=False).run_to(failure.violation.at_ms)
+            Cluster.from_scenario(failure.full_scenario, book, checks=False).run_to(
+                failure.violation.at_ms
+            )
 
     return nondeterministic_rule(rules, repeat) if rules.names() else {}
 
@@ -211,4 +310,6 @@ def _nondeterministic_rule(failure: Failure, rules: Rulebook) -> Suspects:
 def _check_property(wanted: str | None) -> None:
     given: object = wanted
     if given is not None and not (isinstance(given, str) and given in ALL_PROPERTIES):
-        raise ConfigError(f"unknown property {short_repr(wanted)}; choose from {', '.join(ALL_PROPERTIES)}")
+        raise ConfigError(
+            f"unknown property {short_repr(wanted)}; choose from {', '.join(ALL_PROPERTIES)}"
+        )

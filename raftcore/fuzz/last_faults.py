@@ -13,14 +13,21 @@ from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.events import ProgressChanged
 
 SNAPSHOTS = 5
-"""Snapshots after which a leader has compacted what a follower lacks. It keeps up to half of its log each time."""
+"""Snapshots after which a leader has compacted what a follower lacks.
+
+It keeps up to half of its log each time.
+"""
 
 
 class LastFaults(FaultInjector):
-    """Each method heals the cluster first, and gives up where the cluster does not reach the state that it needs."""
+    """Each method heals the cluster first, and gives up where the cluster does not reach the state
+    that it needs.
+    """
 
     def restart_during_snapshot(self) -> None:
-        """Let a follower fall behind the leader's snapshot, and restart it after it has received some chunks (Figure 13)."""
+        """Let a follower fall behind the leader's snapshot, and restart it after it has received
+        some chunks (Figure 13).
+        """
         cluster = self.cluster
         with suppress(ConditionNotReached, ControlError):
             leader = self._healthy_leader()
@@ -31,13 +38,19 @@ class LastFaults(FaultInjector):
             cluster.crash(follower)
             self._write_and_compact(leader)
             cluster.restart(follower)
-            cluster.run_until(lambda view: _sends_snapshot(view, leader, follower), self.election_wait_ms, {ProgressChanged})
+            cluster.run_until(
+                lambda view: _sends_snapshot(view, leader, follower),
+                self.election_wait_ms,
+                {ProgressChanged},
+            )
             cluster.run_for(cluster.config.heartbeat_ms + 6 * self.round_ms * self.random.random())
             cluster.crash(follower)
             cluster.restart(follower)
 
     def stall_joint_configuration(self) -> None:
-        """Let the followers receive a joint configuration, while their leader hears no reply and so can't leave it (§6)."""
+        """Let the followers receive a joint configuration, while their leader hears no reply and so
+        can't leave it (§6).
+        """
         cluster = self.cluster
         with suppress(ConditionNotReached, ControlError):
             leader = self._healthy_leader()
@@ -48,9 +61,14 @@ class LastFaults(FaultInjector):
             cluster.run_for(self.round_ms)
 
     def _healthy_leader(self) -> ServerId:
-        """Heal the cluster, wait for a leader, and give it time for its first commit. Raises ConditionNotReached."""
+        """Heal the cluster, wait for a leader, and give it time for its first commit.
+
+        Raises ConditionNotReached.
+        """
         heal_all(self.cluster)
-        self.cluster.run_until(lambda view: view.leader is not None, self.election_wait_ms, LEADERSHIP)
+        self.cluster.run_until(
+            lambda view: view.leader is not None, self.election_wait_ms, LEADERSHIP
+        )
         leader = self.latest_leader()
         self.cluster.run_for(6 * self.round_ms)
         return leader

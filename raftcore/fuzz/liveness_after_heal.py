@@ -1,4 +1,6 @@
-"""Heals a cluster and checks that it recovers: all servers converge under a stable leader, and clients are answered (§9.3)."""
+"""Heals a cluster and checks that it recovers: all servers converge under a stable leader, and
+clients are answered (§9.3).
+"""
 
 from collections.abc import Collection
 from contextlib import suppress
@@ -14,7 +16,13 @@ from raftcore.checks.liveness.convergence import (
 )
 from raftcore.checks.liveness.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.cluster.cluster import Cluster
-from raftcore.fuzz.availability import NOT_APPLICABLE, LivenessResult, check_clients_answered, check_retry_answered, check_while_connected
+from raftcore.fuzz.availability import (
+    NOT_APPLICABLE,
+    LivenessResult,
+    check_clients_answered,
+    check_retry_answered,
+    check_while_connected,
+)
 from raftcore.fuzz.operator_requests import check_requests_carried_out
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.actions import FlipBit
@@ -24,18 +32,28 @@ from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.validation import TIMING
 
 STABLE_LEADER_TIMEOUTS = 4
-"""Election timeouts for which a leader must stay. Every server that could disrupt it has campaigned by then."""
+"""Election timeouts for which a leader must stay.
+
+Every server that could disrupt it has campaigned by then.
+"""
 
 
 def heal_all(cluster: Cluster) -> None:
-    """Restore the initial configuration, repair all disks, clocks and links, and start every server that is down or paused."""
+    """Restore the initial configuration, repair all disks, clocks and links, and start every server
+    that is down or paused.
+    """
     initial = cluster.scenario.config
     if cluster.config != initial:
         cluster.set_config(**{name: getattr(initial, name) for name in TIMING})
     for server in cluster.view.servers.values():
         if server.disk is not None:
             cluster.set_disk(
-                server.id, sync_ms=cluster.config.sync_ms, sync_fails=False, capacity_bytes=None, loses_writes=False, reads_fail=False
+                server.id,
+                sync_ms=cluster.config.sync_ms,
+                sync_fails=False,
+                capacity_bytes=None,
+                loses_writes=False,
+                reads_fail=False,
             )
         if server.clock_rate != 1:
             cluster.set_clock_rate(server.id, 1)
@@ -43,7 +61,10 @@ def heal_all(cluster: Cluster) -> None:
 
 
 def reconnect_all(cluster: Cluster) -> None:
-    """Repair all links, release held messages, and start every server that is down or paused. Messages in flight keep their delays."""
+    """Repair all links, release held messages, and start every server that is down or paused.
+
+    Messages in flight keep their delays.
+    """
     view = cluster.view
     if view.links:
         cluster.heal()
@@ -57,21 +78,27 @@ def reconnect_all(cluster: Cluster) -> None:
 
 
 def why_not_live(cluster: Cluster) -> NotConverged | None:
-    """Check liveness while a quorum stays connected, and then after a heal. None where both hold."""
+    """Check liveness while a quorum stays connected, and then after a heal.
+
+    None where both hold.
+    """
     return check_while_connected(cluster).not_live or why_not_live_after_heal(cluster)
 
 
 def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
-    """Heal the cluster, and check that it converges under a stable leader and answers clients (§9.3). None where it does."""
+    """Heal the cluster, and check that it converges under a stable leader and answers clients
+    (§9.3). None where it does.
+    """
     return check_after_heal(cluster).not_live
 
 
 def check_after_heal(cluster: Cluster) -> LivenessResult:
     """Heal the cluster and check that it recovers.
 
-    Not applicable where corrupted logs leave no majority of intact ones; nor while servers still catch up; nor where servers were removed,
-    and neither pre-vote nor the leader guard keeps them from disrupting every leader (thesis 4.2.3); nor where healthy links lose messages
-    or are too slow (§5.6).
+    Not applicable where corrupted logs leave no majority of intact ones; nor while servers still
+    catch up; nor where servers were removed, and neither pre-vote nor the leader guard keeps them
+    from disrupting every leader (thesis 4.2.3); nor where healthy links lose messages or are too
+    slow (§5.6).
     """
     heal_all(cluster)
     result = _check_stable_convergence(cluster)
@@ -81,38 +108,72 @@ def check_after_heal(cluster: Cluster) -> LivenessResult:
         if answered.checked and not_live is None:
             not_live = check_retry_answered(cluster) or check_requests_carried_out(cluster)
         result = LivenessResult(result.checked + answered.checked, not_live)
-    has_guarantee = has_reliable_network(cluster.config) and not has_disruptive_server(cluster.view, cluster.config)
+    has_guarantee = has_reliable_network(cluster.config) and not has_disruptive_server(
+        cluster.view, cluster.config
+    )
     return result if has_guarantee else NOT_APPLICABLE  # a check that can't fail was not exercised
 
 
 def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
-    """Run until all servers have converged, and their leader has stayed for STABLE_LEADER_TIMEOUTS."""
-    corrupted = {action.server for action in cluster.scenario.actions if isinstance(action, FlipBit)}
+    """Run until all servers have converged, and their leader has stayed for
+    STABLE_LEADER_TIMEOUTS.
+    """
+    corrupted = {
+        action.server for action in cluster.scenario.actions if isinstance(action, FlipBit)
+    }
     limit_ms = convergence_limit_ms(cluster.config) + snapshot_ms(cluster.view, cluster.config)
     end_ms, leaderships = cluster.now_ms + limit_ms, 0
     while cluster.now_ms < end_ms:
         try:
-            cluster.run_until(lambda view: not _why_not_converged(view, corrupted), end_ms - cluster.now_ms, CONVERGING)
+            cluster.run_until(
+                lambda view: not _why_not_converged(view, corrupted),
+                end_ms - cluster.now_ms,
+                CONVERGING,
+            )
         except ConditionNotReached:
-            half_time = cluster.trace.view_at(end_ms - limit_ms / 2)  # progress right after the heal may have ended for good
-            if (corrupted and _majority_is_down(cluster.view)) or still_catches_up(half_time, cluster.view, cluster.config):
+            # progress right after the heal may have ended for good
+            half_time = cluster.trace.view_at(end_ms - limit_ms / 2)
+            if (corrupted and _majority_is_down(cluster.view)) or still_catches_up(
+                half_time, cluster.view, cluster.config
+            ):
                 return NOT_APPLICABLE
             return LivenessResult((CONVERGENCE,), _why_not_converged(cluster.view, corrupted))
         leaderships += 1
         with suppress(ConditionNotReached):
-            cluster.run_until(lambda view: view.leader is None, STABLE_LEADER_TIMEOUTS * cluster.config.election_timeout_ms[1], LEADERSHIP)
+            cluster.run_until(
+                lambda view: view.leader is None,
+                STABLE_LEADER_TIMEOUTS * cluster.config.election_timeout_ms[1],
+                LEADERSHIP,
+            )
             continue
         return LivenessResult((CONVERGENCE,))
-    return LivenessResult((CONVERGENCE,), NotConverged("no stable leader", f"{leaderships} leaders were elected, and none of them stayed"))
+    return LivenessResult(
+        (CONVERGENCE,),
+        NotConverged(
+            "no stable leader", f"{leaderships} leaders were elected, and none of them stayed"
+        ),
+    )
 
 
 def _why_not_converged(view: ClusterView, corrupted: Collection[ServerId]) -> NotConverged | None:
     """Why the servers have not converged. A member may be down only if its log was corrupted."""
-    down = [view.servers[name] for name in view.configuration.members if not view.servers[name].alive and name not in corrupted]
-    return NotConverged("down", f"{down[0].id} does not start: {down[0].halted}") if down else check_convergence(view)
+    down = [
+        view.servers[name]
+        for name in view.configuration.members
+        if not view.servers[name].alive and name not in corrupted
+    ]
+    return (
+        NotConverged("down", f"{down[0].id} does not start: {down[0].halted}")
+        if down
+        else check_convergence(view)
+    )
 
 
 def _majority_is_down(view: ClusterView) -> bool:
-    """Whether some server's configuration, or one half of a joint one, has no majority of running voters."""
+    """Whether some server's configuration, or one half of a joint one, has no majority of running
+    voters.
+    """
     alive = {name for name, server in view.servers.items() if server.alive}
-    return any(groups_without_majority(server.configuration, alive) for server in view.servers.values())
+    return any(
+        groups_without_majority(server.configuration, alive) for server in view.servers.values()
+    )

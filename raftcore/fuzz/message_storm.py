@@ -1,6 +1,9 @@
-"""Finds custom rules that answer each message with another one. That violates no invariant, but each random run takes many times as long.
+"""Finds custom rules that answer each message with another one.
 
-Only an idle cluster is judged, since faults, clients and followers that catch up may cause any number of messages.
+That violates no invariant, but each random run takes many times as long.
+
+Only an idle cluster is judged, since faults, clients and followers that catch up may cause any
+number of messages.
 """
 
 from collections.abc import Collection
@@ -10,7 +13,10 @@ from raftcore.custom_rules.supervisor import runaway_sentence
 from raftcore.vocabulary.errors import RuleError
 
 USUAL_MESSAGES = 5_000
-"""Few random runs of correct servers have more messages between servers. Only longer runs are examined."""
+"""Few random runs of correct servers have more messages between servers.
+
+Only longer runs are examined.
+"""
 
 IDLE_HEARTBEATS = 10
 """For so many heartbeat intervals the messages are counted."""
@@ -20,7 +26,10 @@ STORM_FACTOR = 10
 
 
 def check_message_storm(cluster: Cluster, custom_rules: Collection[str]) -> None:
-    """Let a healed cluster run without clients. Raises RuleError, with these titles, if it sends far more than its heartbeats."""
+    """Let a healed cluster run without clients.
+
+    Raises RuleError, with these titles, if it sends far more than its heartbeats.
+    """
     before = cluster.totals.messages
     if not custom_rules or before <= USUAL_MESSAGES:
         return
@@ -28,4 +37,8 @@ def check_message_storm(cluster: Cluster, custom_rules: Collection[str]) -> None
     cluster.run_for(idle_ms)
     sent = cluster.totals.messages - before
     if sent > STORM_FACTOR * IDLE_HEARTBEATS * 2 * len(cluster.server_ids):
-        raise RuleError(runaway_sentence(custom_rules, f"an idle cluster sent {sent:,} messages in {idle_ms:,g} ms"))
+        raise RuleError(
+            runaway_sentence(
+                custom_rules, f"an idle cluster sent {sent:,} messages in {idle_ms:,g} ms"
+            )
+        )

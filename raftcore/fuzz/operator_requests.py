@@ -1,7 +1,9 @@
-"""Checks that a healthy cluster does what an operator asks: it takes a snapshot, changes its membership and transfers leadership.
+"""Checks that a healthy cluster does what an operator asks: it takes a snapshot, changes its
+membership and transfers leadership.
 
-A rule that ignores such requests breaks no invariant, and clients do not notice it. Only a run that replaces one of the rules for a request
-makes that request, so that other runs stay short, and contain no change of membership or leader that their faults exclude.
+A rule that ignores such requests breaks no invariant, and clients do not notice it. Only a run that
+replaces one of the rules for a request makes that request, so that other runs stay short, and
+contain no change of membership or leader that their faults exclude.
 """
 
 from collections.abc import Callable, Iterator
@@ -9,7 +11,12 @@ from contextlib import suppress
 
 from msgspec import Struct
 
-from raftcore.checks.liveness.convergence import ANSWERED, NotConverged, check_convergence, convergence_limit_ms
+from raftcore.checks.liveness.convergence import (
+    ANSWERED,
+    NotConverged,
+    check_convergence,
+    convergence_limit_ms,
+)
 from raftcore.cluster.cluster import Cluster
 from raftcore.fuzz.availability import check_clients_answered
 from raftcore.trace.view import ClusterView, ServerView
@@ -18,7 +25,10 @@ from raftcore.vocabulary.custom_rule import SERVER_CLASS
 from raftcore.vocabulary.errors import ControlError
 
 ATTEMPTS = 3
-"""How often a request is made. A message that was delayed before the heal may still depose the leader that works on it."""
+"""How often a request is made.
+
+A message that was delayed before the heal may still depose the leader that works on it.
+"""
 
 
 class Request(Struct, frozen=True):
@@ -30,7 +40,9 @@ class Request(Struct, frozen=True):
 
 
 def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
-    """Make each request for which a rule is custom, in a cluster that has converged and has no faults. None if all are carried out."""
+    """Make each request for which a rule is custom, in a cluster that has converged and has no
+    faults. None if all are carried out.
+    """
     custom = {it.rule for it in cluster.scenario.rules}
     for kind, requests, rules in _KINDS:
         leader = cluster.view.leader
@@ -38,31 +50,51 @@ def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
             continue
         for request in requests(cluster, cluster.view.servers[leader]):
             if why := _why_not_done(cluster, request):
-                return NotConverged(kind, f"all faults were healed, but {ATTEMPTS} requests to {request.what} {why}", ANSWERED)
-    return None if custom.isdisjoint({SERVER_CLASS, "advance_transfer", "answer_client_request"}) else _check_failed_transfers(cluster)
+                return NotConverged(
+                    kind,
+                    f"all faults were healed, but {ATTEMPTS} requests to {request.what} {why}",
+                    ANSWERED,
+                )
+    return (
+        None
+        if custom.isdisjoint({SERVER_CLASS, "advance_transfer", "answer_client_request"})
+        else _check_failed_transfers(cluster)
+    )
 
 
 def _check_failed_transfers(cluster: Cluster) -> NotConverged | None:
-    """Crash a follower for good and transfer leadership to it. The leader must give up and answer clients again (thesis 3.10).
+    """Crash a follower for good and transfer leadership to it.
+
+    The leader must give up and answer clients again (thesis 3.10).
 
     Random runs seldom end with such a leader, since the next election ends the transfer too.
     """
     view = cluster.view
     voters = view.configuration.voters
-    if view.leader is None or len(voters) < 3 or not all(view.servers[name].alive for name in voters):
+    if (
+        view.leader is None
+        or len(voters) < 3
+        or not all(view.servers[name].alive for name in voters)
+    ):
         return None
     target = next(name for name in voters if name != view.leader)
     cluster.crash(target)
-    for _ in range(2):  # the target's log is complete the first time, and lacks the probes the second time
+    # the target's log is complete the first time, and lacks the probes the second time
+    for _ in range(2):
         with suppress(ControlError):
             cluster.transfer_leadership(target)
-        if not_live := check_clients_answered(cluster, lambda _: f"a transfer to {target}, which is down, must end").not_live:
+        if not_live := check_clients_answered(
+            cluster, lambda _: f"a transfer to {target}, which is down, must end"
+        ).not_live:
             return not_live
     return None
 
 
 def _why_not_done(cluster: Cluster, request: Request) -> str:
-    """Make the request until it is carried out, and the cluster has converged again. Returns "" then."""
+    """Make the request until it is carried out, and the cluster has converged again.
+
+    Returns "" then.
+    """
     why = ""
     for _ in range(ATTEMPTS):
         try:
@@ -82,13 +114,21 @@ def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
     """The leader takes a snapshot of all that it has applied (§7)."""
 
     def is_taken(view: ClusterView) -> bool:
-        return max((it.last_included_index for it in view.servers[leader.id].snapshots), default=0) >= leader.last_applied
+        return (
+            max((it.last_included_index for it in view.servers[leader.id].snapshots), default=0)
+            >= leader.last_applied
+        )
 
-    yield Request(f"take a snapshot on {leader.id}", lambda: cluster.take_snapshot(leader.id), is_taken)
+    yield Request(
+        f"take a snapshot on {leader.id}", lambda: cluster.take_snapshot(leader.id), is_taken
+    )
 
 
 def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
-    """One follower becomes a learner and a voter again, in single steps (thesis 4.1). Then all do, through joint configurations (§6)."""
+    """One follower becomes a learner and a voter again, in single steps (thesis 4.1).
+
+    Then all do, through joint configurations (§6).
+    """
     now = leader.configuration
 
     def change_to(voters: list[ServerId]) -> Request:
@@ -98,7 +138,8 @@ def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[Reques
             lambda view: set(view.configuration.all_voters) == set(voters),
         )
 
-    if all(cluster.view.servers[name].alive for name in now.voters):  # a server whose log was corrupted can't catch up
+    # a server whose log was corrupted can't catch up
+    if all(cluster.view.servers[name].alive for name in now.voters):
         followers = [name for name in now.voters if name != leader.id]
         for demoted in (followers[:1], followers)[: len(followers)]:
             yield change_to([name for name in now.voters if name not in demoted])
@@ -106,15 +147,32 @@ def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[Reques
 
 
 def _transfers(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
-    """The leader transfers its leadership to another running voter, if there is one (thesis 3.10)."""
-    target = next((name for name in leader.configuration.voters if name != leader.id and cluster.view.servers[name].alive), None)
+    """The leader transfers its leadership to another running voter, if there is one
+    (thesis 3.10).
+    """
+    target = next(
+        (
+            name
+            for name in leader.configuration.voters
+            if name != leader.id and cluster.view.servers[name].alive
+        ),
+        None,
+    )
     if target:
-        yield Request(f"transfer leadership to {target}", lambda: cluster.transfer_leadership(target), lambda view: view.leader == target)
+        yield Request(
+            f"transfer leadership to {target}",
+            lambda: cluster.transfer_leadership(target),
+            lambda view: view.leader == target,
+        )
 
 
 _KINDS = (
     ("no snapshot", _snapshots, ("take_snapshot",)),
-    ("no membership change", _membership_changes, ("why_no_change", "advance_change", "is_removed")),
+    (
+        "no membership change",
+        _membership_changes,
+        ("why_no_change", "advance_change", "is_removed"),
+    ),
     ("no transfer", _transfers, ("advance_transfer", "answer_timeout_now", "hears_leader")),
 )
 """The kind of failure, the requests, and the rules that carry them out."""

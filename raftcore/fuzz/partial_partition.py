@@ -1,7 +1,9 @@
-"""Partial partitions: some links are cut for good, many in one direction, and one quorum stays connected.
+"""Partial partitions: some links are cut for good, many in one direction, and one quorum stays
+connected.
 
-In most of them the leader is not part of that quorum. Omni-Paxos (EuroSys 2023) names three such networks: the leader loses its quorum,
-the only server with a quorum is not connected to the leader, and a chain of servers.
+In most of them the leader is not part of that quorum. Omni-Paxos (EuroSys 2023) names three such
+networks: the leader loses its quorum, the only server with a quorum is not connected to the leader,
+and a chain of servers.
 """
 
 from collections.abc import Iterator
@@ -25,7 +27,11 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
     heal_all(cluster)
     if random.random() < 0.8:
         with suppress(ConditionNotReached):
-            cluster.run_until(lambda view: view.leader is not None, 2 * cluster.config.election_timeout_ms[1], LEADERSHIP)
+            cluster.run_until(
+                lambda view: view.leader is not None,
+                2 * cluster.config.election_timeout_ms[1],
+                LEADERSHIP,
+            )
     view = cluster.view
     quorum = _random_quorum(view, random)
     if not quorum:
@@ -51,15 +57,23 @@ def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
     for hub in names:
         server, quorum = view.servers[hub], [hub]
         for name in names:
-            if not has_quorum_from(server, quorum) and name != hub and view.servers[name].log.end <= server.log.end:
+            if (
+                not has_quorum_from(server, quorum)
+                and name != hub
+                and view.servers[name].log.end <= server.log.end
+            ):
                 quorum.append(name)
         if has_quorum_from(server, quorum):
             return quorum
     return []
 
 
-def _kept_links(quorum: list[ServerId], view: ClusterView, random: Random) -> Iterator[tuple[ServerId, ServerId]]:
-    """The links of the first server to the rest of its quorum, mostly the one from the leader to it, and random others."""
+def _kept_links(
+    quorum: list[ServerId], view: ClusterView, random: Random
+) -> Iterator[tuple[ServerId, ServerId]]:
+    """The links of the first server to the rest of its quorum, mostly the one from the leader to
+    it, and random others.
+    """
     hub, share = quorum[0], random.choice([0.0, 0.0, 0.2, 0.5])
     for name in quorum[1:]:
         yield from ((hub, name), (name, hub))

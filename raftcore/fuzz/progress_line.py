@@ -1,4 +1,6 @@
-"""Shows the progress of a long search: one line that is replaced, or in a log a new line from time to time."""
+"""Shows the progress of a long search: one line that is replaced, or in a log a new line from time
+to time.
+"""
 
 import sys
 from collections.abc import Callable, Iterator
@@ -17,7 +19,9 @@ def silent(*progress: object) -> None:
 
 
 class ProgressLine:
-    """Shows the latest progress message. In a terminal or notebook it replaces the previous one; in a log it is a line of its own.
+    """Shows the latest progress message.
+
+    In a terminal or notebook it replaces the previous one; in a log it is a line of its own.
 
     last: the latest message, whether it was shown or not.
     """
@@ -25,7 +29,8 @@ class ProgressLine:
     def __init__(self, stream: TextIO) -> None:
         self.last = "nothing is finished yet"
         self._stream = stream
-        self._interactive = stream.isatty() or hasattr(sys, "ps1")  # a notebook is no terminal, but it can replace a line too
+        # a notebook is no terminal, but it can replace a line too
+        self._interactive = stream.isatty() or hasattr(sys, "ps1")
         self._interval_s = INTERACTIVE_INTERVAL_S if self._interactive else LOG_INTERVAL_S
         self._watch = Stopwatch()
         self._due_s = 0.0 if self._interactive else LOG_INTERVAL_S
@@ -34,7 +39,9 @@ class ProgressLine:
         self.last = message
         if self._watch.seconds >= self._due_s:
             self._due_s = self._watch.seconds + self._interval_s
-            self._write(f"\r{message:{LINE_WIDTH}.{LINE_WIDTH}}\r" if self._interactive else f"{message}\n")
+            self._write(
+                f"\r{message:{LINE_WIDTH}.{LINE_WIDTH}}\r" if self._interactive else f"{message}\n"
+            )
 
     def clear(self) -> None:
         """Erase the message, so that other output can take its place."""
@@ -52,7 +59,9 @@ class ProgressLine:
 
 
 @contextmanager
-def progress_callback(on_progress: Callable[[str], object] | None) -> Iterator[Callable[[str], object]]:
+def progress_callback(
+    on_progress: Callable[[str], object] | None,
+) -> Iterator[Callable[[str], object]]:
     """The given callback, or where there is none a progress line on the standard output."""
     if on_progress:
         yield on_progress

@@ -6,15 +6,20 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
 
-ALL_PROPERTIES = (*(one.name for one in INVARIANTS), *(one.name for one in STATE_INVARIANTS), *FINAL_PROPERTIES)
+ALL_PROPERTIES = (
+    *(one.name for one in INVARIANTS),
+    *(one.name for one in STATE_INVARIANTS),
+    *FINAL_PROPERTIES,
+)
 """The names of all properties that a random run is checked for."""
 
 
 class RunStatistics:
     """Totals over many runs.
 
-    undecided: runs whose linearizability check ran out of steps. failed: the seeds that failed, with their failures. properties: in how
-    many runs each was exercised. situations: in how many runs each occurred.
+    undecided: runs whose linearizability check ran out of steps. failed: the seeds that failed,
+    with their failures. properties: in how many runs each was exercised. situations: in how many
+    runs each occurred.
     """
 
     def __init__(self) -> None:
@@ -29,15 +34,26 @@ class RunStatistics:
         self.undecided += result.undecided
         if result.failure:
             self.failed.append((seed, result.failure))
-        for names, counts in ((result.properties, self.properties), (result.situations, self.situations)):
+        for names, counts in (
+            (result.properties, self.properties),
+            (result.situations, self.situations),
+        ):
             for name in names:
                 counts[name] += 1
 
     def summary(self, wanted: str | None) -> str:
-        """One line for a search that found nothing. `wanted`: the only property that was checked, or None for all."""
+        """One line for a search that found nothing.
+
+        `wanted`: the only property that was checked, or None for all.
+        """
         runs = f"{self.runs:,} run{'' if self.runs == 1 else 's'}"
         unknown = f", {self.undecided:,} undecided" if self.undecided else ""
         if wanted:
-            return f"{runs}{unknown}: no violation of {wanted}; exercised in {self.properties[wanted]:,}"
+            return (
+                f"{runs}{unknown}: no violation of {wanted}; exercised in "
+                f"{self.properties[wanted]:,}"
+            )
         idle = [name for name, count in self.properties.items() if not count]
-        return f"{runs}{unknown}: no violation" + (f"; not exercised: {', '.join(idle)}" if idle else "")
+        return f"{runs}{unknown}: no violation" + (
+            f"; not exercised: {', '.join(idle)}" if idle else ""
+        )

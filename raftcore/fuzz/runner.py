@@ -1,4 +1,6 @@
-"""Runs a seed or a scenario and checks it: invariants during the run, liveness and linearizability at its end."""
+"""Runs a seed or a scenario and checks it: invariants during the run, liveness and linearizability
+at its end.
+"""
 
 from collections.abc import Callable
 from contextlib import suppress
@@ -10,7 +12,12 @@ from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.clients import ClientIntegrity
 from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
-from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE, NotConverged, convergence_limit_ms
+from raftcore.checks.liveness.convergence import (
+    ANSWERED,
+    CONVERGENCE,
+    NotConverged,
+    convergence_limit_ms,
+)
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
 from raftcore.checks.violation import Violation
@@ -34,13 +41,18 @@ FINAL_PROPERTIES = CONVERGENCE, ANSWERED, LINEARIZABILITY
 """Properties that are checked once, at the end of a run."""
 
 NEED_SESSIONS = frozenset({ClientIntegrity.name, LINEARIZABILITY})
-"""Properties that correct servers violate too if `Config.client_sessions` is off, since a retry may then take effect twice (thesis 6.3)."""
+"""Properties that correct servers violate too if `Config.client_sessions` is off, since a retry may
+then take effect twice (thesis 6.3).
+"""
 
 MAX_CHECK_STEPS = 200_000
 """Steps that the linearizability check of one run may take before its result is "undecided"."""
 
 RULE_CPU_LIMIT_S = 10.0
-"""Processor time for one call of a custom rule. It is longer than in a notebook, since other processes compete for the processor."""
+"""Processor time for one call of a custom rule.
+
+It is longer than in a notebook, since other processes compete for the processor.
+"""
 
 REFUSALS = (ControlError, ConfigError, ServerNotFound)
 """What an action raises that is no longer possible after an earlier one was left out."""
@@ -52,8 +64,9 @@ REPLAY_SLICE_MS = 100.0
 class RunResult(Struct, frozen=True):
     """The result of one random run.
 
-    failure: the first violation; None where there is none. undecided: whether the linearizability check ran out of steps. situations,
-    properties: the names of the situations that occurred, and of the properties that were exercised, in the order of the catalogues.
+    failure: the first violation; None where there is none. undecided: whether the linearizability
+    check ran out of steps. situations, properties: the names of the situations that occurred, and
+    of the properties that were exercised, in the order of the catalogues.
     """
 
     failure: Failure | None
@@ -64,7 +77,13 @@ class RunResult(Struct, frozen=True):
     @property
     def verdict(self) -> str:
         """The violated property, "undecided" or "no violation"."""
-        return self.failure.violation.property if self.failure else "undecided" if self.undecided else "no violation"
+        return (
+            self.failure.violation.property
+            if self.failure
+            else "undecided"
+            if self.undecided
+            else "no violation"
+        )
 
 
 def run_seed(
@@ -78,10 +97,11 @@ def run_seed(
 ) -> RunResult:
     """Run a random cluster with faults, heal it, and check it.
 
-    wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted` needs.
+    wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted`
+    needs.
 
-    Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict meaningless, causes a message storm, or
-    fails in a run in which another property is wanted.
+    Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict
+    meaningless, causes a message storm, or fails in a run in which another property is wanted.
     """
     run = RandomRun(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
     try:
@@ -101,12 +121,21 @@ def with_long_timeout(rules: AnyRules) -> Rulebook:
 
 
 def checks_needed_for(wanted: str | None) -> CheckLevel:
-    """The cheapest level of checks that includes this property. State invariants take a third of the time of a run."""
-    return "full" if wanted is None or wanted in {invariant.name for invariant in STATE_INVARIANTS} else True
+    """The cheapest level of checks that includes this property.
+
+    State invariants take a third of the time of a run.
+    """
+    return (
+        "full"
+        if wanted is None or wanted in {invariant.name for invariant in STATE_INVARIANTS}
+        else True
+    )
 
 
 def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) -> Failure | None:
-    """Repeat the actions of a scenario, without those that are refused, and return the failure if `wanted` is violated again."""
+    """Repeat the actions of a scenario, without those that are refused, and return the failure if
+    `wanted` is violated again.
+    """
     cluster = Cluster(
         scenario.size,
         scenario.seed,
@@ -130,9 +159,16 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
     return None
 
 
-def _run_and_check(cluster: Cluster, run: Callable[[Callable[[], object]], None], wanted: str | None, check_end: bool = True) -> RunResult:
+def _run_and_check(
+    cluster: Cluster,
+    run: Callable[[Callable[[], object]], None],
+    wanted: str | None,
+    check_end: bool = True,
+) -> RunResult:
     def first_violation() -> Violation | None:
-        return next((it for it in cluster.violations if _counts(it.property, wanted, cluster)), None)
+        return next(
+            (it for it in cluster.violations if _counts(it.property, wanted, cluster)), None
+        )
 
     scenario, faults_end_ms = cluster.scenario, cluster.now_ms
     final = FinalChecks(cluster)
@@ -154,15 +190,23 @@ def _run_and_check(cluster: Cluster, run: Callable[[Callable[[], object]], None]
     if found.property == CONVERGENCE:  # a replay that wants it begins with the heal
         scenario, faults_end_ms = final.before_heal
     kinds = _evidence_kinds(cluster, found, final.not_live)
-    failure = Failure(scenario, faults_end_ms, cluster.scenario, found, kinds, tuple(expired_timers(cluster.trace)))
+    failure = Failure(
+        scenario,
+        faults_end_ms,
+        cluster.scenario,
+        found,
+        kinds,
+        tuple(expired_timers(cluster.trace)),
+    )
     return _result(cluster, wanted, final, failure)
 
 
 def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> bool:
     """Whether the error must be raised, because the result of the run would not show it.
 
-    A mistake in a rule's signature or result is no violation. While another property is wanted, a failed rule would count as "no
-    violation". It is ignored only if it may follow from an earlier violation, and did not take until a limit.
+    A mistake in a rule's signature or result is no violation. While another property is wanted, a
+    failed rule would count as "no violation". It is ignored only if it may follow from an earlier
+    violation, and did not take until a limit.
     """
     if not error.finding:
         return True
@@ -173,14 +217,16 @@ def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> 
 
 def _counts(found: str, wanted: str | None, cluster: Cluster) -> bool:
     """Whether a violation of this property is a failure of the run."""
-    return found == wanted if wanted else cluster.config.client_sessions or found not in NEED_SESSIONS
+    return (
+        found == wanted if wanted else cluster.config.client_sessions or found not in NEED_SESSIONS
+    )
 
 
 class FinalChecks:
     """Results of the checks at the end of a run.
 
-    checked: the properties whose premise held, so that they were exercised. before_heal: what had led to the cluster that was healed, and
-    the time of the heal.
+    checked: the properties whose premise held, so that they were exercised. before_heal: what had
+    led to the cluster that was healed, and the time of the heal.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -190,20 +236,30 @@ class FinalChecks:
         self.undecided = False
 
 
-def _result(cluster: Cluster, wanted: str | None, final: FinalChecks, failure: Failure | None) -> RunResult:
+def _result(
+    cluster: Cluster, wanted: str | None, final: FinalChecks, failure: Failure | None
+) -> RunResult:
     seen = cluster.situations
-    invariants = (name for name in exercised((*INVARIANTS, *STATE_INVARIANTS), seen) if wanted or _counts(name, None, cluster))
+    invariants = (
+        name
+        for name in exercised((*INVARIANTS, *STATE_INVARIANTS), seen)
+        if wanted or _counts(name, None, cluster)
+    )
     properties = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
     situations = tuple(it.name for it in SITUATIONS if it.name in seen)
     return RunResult(failure, final.undecided and failure is None, situations, properties)
 
 
 def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) -> None:
-    """Check that clients are answered while a quorum stays connected, and that the cluster converges and answers after a heal.
+    """Check that clients are answered while a quorum stays connected, and that the cluster
+    converges and answers after a heal.
 
-    Where only convergence is wanted, no client asks before the heal, so that the scenario has no commands that do not matter.
+    Where only convergence is wanted, no client asks before the heal, so that the scenario has no
+    commands that do not matter.
     """
-    for check_live in (check_after_heal,) if wanted == CONVERGENCE else (check_while_connected, check_after_heal):
+    for check_live in (
+        (check_after_heal,) if wanted == CONVERGENCE else (check_while_connected, check_after_heal)
+    ):
         final.before_heal = cluster.scenario, cluster.now_ms
         result = check_live(cluster)
         final.checked.update(result.checked)
@@ -216,7 +272,11 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
     """The violation of liveness or linearizability, if there is one."""
     not_live = final.not_live
     if not_live:
-        after = f"{convergence_limit_ms(cluster.config):,.0f} ms after the heal " if not_live.property == CONVERGENCE else ""
+        after = (
+            f"{convergence_limit_ms(cluster.config):,.0f} ms after the heal "
+            if not_live.property == CONVERGENCE
+            else ""
+        )
         return Violation(not_live.property, cluster.now_ms, f"{after}{not_live.sentence}", (), ())
     if not _counts(LINEARIZABILITY, wanted, cluster):
         return None
@@ -227,10 +287,14 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
     if result.cannot_follow is None:
         return None
     position = int(result.cannot_follow.ended)
-    return Violation(LINEARIZABILITY, cluster.trace[position].at_ms, result.sentence, (), (position,))
+    return Violation(
+        LINEARIZABILITY, cluster.trace[position].at_ms, result.sentence, (), (position,)
+    )
 
 
-def _evidence_kinds(cluster: Cluster, found: Violation, not_live: NotConverged | None) -> tuple[str, ...]:
+def _evidence_kinds(
+    cluster: Cluster, found: Violation, not_live: NotConverged | None
+) -> tuple[str, ...]:
     if not_live and found.property == not_live.property:
         return (not_live.kind,)
     return tuple(sorted({type(cluster.trace[position]).__name__ for position in found.evidence}))

@@ -14,7 +14,9 @@ SEEDS_AHEAD = 8
 """Seeds that wait for each core, so that one slow run seldom leaves the other cores idle."""
 
 
-def map_seeds(work: Callable[[int], Result], seeds: Iterable[int], cores: int) -> Generator[tuple[int, Result], None, None]:
+def map_seeds(
+    work: Callable[[int], Result], seeds: Iterable[int], cores: int
+) -> Generator[tuple[int, Result], None, None]:
     """Yield each seed with its result. Exceptions of `work` are raised here.
 
     Works in this process where `cores` is 1 or `work` cannot be pickled. Closing the generator ends
@@ -36,11 +38,19 @@ def map_seeds(work: Callable[[int], Result], seeds: Iterable[int], cores: int) -
 
 
 def single_core_note(work: object, cores: int) -> str:
-    """The remark for progress messages that `map_seeds` uses one core, since `work` cannot be pickled; "" where it can."""
-    return " (on one core: the rules hold an object that cannot be pickled)" if cores > 1 and pack(work) is None else ""
+    """The remark for progress messages that `map_seeds` uses one core, since `work` cannot be
+    pickled; "" where it can.
+    """
+    return (
+        " (on one core: the rules hold an object that cannot be pickled)"
+        if cores > 1 and pack(work) is None
+        else ""
+    )
 
 
-def _map_in_order(executor: Executor, packed: bytes, seeds: Iterable[int], ahead: int) -> Iterator[tuple[int, Any]]:
+def _map_in_order(
+    executor: Executor, packed: bytes, seeds: Iterable[int], ahead: int
+) -> Iterator[tuple[int, Any]]:
     """Unlike `Executor.map`, it takes only so many seeds ahead, since they may be endless."""
     submitted = ((seed, executor.submit(_call, packed, seed)) for seed in seeds)
     waiting: deque[tuple[int, Future[Any]]] = deque(islice(submitted, ahead))

@@ -1,7 +1,8 @@
-"""Shrinks a failure: removes actions and simplifies the rest, as long as a replay fails with the same signature.
+"""Shrinks a failure: removes actions and simplifies the rest, as long as a replay fails with the
+same signature.
 
-Actions are removed by delta debugging (Zeller and Hildebrandt, 2002); then the number of servers, the configuration, links and times are
-simplified.
+Actions are removed by delta debugging (Zeller and Hildebrandt, 2002); then the number of servers,
+the configuration, links and times are simplified.
 """
 
 from collections.abc import Callable, Iterator
@@ -39,7 +40,10 @@ LONG_TIMEOUTS_MS = (10_000.0, 20_000.0)
 MAX_ACTIONS_FOR_PAIRS = 24
 """Pairs of actions are removed only below this number: their replays then take a few seconds."""
 
-OPTIONAL_FIELDS = {SetLink: ("loss", "duplication", "reordering", "delay_ms", "up"), SetConfig: TIMING}
+OPTIONAL_FIELDS = {
+    SetLink: ("loss", "duplication", "reordering", "delay_ms", "up"),
+    SetConfig: TIMING,
+}
 """Fields of actions that are left out if the failure does not need them."""
 
 DELAY_STEPS = 8
@@ -47,16 +51,24 @@ DELAY_STEPS = 8
 
 
 def shrink(failure: Failure, rules: AnyRules, on_progress: Callable[[str], object]) -> Failure:
-    """Return the same failure with at most as many actions, of which no single one can be left out."""
+    """Return the same failure with at most as many actions, of which no single one
+    can be left out.
+    """
     explicit = _run_passes(Shrinker(failure, rules, on_progress), explicit_timeouts=True)
     if len(explicit.scenario.actions) <= len(failure.full_scenario.actions):
         return explicit
-    return _run_passes(Shrinker(failure, rules, on_progress), explicit_timeouts=False)  # the explicit timeouts outnumber the actions
+    # the explicit timeouts outnumber the actions
+    return _run_passes(Shrinker(failure, rules, on_progress), explicit_timeouts=False)
 
 
 def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
     """Replay the failure's scenario without any action; None if the failure is gone then."""
-    return replay(replace(failure.scenario, actions=()), rules, failure.violation.property, failure.faults_end_ms)
+    return replay(
+        replace(failure.scenario, actions=()),
+        rules,
+        failure.violation.property,
+        failure.faults_end_ms,
+    )
 
 
 def _run_passes(shrinking: "Shrinker", explicit_timeouts: bool) -> Failure:
@@ -73,17 +85,21 @@ def _run_passes(shrinking: "Shrinker", explicit_timeouts: bool) -> Failure:
         shrinking.try_simplifications(_with_simpler_actions)
         shrinking.remove_pairs()
         shrinking.try_simplifications(_with_rounder_times)
-        if shrinking.failure.scenario == before.scenario:  # a simplification may have made one more action unnecessary
+        # a simplification may have made one more action unnecessary
+        if shrinking.failure.scenario == before.scenario:
             return shrinking.failure
 
 
 class Shrinker:
     """Holds the simplest failure so far, and replays candidates that may replace it."""
 
-    def __init__(self, failure: Failure, rules: AnyRules, on_progress: Callable[[str], object]) -> None:
+    def __init__(
+        self, failure: Failure, rules: AnyRules, on_progress: Callable[[str], object]
+    ) -> None:
         self.failure = failure
         self._until_ms = failure.faults_end_ms
-        if failure.violation.property not in FINAL_PROPERTIES:  # with fewer actions the violation may come a little later
+        # with fewer actions the violation may come a little later
+        if failure.violation.property not in FINAL_PROPERTIES:
             self._until_ms += 2 * failure.scenario.config.election_timeout_ms[1]
         self._rules = rules
         self._on_progress = on_progress
@@ -91,13 +107,20 @@ class Shrinker:
         self._must_hold_in_raft = self._holds_in_raft(failure.scenario)
 
     def try_scenario(self, scenario: Scenario) -> bool:
-        """Replay a candidate, and keep it if it fails with the same signature. Returns whether it does."""
+        """Replay a candidate, and keep it if it fails with the same signature.
+
+        Returns whether it does.
+        """
         encoded = msgpack.encode(scenario)
         if encoded in self._refused:  # each pass tries again what an earlier one tried
             return False
         failure = self.failure
         shorter = replay(scenario, self._rules, failure.violation.property, self._until_ms)
-        if shorter is None or shorter.signature != failure.signature or (self._must_hold_in_raft and not self._holds_in_raft(scenario)):
+        if (
+            shorter is None
+            or shorter.signature != failure.signature
+            or (self._must_hold_in_raft and not self._holds_in_raft(scenario))
+        ):
             self._refused.add(encoded)
             return False
         if len(shorter.scenario.actions) < len(failure.scenario.actions):
@@ -106,17 +129,23 @@ class Shrinker:
         return True
 
     def _holds_in_raft(self, scenario: Scenario) -> bool:
-        """Whether the wanted property is one of the final ones and holds for this scenario with correct rules.
+        """Whether the wanted property is one of the final ones and holds for this scenario with
+        correct rules.
 
-        Raft guarantees those properties only for suitable configurations and clocks, and a simplification must not leave that range.
+        Raft guarantees those properties only for suitable configurations and clocks, and a
+        simplification must not leave that range.
         """
         wanted = self.failure.violation.property
         return (
-            wanted in FINAL_PROPERTIES and bool(Rulebook.of(self._rules).names()) and replay(scenario, None, wanted, self._until_ms) is None
+            wanted in FINAL_PROPERTIES
+            and bool(Rulebook.of(self._rules).names())
+            and replay(scenario, None, wanted, self._until_ms) is None
         )
 
     def remove_actions(self) -> None:
-        """Remove ranges of actions, from half of them down to single ones, until none can be removed."""
+        """Remove ranges of actions, from half of them down to single ones, until none can be
+        removed.
+        """
         size = max(1, len(self.failure.scenario.actions) // 2)
         while True:
             start, removed = len(self.failure.scenario.actions), False
@@ -124,30 +153,44 @@ class Shrinker:
                 actions = self.failure.scenario.actions
                 start = min(start, len(actions))
                 rest = actions[: max(0, start - size)] + actions[start:]
-                removed = (len(rest) < len(actions) and self.try_scenario(replace(self.failure.scenario, actions=rest))) or removed
+                removed = (
+                    len(rest) < len(actions)
+                    and self.try_scenario(replace(self.failure.scenario, actions=rest))
+                ) or removed
                 start -= size
             if size == 1 and not removed:
                 return
             size = max(1, size // 2)
 
     def make_timeouts_explicit(self) -> None:
-        """Turn the election timers that expired by themselves into actions, and make all other timeouts very long.
+        """Turn the election timers that expired by themselves into actions, and make all other
+        timeouts very long.
 
-        Then removing an action hardly changes the rest of the run. The shortest timeout stays as it was where the failure depends on it,
-        since it is also how long the leader guard holds. Final properties need the original timers.
+        Then removing an action hardly changes the rest of the run. The shortest timeout stays as it
+        was where the failure depends on it, since it is also how long the leader guard holds. Final
+        properties need the original timers.
         """
         scenario = self.failure.scenario
         if self.failure.violation.property not in FINAL_PROPERTIES:
-            actions = tuple(sorted([*scenario.actions, *self.failure.expired_timers], key=lambda action: action.at_ms))
+            actions = tuple(
+                sorted(
+                    [*scenario.actions, *self.failure.expired_timers],
+                    key=lambda action: action.at_ms,
+                )
+            )
             for shortest_ms in (LONG_TIMEOUTS_MS[0], scenario.config.election_timeout_ms[0]):
-                config = replace(scenario.config, election_timeout_ms=(shortest_ms, LONG_TIMEOUTS_MS[1]))
+                config = replace(
+                    scenario.config, election_timeout_ms=(shortest_ms, LONG_TIMEOUTS_MS[1])
+                )
                 if self.try_scenario(replace(scenario, config=config, actions=actions)):
                     return
 
     def remove_pairs(self) -> None:
         """Remove pairs of actions that can only be left out together."""
         places = range(len(self.failure.scenario.actions))
-        while len(places) <= MAX_ACTIONS_FOR_PAIRS and any(self._try_without_pair(*pair) for pair in combinations(reversed(places), 2)):
+        while len(places) <= MAX_ACTIONS_FOR_PAIRS and any(
+            self._try_without_pair(*pair) for pair in combinations(reversed(places), 2)
+        ):
             places = range(len(self.failure.scenario.actions))
 
     def _try_without_pair(self, later: int, earlier: int) -> bool:
@@ -155,7 +198,9 @@ class Shrinker:
         rest = actions[:earlier] + actions[earlier + 1 : later] + actions[later + 1 :]
         return self.try_scenario(replace(self.failure.scenario, actions=rest))
 
-    def try_simplifications(self, simplifications: Callable[[Scenario], Iterator[Simplification]]) -> None:
+    def try_simplifications(
+        self, simplifications: Callable[[Scenario], Iterator[Simplification]]
+    ) -> None:
         """Try each simplification on the result of the previous ones."""
         for simplify in simplifications(self.failure.scenario):
             simpler = simplify(self.failure.scenario)
@@ -167,18 +212,28 @@ class Shrinker:
 
 
 def _with_constant_delays(scenario: Scenario, is_liveness: bool) -> Iterator[Simplification]:
-    """With a constant delay, the delay of a message does not depend on how many messages were sent before it.
+    """With a constant delay, the delay of a message does not depend on how many messages were sent
+    before it.
 
-    A failure of liveness gets no less than the mean delay. It may be a livelock, whose replay takes as much longer as messages are faster.
+    A failure of liveness gets no less than the mean delay. It may be a livelock, whose replay takes
+    as much longer as messages are faster.
     """
     shortest_ms, longest_ms = scenario.config.delay_ms
-    for step in range(DELAY_STEPS // 2 if is_liveness else 0, DELAY_STEPS + 1 if shortest_ms < longest_ms else 0):
-        yield partial(_with_delay, round(shortest_ms + (longest_ms - shortest_ms) * step / DELAY_STEPS, 1))
+    for step in range(
+        DELAY_STEPS // 2 if is_liveness else 0, DELAY_STEPS + 1 if shortest_ms < longest_ms else 0
+    ):
+        yield partial(
+            _with_delay, round(shortest_ms + (longest_ms - shortest_ms) * step / DELAY_STEPS, 1)
+        )
 
 
 def _with_delay(delay_ms: float, scenario: Scenario) -> Scenario:
     shortest_ms, longest_ms = scenario.config.delay_ms
-    return scenario if shortest_ms == longest_ms else replace(scenario, config=replace(scenario.config, delay_ms=(delay_ms, delay_ms)))
+    return (
+        scenario
+        if shortest_ms == longest_ms
+        else replace(scenario, config=replace(scenario.config, delay_ms=(delay_ms, delay_ms)))
+    )
 
 
 def _with_fewer_servers(scenario: Scenario) -> Iterator[Simplification]:
@@ -190,11 +245,15 @@ def _with_at_most(size: int, scenario: Scenario) -> Scenario:
     if size >= scenario.size:
         return scenario
     kept = [f"S{number}" for number in range(1, size + 1)]
-    return replace(scenario, size=size, logs={name: log for name, log in scenario.logs.items() if name in kept})
+    return replace(
+        scenario, size=size, logs={name: log for name, log in scenario.logs.items() if name in kept}
+    )
 
 
 def _with_shorter_logs(scenario: Scenario) -> Iterator[Simplification]:
-    """Without any initial log; then without those of single servers, or without their last entries."""
+    """Without any initial log; then without those of single servers, or without their
+    last entries.
+    """
     yield lambda scenario: replace(scenario, logs={}, term=0)
     for name, log in scenario.logs.items():
         for length in range(len(log.split())):
@@ -203,7 +262,11 @@ def _with_shorter_logs(scenario: Scenario) -> Iterator[Simplification]:
 
 def _with_log_of_length(name: str, length: int, scenario: Scenario) -> Scenario:
     terms = scenario.logs.get(name, "").split()
-    return replace(scenario, logs={**scenario.logs, name: " ".join(terms[:length])}) if length < len(terms) else scenario
+    return (
+        replace(scenario, logs={**scenario.logs, name: " ".join(terms[:length])})
+        if length < len(terms)
+        else scenario
+    )
 
 
 def _with_default_settings(scenario: Scenario) -> Iterator[Simplification]:
@@ -238,13 +301,21 @@ def _with_rounder_times(scenario: Scenario) -> Iterator[Simplification]:
 def _rounded(place: int, grid_ms: float, scenario: Scenario) -> Scenario:
     """Round the time of one action, if that keeps the order of actions."""
     actions = scenario.actions
-    if place >= len(actions) or any(actions[place].at_ms % coarser == 0 for coarser in ROUND_TIMES_MS if coarser >= grid_ms):
+    if place >= len(actions) or any(
+        actions[place].at_ms % coarser == 0 for coarser in ROUND_TIMES_MS if coarser >= grid_ms
+    ):
         return scenario
     at_ms = round(actions[place].at_ms / grid_ms) * grid_ms
     before = actions[place - 1].at_ms if place else 0.0
     after = actions[place + 1].at_ms if place + 1 < len(actions) else inf
-    return _with_action(scenario, place, replace(actions[place], at_ms=at_ms)) if before <= at_ms <= after else scenario
+    return (
+        _with_action(scenario, place, replace(actions[place], at_ms=at_ms))
+        if before <= at_ms <= after
+        else scenario
+    )
 
 
 def _with_action(scenario: Scenario, place: int, action: Action) -> Scenario:
-    return replace(scenario, actions=(*scenario.actions[:place], action, *scenario.actions[place + 1 :]))
+    return replace(
+        scenario, actions=(*scenario.actions[:place], action, *scenario.actions[place + 1 :])
+    )

@@ -1,6 +1,8 @@
-"""Nemeses that produce two leaders, or two candidates of one term, that do not hear from each other.
+"""Nemeses that produce two leaders, or two candidates of one term, that do not hear from each
+other.
 
-Most safety bugs show only then, and random faults seldom lead there. So these nemeses look at the state of the cluster first.
+Most safety bugs show only then, and random faults seldom lead there. So these nemeses look at the
+state of the cluster first.
 """
 
 from collections.abc import Callable
@@ -24,7 +26,9 @@ class SplitBrainNemesis(FaultInjector):
     # ---- competing elections
 
     def hold_competing_elections(self) -> None:
-        """Partition the network so that a server on each side believes to have a majority, and let both campaign in the same term."""
+        """Partition the network so that a server on each side believes to have a majority, and let
+        both campaign in the same term.
+        """
         self._restart_some()
         candidates = self._partition_candidates()
         if candidates:
@@ -43,20 +47,27 @@ class SplitBrainNemesis(FaultInjector):
                 self.cluster.restart(server.id)
 
     def _partition_candidates(self) -> list[ServerView]:
-        """Partition the cluster and return one candidate for each side; [] where no partition has a possible winner on both sides."""
+        """Partition the cluster and return one candidate for each side; [] where no partition has a
+        possible winner on both sides.
+        """
         view, names = self.cluster.view, list(self.cluster.server_ids)
         for _ in range(PARTITION_ATTEMPTS if len(names) > 1 else 0):
             self.random.shuffle(names)
             cut = self.random.randrange(1, len(names))
             sides = names[:cut], names[cut:]
-            able = [[view.servers[name] for name in side if _can_win(view, name, side)] for side in sides]
+            able = [
+                [view.servers[name] for name in side if _can_win(view, name, side)]
+                for side in sides
+            ]
             if all(able):
                 self.cluster.partition(*sides)
                 return [self.random.choice(some) for some in able]
         return []
 
     def alternate_leaders(self) -> None:
-        """Let two servers lead in turn, each for a moment and heard by at most one other server (Figure 8)."""
+        """Let two servers lead in turn, each for a moment and heard by at most one other server
+        (Figure 8).
+        """
         names = self.cluster.server_ids
         pair = self.random.sample(names, min(2, len(names)))
         for turn in range(self.random.choice([3, 4])):
@@ -67,18 +78,24 @@ class SplitBrainNemesis(FaultInjector):
                     self.cluster.time_out(name)
                     self.cluster.run_for(2 * self.round_ms)
             self._isolate_with_at_most_one(name)
-            self.cluster.run_for(self.random.choice([0, 1, 4]) * self.round_ms * self.random.random())
+            self.cluster.run_for(
+                self.random.choice([0, 1, 4]) * self.round_ms * self.random.random()
+            )
             self.cluster.crash(name)
         reconnect_all(self.cluster)
 
     def _isolate_with_at_most_one(self, name: ServerId) -> None:
         """Partition a server from all others, or from all but one."""
-        self.cluster.partition({name, *self.random.sample(self.cluster.server_ids, self.random.choice([0, 1]))})
+        self.cluster.partition(
+            {name, *self.random.sample(self.cluster.server_ids, self.random.choice([0, 1]))}
+        )
 
     # ---- membership changes that few servers learn of
 
     def overlap_membership_changes(self) -> None:
-        """Let two successive leaders change the membership while few servers hear them; then hold two elections at once."""
+        """Let two successive leaders change the membership while few servers hear them; then hold
+        two elections at once.
+        """
         self.change_membership_in_minority()
         with suppress(ConditionNotReached):
             self._run_until_successor()
@@ -89,11 +106,19 @@ class SplitBrainNemesis(FaultInjector):
         self.hold_competing_elections()
 
     def change_membership_in_minority(self) -> None:
-        """Isolate the latest leader, alone or with one other server, and let it change the membership."""
+        """Isolate the latest leader, alone or with one other server, and let it change the
+        membership.
+        """
         if self.cluster.view.leaders:
             self._isolate_with_at_most_one(self.latest_leader())
             with suppress(ControlError):
-                self.random.choice([self.remove_random_server, self.remove_random_server, self.change_membership_randomly])()
+                self.random.choice(
+                    [
+                        self.remove_random_server,
+                        self.remove_random_server,
+                        self.change_membership_randomly,
+                    ]
+                )()
             self.cluster.run_for(2 * self.round_ms)
 
     def remove_random_server(self) -> None:
@@ -104,13 +129,17 @@ class SplitBrainNemesis(FaultInjector):
         """Change to a random configuration: each server becomes a voter, a learner or neither."""
         names = list(self.cluster.server_ids)
         self.random.shuffle(names)
-        voters, learners = sorted(self.random.sample(range(len(names) + 1), 2)) if len(names) > 1 else (1, 1)
+        voters, learners = (
+            sorted(self.random.sample(range(len(names) + 1), 2)) if len(names) > 1 else (1, 1)
+        )
         self.cluster.change_membership(names[:voters], names[voters:learners])
 
     # ---- reads from new and from deposed leaders
 
     def elect_second_leader(self) -> None:
-        """Elect a second leader while the first one no longer receives messages, and read from both."""
+        """Elect a second leader while the first one no longer receives messages, and read from
+        both.
+        """
         with suppress(ConditionNotReached):
             if not self.cluster.view.leader:
                 reconnect_all(self.cluster)
@@ -130,17 +159,23 @@ class SplitBrainNemesis(FaultInjector):
         self.cluster.isolate(self.oldest_leader())
 
     def read_from_two_leaders(self) -> None:
-        """Write through the latest leader, wait for the answer, and read the same key from the oldest leader, which may be deposed."""
+        """Write through the latest leader, wait for the answer, and read the same key from the
+        oldest leader, which may be deposed.
+        """
         key = self.random.choice("xyz")
         client = self.write(self.latest_leader(), key)
         with suppress(ConditionNotReached):
-            self.cluster.run_until(lambda view: client not in view.pending, limit_ms=10 * self.round_ms)
+            self.cluster.run_until(
+                lambda view: client not in view.pending, limit_ms=10 * self.round_ms
+            )
         if self.cluster.view.leaders:
             mode = self.random.choice([ReadMode.READ_INDEX, ReadMode.LEASE])
             self.read(self.oldest_leader(), key, mode)
 
     def crash_leader_after_write(self) -> None:
-        """Crash a leader shortly after a write, and read from its successor at once, over links of which some are cut."""
+        """Crash a leader shortly after a write, and read from its successor at once, over links of
+        which some are cut.
+        """
         if not self.cluster.view.leaders:
             return
         key, leader = self.random.choice("xyz"), self.oldest_leader()
@@ -158,7 +193,9 @@ class SplitBrainNemesis(FaultInjector):
     # ---- late messages and slow clocks
 
     def reelect_former_leader(self) -> None:
-        """Delay a message of a leader for long, let another server lead for a while, and then the first one again."""
+        """Delay a message of a leader for long, let another server lead for a while, and then the
+        first one again.
+        """
         leader, other = self._leader_and_other()
         if not other:
             return
@@ -191,7 +228,9 @@ class SplitBrainNemesis(FaultInjector):
         return (leader, self.random.choice(others)) if others else ("", "")
 
     def drift_clocks_apart(self, slow: float, fast: float) -> None:
-        """Start an election timeout on a fast clock, slow it and the leader's clock down, and isolate the leader."""
+        """Start an election timeout on a fast clock, slow it and the leader's clock down, and
+        isolate the leader.
+        """
         leader, other = self._leader_and_other()
         if not other:
             return
@@ -218,11 +257,17 @@ class SplitBrainNemesis(FaultInjector):
 
 
 def _can_win(view: ClusterView, name: ServerId, side: list[ServerId]) -> bool:
-    """Whether this server could win an election among the servers on its side; in a joint configuration, by one majority of the two."""
+    """Whether this server could win an election among the servers on its side; in a joint
+    configuration, by one majority of the two.
+    """
     server, alive = view.servers[name], {other for other in side if view.servers[other].alive}
     can_campaign = server.alive and not server.paused and server.role is not LEADER
-    return can_campaign and any(has_majority(voters, alive) for voters in server.configuration.voter_groups)
+    return can_campaign and any(
+        has_majority(voters, alive) for voters in server.configuration.voter_groups
+    )
 
 
 def _has_candidate(view: ClusterView) -> bool:
-    return bool(view.leaders) and any(server.alive and server.role is CANDIDATE for server in view.servers.values())
+    return bool(view.leaders) and any(
+        server.alive and server.role is CANDIDATE for server in view.servers.values()
+    )

@@ -1,4 +1,6 @@
-"""Runs many random clusters and counts what they exercised: python -m raftcore swarm --seeds 1000."""
+"""Runs many random clusters and counts what they exercised: python -m raftcore swarm
+--seeds 1000.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Sized
 from contextlib import closing
@@ -27,8 +29,9 @@ NAME_WIDTH = 40
 class SwarmResult(Struct, frozen=True):
     """Totals over all runs of a swarm.
 
-    seconds: wall-clock time. undecided: runs whose linearizability check ran out of steps. failed: the seeds that failed, with their
-    failures. properties: in how many runs each was exercised. situations: in how many runs each occurred.
+    seconds: wall-clock time. undecided: runs whose linearizability check ran out of steps. failed:
+    the seeds that failed, with their failures. properties: in how many runs each was exercised.
+    situations: in how many runs each occurred.
     """
 
     runs: int
@@ -41,9 +44,16 @@ class SwarmResult(Struct, frozen=True):
     def __str__(self) -> str:
         counts = {"failed": len(self.failed), "undecided": self.undecided}
         verdict = ", ".join(f"{count} {what}" for what, count in counts.items() if count)
-        of_rules = [f"\nseed {seed}: {failure.violation}" for seed, failure in self.failed if isinstance(failure.violation, RuleFailure)]
+        of_rules = [
+            f"\nseed {seed}: {failure.violation}"
+            for seed, failure in self.failed
+            if isinstance(failure.violation, RuleFailure)
+        ]
         runs = f"{self.runs:,} run{'' if self.runs == 1 else 's'}"
-        return f"{runs} in {self.seconds:,.0f} s: {verdict or 'no violation'}{of_rules[-1] if of_rules else ''}"
+        return (
+            f"{runs} in {self.seconds:,.0f} s: "
+            f"{verdict or 'no violation'}{of_rules[-1] if of_rules else ''}"
+        )
 
     def table(self) -> str:
         """How many runs exercised each property, and in how many each situation occurred."""
@@ -66,10 +76,12 @@ def swarm(
     on_failure: Callable[[int, Failure], object] = silent,
     on_progress: Callable[[str], object] | None = None,
 ) -> SwarmResult:
-    """Run random clusters with these rules, and count failures, exercised properties and situations.
+    """Run random clusters with these rules, and count failures, exercised properties and
+    situations.
 
-    rules, seeds, cores, on_progress: as for `hunt`. limit_s: start no more runs after this wall-clock time. on_failure: called with the
-    seed and the failure, as soon as a run fails. A rule that does not return or causes an endless run ends the swarm.
+    rules, seeds, cores, on_progress: as for `hunt`. limit_s: start no more runs after this
+    wall-clock time. on_failure: called with the seed and the failure, as soon as a run fails. A
+    rule that does not return or causes an endless run ends the swarm.
     Raises ConfigError, and RuleError as `hunt` does.
     """
     numbers, count = check_seeds(seeds), count_cores(cores)
@@ -78,17 +90,32 @@ def swarm(
     watch, counts = Stopwatch(), RunStatistics()
     work = partial(run_seed, rules=with_long_timeout(rules))
     note = single_core_note(work, count)
-    with progress_callback(on_progress) as show, closing(map_seeds(work, numbers, count)) as results:
+    with (
+        progress_callback(on_progress) as show,
+        closing(map_seeds(work, numbers, count)) as results,
+    ):
         try:
             for seed, result in results:
                 counts.add(seed, result)
                 if result.failure:
                     on_failure(seed, result.failure)
                 unknown = f", {counts.undecided} undecided" if counts.undecided else ""
-                show(f"{counts.runs:,}{of_total} runs, {len(counts.failed)} failed{unknown}, {watch.seconds:,.0f} s{note}")
-                if (limit_s is not None and watch.seconds >= limit_s) or (result.failure and result.failure.is_timeout):
+                show(
+                    f"{counts.runs:,}{of_total} runs, {len(counts.failed)} failed{unknown}, "
+                    f"{watch.seconds:,.0f} s{note}"
+                )
+                if (limit_s is not None and watch.seconds >= limit_s) or (
+                    result.failure and result.failure.is_timeout
+                ):
                     break
         except RuleError as error:
             hide_wrapper_frames(error)
             raise
-    return SwarmResult(counts.runs, watch.seconds, counts.undecided, tuple(counts.failed), counts.properties, counts.situations)
+    return SwarmResult(
+        counts.runs,
+        watch.seconds,
+        counts.undecided,
+        tuple(counts.failed),
+        counts.properties,
+        counts.situations,
+    )

@@ -29,14 +29,17 @@ STEPS_PER_RUN = 60
 RandomAction = Callable[[], object]
 
 USE_EXTENSIONS = ("membership", "transfers", "snapshots", "reads", "split_brains")
-"""Kinds of faults for which servers need more than Figure 2. Split brains change the membership too."""
+"""Kinds of faults for which servers need more than Figure 2.
+
+Split brains change the membership too.
+"""
 
 
 class RandomRun(FaultInjector):
     """One random run, determined by the seed and the arguments.
 
-    Where `faults`, `size` or `config` is None, the seed draws it. With a configuration that has no extensions, it draws none of
-    USE_EXTENSIONS. `rules` None is correct Raft.
+    Where `faults`, `size` or `config` is None, the seed draws it. With a configuration that has no
+    extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft.
     """
 
     def __init__(
@@ -55,24 +58,36 @@ class RandomRun(FaultInjector):
             drawn_mix = replace(drawn_mix, **dict.fromkeys(USE_EXTENSIONS, 0))
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
-        logs, term = random_logs(Random(f"random run {seed} logs"), size) if mix.initial_logs else ({}, 0)
-        super().__init__(Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term), random)
+        logs, term = (
+            random_logs(Random(f"random run {seed} logs"), size) if mix.initial_logs else ({}, 0)
+        )
+        super().__init__(
+            Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term),
+            random,
+        )
         self._actions = self._weighted_actions(mix)
         self._mix = mix
 
     def run_faults(self, stop: Callable[[], object] = bool, rounds: int = STEPS_PER_RUN) -> None:
-        """Apply `rounds` random actions, with random pauses, until `stop` returns something true."""
+        """Apply `rounds` random actions, with random pauses, until `stop` returns
+        something true.
+        """
         for _ in range(rounds):
-            self.cluster.run_for(self.random.choice([0, 0, 1, 5, 20, 60, 200, 400]) * self.random.random())
-            with suppress(ControlError):  # an action that is impossible now is refused and changes nothing
+            self.cluster.run_for(
+                self.random.choice([0, 0, 1, 5, 20, 60, 200, 400]) * self.random.random()
+            )
+            # an action that is impossible now is refused and changes nothing
+            with suppress(ControlError):
                 self.random.choice(self._actions)()
             if stop():
                 return
 
     def run(self, stop: Callable[[], object] = bool) -> None:
-        """Run with faults; then, if the mix has partial partitions and a leader is guaranteed, cut all links but those of one quorum.
+        """Run with faults; then, if the mix has partial partitions and a leader is guaranteed, cut
+        all links but those of one quorum.
 
-        Some runs end in the middle of a membership change or of sending a snapshot, if the mix has these kinds.
+        Some runs end in the middle of a membership change or of sending a snapshot, if the mix has
+        these kinds.
         """
         self.run_faults(stop)
         if stop():
@@ -91,9 +106,17 @@ class RandomRun(FaultInjector):
 
     def _weighted_actions(self, faults: FaultMix) -> list[RandomAction]:
         """All possible actions, each repeated according to its weight."""
-        cluster, nemesis, on_one = self.cluster, SplitBrainNemesis(self.cluster, self.random), self._on_random_server
+        cluster, nemesis, on_one = (
+            self.cluster,
+            SplitBrainNemesis(self.cluster, self.random),
+            self._on_random_server,
+        )
         crash, kill = on_one(cluster.crash), on_one(partial(cluster.crash, power_loss=False))
-        restart, pause, resume = on_one(cluster.restart), on_one(cluster.pause), on_one(cluster.resume)
+        restart, pause, resume = (
+            on_one(cluster.restart),
+            on_one(cluster.pause),
+            on_one(cluster.resume),
+        )
         kinds: dict[str, list[RandomAction]] = {
             "commands": [self._submit_command] * 8,
             "links": [self._degrade_link] * 3,
@@ -118,18 +141,36 @@ class RandomRun(FaultInjector):
             "disks": [self._degrade_disk, self._repair_disk],
             "timing": [self._change_timing],
             "bit_flips": [on_one(cluster.flip_bit)],
-            "leader_faults": [self._crash_or_disconnect_leader, self._crash_or_disconnect_leader, self._hit_new_leader],
-            "reads": [*[partial(self._read, nemesis)] * 2, nemesis.elect_second_leader, nemesis.crash_leader_after_write, self._flood],
-            "messages": [*[self._hold, self._release] * 2, self._drop, self._duplicate, self._delay],
+            "leader_faults": [
+                self._crash_or_disconnect_leader,
+                self._crash_or_disconnect_leader,
+                self._hit_new_leader,
+            ],
+            "reads": [
+                *[partial(self._read, nemesis)] * 2,
+                nemesis.elect_second_leader,
+                nemesis.crash_leader_after_write,
+                self._flood,
+            ],
+            "messages": [
+                *[self._hold, self._release] * 2,
+                self._drop,
+                self._duplicate,
+                self._delay,
+            ],
             "timers": [self._set_timers] * 3,
             "split_brains": [nemesis.hold_competing_elections, nemesis.overlap_membership_changes],
         }
-        return [action for kind, actions in kinds.items() for action in actions * getattr(faults, kind)]
+        return [
+            action for kind, actions in kinds.items() for action in actions * getattr(faults, kind)
+        ]
 
     def _server(self) -> ServerId:
         """Any server, with a preference for leaders, where most bugs show."""
         leaders = [server.id for server in self.cluster.view.leaders]
-        return self.random.choice(leaders if leaders and self.random.random() < 0.3 else self.cluster.server_ids)
+        return self.random.choice(
+            leaders if leaders and self.random.random() < 0.3 else self.cluster.server_ids
+        )
 
     def _on_random_server(self, action: Callable[[ServerId], object]) -> RandomAction:
         return lambda: action(self._server())
@@ -158,14 +199,22 @@ class RandomRun(FaultInjector):
         """Let the election timers of some servers run out together, or each at another time."""
         longest_ms = self.random.random() * self.cluster.config.election_timeout_ms[1] / 2
         together = self.random.random() < 0.5
-        servers = [server.id for server in self.cluster.view.servers.values() if server.timer_ms and server.role is not Role.LEADER]
+        servers = [
+            server.id
+            for server in self.cluster.view.servers.values()
+            if server.timer_ms and server.role is not Role.LEADER
+        ]
         chosen = self.random.sample(servers, self.random.randint(0, len(servers)))
         if chosen:
-            self.cluster.set_timers({name: longest_ms * (1 if together else self.random.random()) for name in chosen})
+            self.cluster.set_timers(
+                {name: longest_ms * (1 if together else self.random.random()) for name in chosen}
+            )
 
     def _submit_command(self) -> None:
         through = self.random.choice([None, self._server()])
-        self.cluster.submit(self.random.choice(["C1", "C2", "C3", "C4", "C5"]), random_command(self.random), through)
+        self.cluster.submit(
+            self.random.choice(["C1", "C2", "C3", "C4", "C5"]), random_command(self.random), through
+        )
 
     def _split(self) -> None:
         names = list(self.cluster.server_ids)
@@ -174,7 +223,8 @@ class RandomRun(FaultInjector):
         self.cluster.partition(names[:cut], names[cut:])
 
     def _set_clock(self, nemesis: SplitBrainNemesis) -> None:
-        apart = (1 + self.cluster.config.max_clock_drift) ** 0.4  # a slow and a fast clock together drift less than leases allow for
+        # a slow and a fast clock together drift less than leases allow for
+        apart = (1 + self.cluster.config.max_clock_drift) ** 0.4
         if self.random.random() < 0.15:
             nemesis.drift_clocks_apart(1 / apart, apart)
         else:
@@ -183,7 +233,8 @@ class RandomRun(FaultInjector):
     def _change_timing(self) -> None:
         """Change all timeouts in proportion, and the delay or loss of all links."""
         config, random = self.cluster.scenario.config, self.random
-        factor = random.choice([0.5 if config.heartbeat_ms >= 2 else 1, 1, 1, 4])  # Config accepts no interval below 1 ms
+        # Config accepts no interval below 1 ms
+        factor = random.choice([0.5 if config.heartbeat_ms >= 2 else 1, 1, 1, 4])
         shortest_ms, longest_ms = config.election_timeout_ms
         self.cluster.set_config(
             election_timeout_ms=(shortest_ms * factor, longest_ms * factor),
@@ -196,11 +247,20 @@ class RandomRun(FaultInjector):
         self.flood_with_reads(self._leader(), self.random.choice([4, 8, 16]))
 
     def _degrade_disk(self) -> None:
-        sync_ms, sync_fails, capacity_bytes = self.random.choice([(40.0, False, None), (1.0, True, None), (1.0, False, 4_000)])
-        self.cluster.set_disk(self._server(), sync_ms=sync_ms, sync_fails=sync_fails, capacity_bytes=capacity_bytes)
+        sync_ms, sync_fails, capacity_bytes = self.random.choice(
+            [(40.0, False, None), (1.0, True, None), (1.0, False, 4_000)]
+        )
+        self.cluster.set_disk(
+            self._server(), sync_ms=sync_ms, sync_fails=sync_fails, capacity_bytes=capacity_bytes
+        )
 
     def _repair_disk(self) -> None:
-        self.cluster.set_disk(self._server(), sync_ms=self.cluster.config.sync_ms, sync_fails=False, capacity_bytes=None)
+        self.cluster.set_disk(
+            self._server(),
+            sync_ms=self.cluster.config.sync_ms,
+            sync_fails=False,
+            capacity_bytes=None,
+        )
 
     def _degrade_link(self) -> None:
         random = self.random
@@ -228,7 +288,11 @@ class RandomRun(FaultInjector):
         if len(self.cluster.view.leaders) > 1:
             nemesis.read_from_two_leaders()
         else:
-            self.read(self._leader(), self.random.choice("xyz"), self.random.choice([ReadMode.READ_INDEX, ReadMode.LEASE]))
+            self.read(
+                self._leader(),
+                self.random.choice("xyz"),
+                self.random.choice([ReadMode.READ_INDEX, ReadMode.LEASE]),
+            )
 
     def _crash_or_disconnect_leader(self) -> None:
         """Crash or disconnect a leader, often right after it has received a command."""
@@ -236,18 +300,32 @@ class RandomRun(FaultInjector):
         if random.random() < 0.5:
             self.cluster.submit(random.choice(WRITERS), random_command(random), leader)
             self.cluster.run_for(self._moment_ms())
-        random.choice([self.cluster.crash, self.cluster.isolate, self.block_outgoing, self.block_incoming, self.delay_incoming])(leader)
+        random.choice(
+            [
+                self.cluster.crash,
+                self.cluster.isolate,
+                self.block_outgoing,
+                self.block_incoming,
+                self.delay_incoming,
+            ]
+        )(leader)
 
     def _hit_new_leader(self) -> None:
         """Wait for a new leader, and let a fault hit it right after its election."""
         cluster, leaderships = self.cluster, _leader_terms(self.cluster.view)
         with suppress(ConditionNotReached):
-            cluster.run_until(lambda view: not _leader_terms(view) <= leaderships, self.election_wait_ms, LEADERSHIP)
+            cluster.run_until(
+                lambda view: not _leader_terms(view) <= leaderships,
+                self.election_wait_ms,
+                LEADERSHIP,
+            )
             cluster.run_for(self._moment_ms())
             self.random.choice([self._split, self._crash_or_disconnect_leader])()
 
     def _transfer_over_slow_link(self) -> None:
-        """Transfer leadership over a slow link and stop the leader, so that TimeoutNow arrives after the transfer was given up."""
+        """Transfer leadership over a slow link and stop the leader, so that TimeoutNow arrives
+        after the transfer was given up.
+        """
         leader, target = self._leader(), self.random_server()
         if leader != target:
             self.delay_link(leader, target)
@@ -274,8 +352,9 @@ def random_config(random: Random) -> Config:
     """A random configuration with which Raft guarantees that a leader is elected."""
     delay_ms = random.choice([(10, 20), (0, 0), (0, 5), (1, 30)])
     sync_ms = random.choice([0, 0.5, 1, 10, 30])
-    # Raft guarantees a leader only if a broadcast with its replies takes less time than an election timeout (§5.6), and less than the
-    # spread of the timeouts: otherwise votes are split again and again (§9.3).
+    # Raft guarantees a leader only if a broadcast with its replies takes less time than an election
+    # timeout (§5.6), and less than the spread of the timeouts: otherwise votes are split again and
+    # again (§9.3).
     longest_ms = broadcast_ms(Config(delay_ms=delay_ms, sync_ms=sync_ms))
     shortest = longest_ms + random.choice([60, 100, 150])
     return Config(
@@ -288,12 +367,14 @@ def random_config(random: Random) -> Config:
         max_bytes_per_message=random.choice([1, 3, 1_000]),
         pre_vote=(pre_vote := random.random() < 0.5),
         check_quorum=random.random() < 0.7,
-        leader_guard=not pre_vote or random.random() < 0.7,  # without both, a removed server disrupts the cluster for ever (thesis 4.2.3)
+        # without both, a removed server disrupts the cluster for ever (thesis 4.2.3)
+        leader_guard=not pre_vote or random.random() < 0.7,
         snapshot_every=random.choice([0, 3, 10, 50]),
         snapshot_chunk_bytes=random.choice([7, 50, 10_000]),
         reads=random.choice(list(ReadMode)),
         session_timeout_ms=random.choice([500.0, 60_000.0]),
-        client_retry_ms=300 + 10 * longest_ms,  # the retries of five clients must not overload the leader
+        # the retries of five clients must not overload the leader
+        client_retry_ms=300 + 10 * longest_ms,
     )
 
 
@@ -301,5 +382,11 @@ def random_command(random: Random) -> Command:
     """A random command on one of three keys, so that clients compete."""
     key, value, expected = random.choice("xyz"), str(random.randrange(3)), str(random.randrange(3))
     mode = random.choice([None, *ReadMode])
-    commands: list[Command] = [Set(key, value), Get(key, mode), Delete(key), Append(key, value), Cas(key, expected, value)]
+    commands: list[Command] = [
+        Set(key, value),
+        Get(key, mode),
+        Delete(key),
+        Append(key, value),
+        Cas(key, expected, value),
+    ]
     return random.choice(commands)

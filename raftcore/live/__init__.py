@@ -1,4 +1,7 @@
-"""Raft on real sockets, real files and real processes, on Linux and macOS. docs/live.md explains it."""
+"""Raft on real sockets, real files and real processes, on Linux and macOS.
+
+docs/live.md explains it.
+"""
 
 import os
 from typing import TYPE_CHECKING
@@ -12,7 +15,9 @@ if TYPE_CHECKING:
     from raftcore.live.client import Client
     from raftcore.live.live_cluster import LiveCluster
 else:  # a server needs neither
-    __getattr__ = lazy_names(__name__, {"Client": "raftcore.live.client", "LiveCluster": "raftcore.live.live_cluster"})
+    __getattr__ = lazy_names(
+        __name__, {"Client": "raftcore.live.client", "LiveCluster": "raftcore.live.live_cluster"}
+    )
 
 __all__ = ["Client", "LiveCluster"]
 

@@ -19,8 +19,8 @@ CLIENT = "client"
 AUTHORITY_FILE = "authority.pem"
 
 SILENCE_LIMIT_S = 5.0
-"""How long a machine may acknowledge nothing before the connection ends. By itself, the operating system tries less and less often, and
-so finds a machine that was off only after minutes.
+"""How long a machine may acknowledge nothing before the connection ends. By itself, the operating
+system tries less and less often, and so finds a machine that was off only after minutes.
 """
 
 Protocol: TypeAlias = Callable[[], asyncio.Protocol]
@@ -64,10 +64,15 @@ class TlsAddress(Struct, frozen=True):
     folder: Path
 
     def check_files(self) -> None:
-        """Raise ConfigError if a certificate is missing: no connection would work, and the others would seem to be down."""
+        """Raise ConfigError if a certificate is missing: no connection would work, and the others
+        would seem to be down.
+        """
         for name in (AUTHORITY_FILE, f"{self.own}.pem"):
             if not (self.folder / name).exists():
-                raise ConfigError(f"{self.folder} has no {name}; copy it from the directory that python -m raftcore create has made")
+                raise ConfigError(
+                    f"{self.folder} has no {name}; copy it from the directory that python -m "
+                    "raftcore create has made"
+                )
 
     async def connect(self, protocol: Protocol) -> None:
         """Open a connection. Raises OSError, also if a certificate is not accepted."""
@@ -78,7 +83,9 @@ class TlsAddress(Struct, frozen=True):
             )
         if hasattr(socket, "TCP_USER_TIMEOUT"):  # macOS has none
             limit_ms = int(SILENCE_LIMIT_S * 1_000)
-            transport.get_extra_info("socket").setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, limit_ms)
+            transport.get_extra_info("socket").setsockopt(
+                socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, limit_ms
+            )
 
     async def listen(self, protocol: Protocol) -> asyncio.Server:
         """Accept connections with a certificate of the same authority. Raises OSError."""
@@ -90,7 +97,9 @@ class TlsAddress(Struct, frozen=True):
     def open(self, limit_s: float) -> socket.socket:
         """A connection for code without asyncio. Raises OSError."""
         connection = socket.create_connection((self.host, self.port), limit_s)
-        return self._context(ssl.Purpose.SERVER_AUTH).wrap_socket(connection, server_hostname=self.server.lower())
+        return self._context(ssl.Purpose.SERVER_AUTH).wrap_socket(
+            connection, server_hostname=self.server.lower()
+        )
 
     def _context(self, purpose: ssl.Purpose) -> ssl.SSLContext:
         context = ssl.create_default_context(purpose, cafile=str(self.folder / AUTHORITY_FILE))
@@ -104,7 +113,9 @@ ServerAddress: TypeAlias = UnixAddress | TlsAddress
 
 
 def parse_address(text: str, server: ServerId, own: str, folder: Path) -> ServerAddress:
-    """The address in a cluster file: HOST:PORT, [IPv6]:PORT, or the name of a Unix socket in the folder. Raises ConfigError."""
+    """The address in a cluster file: HOST:PORT, [IPv6]:PORT, or the name of a Unix socket in the
+    folder. Raises ConfigError.
+    """
     host, colon, port = text.rpartition(":")
     if not colon:
         return UnixAddress(folder / text)
@@ -114,5 +125,8 @@ def parse_address(text: str, server: ServerId, own: str, folder: Path) -> Server
 
 
 def is_of(certificate: dict[str, Any] | None, name: str) -> bool:
-    """Whether the certificate of the other side has this name. None: a Unix socket, which needs none."""
+    """Whether the certificate of the other side has this name.
+
+    None: a Unix socket, which needs none.
+    """
     return certificate is None or ("DNS", name.lower()) in certificate.get("subjectAltName", ())

@@ -1,4 +1,7 @@
-"""Clients for callers that don't wait for the answer, such as a lab. They run in a thread with its own event loop."""
+"""Clients for callers that don't wait for the answer, such as a lab.
+
+They run in a thread with its own event loop.
+"""
 
 import asyncio
 from pathlib import Path
@@ -14,7 +17,10 @@ LEADER_LIMIT_MS = 2_000.0
 
 
 class BackgroundClients:
-    """The clients of the cluster in this data directory. Each is created with its first command; the recording has the answers."""
+    """The clients of the cluster in this data directory.
+
+    Each is created with its first command; the recording has the answers.
+    """
 
     def __init__(self, data: Path) -> None:
         self._data = data
@@ -54,7 +60,8 @@ class BackgroundClients:
             await client.act(action)
 
     async def _close(self) -> None:
-        others = asyncio.all_tasks() - {asyncio.current_task()}  # also an action whose caller was interrupted
+        # also an action whose caller was interrupted
+        others = asyncio.all_tasks() - {asyncio.current_task()}
         for task in others:
             task.cancel()
         await asyncio.gather(*others, return_exceptions=True)

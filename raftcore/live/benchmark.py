@@ -1,4 +1,6 @@
-"""Measures a live cluster: commands a second, how long each takes, and how many share a sync of the disk."""
+"""Measures a live cluster: commands a second, how long each takes, and how many share a sync of the
+disk.
+"""
 
 import asyncio
 from contextlib import AsyncExitStack
@@ -16,7 +18,8 @@ from raftcore.vocabulary.events import Completed
 class Measurement(Struct, frozen=True):
     """The result. Latencies are milliseconds; half of the commands took at most `median_ms`.
 
-    commands_per_sync: at the server that has synced most often. unanswered: commands without an answer.
+    commands_per_sync: at the server that has synced most often. unanswered: commands without an
+    answer.
     """
 
     commands: int
@@ -31,12 +34,18 @@ class Measurement(Struct, frozen=True):
         lost = f"; {self.unanswered} had no answer" if self.unanswered else ""
         return (
             f"{self.commands:,} commands in {self.seconds:.1f} s: {self.per_second:,.0f} a second; "
-            f"median {self.median_ms:.2f} ms, 99 % within {self.p99_ms:.2f} ms; {self.commands_per_sync:.1f} commands for each sync{lost}"
+            f"median {self.median_ms:.2f} ms, 99 % within {self.p99_ms:.2f} ms; "
+            f"{self.commands_per_sync:.1f} commands for each sync{lost}"
         )
 
 
-async def measure(data: Path, clients: int, seconds: float, limit_ms: float | None = None) -> Measurement:
-    """Let some clients set keys, each one command after another. limit_ms: how long each waits for an answer."""
+async def measure(
+    data: Path, clients: int, seconds: float, limit_ms: float | None = None
+) -> Measurement:
+    """Let some clients set keys, each one command after another.
+
+    limit_ms: how long each waits for an answer.
+    """
     loop = asyncio.get_running_loop()
 
     async def write(client: Client, key: str) -> list[Completed]:
@@ -46,21 +55,42 @@ async def measure(data: Path, clients: int, seconds: float, limit_ms: float | No
         return answers
 
     async with AsyncExitStack() as stack:
-        writers = {f"bench-{number}": await stack.enter_async_context(Client(data, limit_ms)) for number in range(clients)}
-        await asyncio.gather(*(client.set(key, "") for key, client in writers.items()))  # opens connections and sessions
+        writers = {
+            f"bench-{number}": await stack.enter_async_context(Client(data, limit_ms))
+            for number in range(clients)
+        }
+        # opens connections and sessions
+        await asyncio.gather(*(client.set(key, "") for key, client in writers.items()))
         synced_before = await syncs(data)
         began_s = loop.time()
         until_s = began_s + seconds
-        answers = [*chain.from_iterable(await asyncio.gather(*(write(client, key) for key, client in writers.items())))]
+        answers = [
+            *chain.from_iterable(
+                await asyncio.gather(*(write(client, key) for key, client in writers.items()))
+            )
+        ]
         took_s = loop.time() - began_s
     latencies_ms = [answer.latency_ms for answer in answers]
     cuts = quantiles(latencies_ms * 2, n=100)  # it needs at least two values
-    most_syncs = max((after - synced_before.get(server, 0) for server, after in (await syncs(data)).items()), default=0)
+    most_syncs = max(
+        (after - synced_before.get(server, 0) for server, after in (await syncs(data)).items()),
+        default=0,
+    )
     unanswered = sum(answer.ok is None for answer in answers)
-    return Measurement(len(answers), took_s, len(answers) / took_s, cuts[49], cuts[98], len(answers) / max(most_syncs, 1), unanswered)
+    return Measurement(
+        len(answers),
+        took_s,
+        len(answers) / took_s,
+        cuts[49],
+        cuts[98],
+        len(answers) / max(most_syncs, 1),
+        unanswered,
+    )
 
 
 async def syncs(data: Path) -> dict[ServerId, int]:
     """How often each server that answers has synced its disk."""
     async with Client(data) as client:
-        return {server: status.syncs for server, status in (await client.status()).items() if status}
+        return {
+            server: status.syncs for server, status in (await client.status()).items() if status
+        }

@@ -1,4 +1,7 @@
-"""Makes the certificates of a cluster that uses TCP. The key of their authority is not kept, so nobody can make more."""
+"""Makes the certificates of a cluster that uses TCP.
+
+The key of their authority is not kept, so nobody can make more.
+"""
 
 import os
 from collections.abc import Iterable
@@ -11,11 +14,16 @@ from raftcore.vocabulary.basic_types import ServerId
 
 
 def write_certificates(folder: Path, servers: Iterable[ServerId]) -> None:
-    """Write the certificate of the authority, and one with its private key for each server and for the clients. Raises OSError."""
+    """Write the certificate of the authority, and one with its private key for each server and for
+    the clients. Raises OSError.
+    """
     authority = trustme.CA()
     _write(folder / AUTHORITY_FILE, authority.cert_pem.bytes())
     for name in (*servers, CLIENT):
-        _write(folder / f"{name}.pem", authority.issue_cert(name).private_key_and_cert_chain_pem.bytes())
+        _write(
+            folder / f"{name}.pem",
+            authority.issue_cert(name).private_key_and_cert_chain_pem.bytes(),
+        )
 
 
 def _write(path: Path, data: bytes) -> None:

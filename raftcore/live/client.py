@@ -1,4 +1,7 @@
-"""The client of a live cluster, for asyncio. What it sends, and when it retries, is decided by the same code as in the simulation."""
+"""The client of a live cluster, for asyncio.
+
+What it sends, and when it retries, is decided by the same code as in the simulation.
+"""
 
 import asyncio
 from collections import deque
@@ -38,7 +41,12 @@ from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import ClientReply, Envelope
 from raftcore.vocabulary.reasons import Reason
-from raftcore.vocabulary.validation import check_action, check_command, names_in_action, sorted_names
+from raftcore.vocabulary.validation import (
+    check_action,
+    check_command,
+    names_in_action,
+    sorted_names,
+)
 
 STATUS_LIMIT_S = 1.0
 """How long a server may take to report its status."""
@@ -47,13 +55,18 @@ POLL_S = 0.02
 """The time between two questions whether something has happened."""
 
 WAKE_S = 0.5
-"""The longest time in which the event loop sleeps during a watch. In a notebook, an interrupt has no effect before the loop wakes up."""
+"""The longest time in which the event loop sleeps during a watch.
+
+In a notebook, an interrupt has no effect before the loop wakes up.
+"""
 
 CLOSED = "this client was closed; make a new one"
 
 
 class _Watch(Struct, eq=False):
-    """A key that is watched: its changes, with None where the connection to their reporter ended."""
+    """A key that is watched: its changes, with None where the connection to their
+    reporter ended.
+    """
 
     key: str
     changes: "asyncio.Queue[Changed | None]"
@@ -61,28 +74,42 @@ class _Watch(Struct, eq=False):
 
 
 class Client:
-    """One client of the cluster in this data directory: `async with Client("raft-data") as client: await client.set("x", "1")`.
+    """One client of the cluster in this data directory: `async with Client("raft-data") as client:
+    await client.set("x", "1")`.
 
-    It executes one command at a time; further ones wait. Every command returns a Completed, as in a simulated cluster: `ok` is False if the
-    command failed, and None if its outcome is unknown, because no server answered within `limit_ms`.
-    name: C1, C2 …, for recordings; by default one that no other client has. Raises ConfigError, FileError and OSError.
+    It executes one command at a time; further ones wait. Every command returns a Completed, as in a
+    simulated cluster: `ok` is False if the command failed, and None if its outcome is unknown,
+    because no server answered within `limit_ms`.
+    name: C1, C2 …, for recordings; by default one that no other client has. Raises ConfigError,
+    FileError and OSError.
     """
 
-    def __init__(self, data: str | Path, limit_ms: float | None = None, name: ClientId = "") -> None:
+    def __init__(
+        self, data: str | Path, limit_ms: float | None = None, name: ClientId = ""
+    ) -> None:
         if name and not is_client_name(name):
-            raise ConfigError(f"no client can be called {short_repr(name)}; clients are named C1, C2 …")
+            raise ConfigError(
+                f"no client can be called {short_repr(name)}; clients are named C1, C2 …"
+            )
         self._loop = asyncio.get_running_loop()
         directory = open_cluster(data)
         cluster = directory.cluster
-        config = cluster.config if limit_ms is None else replace(cluster.config, client_limit_ms=limit_ms)
+        config = (
+            cluster.config
+            if limit_ms is None
+            else replace(cluster.config, client_limit_ms=limit_ms)
+        )
         self.id = name or new_client_name(directory)
         self._limit_s = config.client_limit_ms / 1_000
         clock = start_clock(directory)
         self._address_of = directory.address
         self._trace = trace_file(directory, "clients")
         self._post = Post(self.id, clock, self._trace)
-        before = int(clock.now_ms * 1_000)  # other clients of this name send fewer commands than one in each microsecond
-        self._client = SimClient(self.id, tuple(cluster.servers), config, clock, self._send, self._record, before)
+        # other clients of this name send fewer commands than one in each microsecond
+        before = int(clock.now_ms * 1_000)
+        self._client = SimClient(
+            self.id, tuple(cluster.servers), config, clock, self._send, self._record, before
+        )
         self._links = {
             server: Outgoing(
                 self._address_of(server),
@@ -98,16 +125,28 @@ class Client:
             self._trace.on_error = self._close
         self._answers: dict[int, asyncio.Future[Completed]] = {}
         self._watches: set[_Watch] = set()
-        self._statuses: dict[ServerId, deque[asyncio.Future[Status | None]]] = {server: deque() for server in self._links}  # oldest first
+        # oldest first
+        self._statuses: dict[ServerId, deque[asyncio.Future[Status | None]]] = {
+            server: deque() for server in self._links
+        }
 
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(self, _type: type[BaseException] | None, _error: BaseException | None, _trace: TracebackType | None) -> None:
+    async def __aexit__(
+        self,
+        _type: type[BaseException] | None,
+        _error: BaseException | None,
+        _trace: TracebackType | None,
+    ) -> None:
         self.close()
 
     def close(self) -> None:
-        """Close all connections. The outcome of a command without an answer is unknown. Whatever waits or follows raises ControlError."""
+        """Close all connections.
+
+        The outcome of a command without an answer is unknown. Whatever waits or follows raises
+        ControlError.
+        """
         if not self._why_closed:
             self._client.stop()
             self._close(ControlError(CLOSED))
@@ -122,16 +161,19 @@ class Client:
         for link in self._links.values():
             link.close()
         if self._trace:
-            with suppress(OSError) if isinstance(error, OSError) else nullcontext():  # the error says it already
+            # the error says it already
+            with suppress(OSError) if isinstance(error, OSError) else nullcontext():
                 self._trace.close()
 
     # ---- commands
 
     async def run(self, command: Command | str, through: ServerId | None = None) -> Completed:
-        """Execute a command, given as a value or as text such as "SET x 1". through: the server to ask first.
+        """Execute a command, given as a value or as text such as "SET x 1".
 
-        Raises CommandError and ServerNotFound, ControlError if a server refuses or this client is closed, and OSError if it can't be
-        recorded.
+        through: the server to ask first.
+
+        Raises CommandError and ServerNotFound, ControlError if a server refuses or this client is
+        closed, and OSError if it can't be recorded.
         """
         self._refuse_if_closed()
         if through is not None:
@@ -164,10 +206,12 @@ class Client:
         return await self.run(Cas(key, expected, value))
 
     async def watch(self, key: str) -> AsyncIterator[str | None]:
-        """The value of the key now, and then each new one; None while it is absent. Raises CommandError.
+        """The value of the key now, and then each new one; None while it is absent.
 
-        If the server fails that reports the changes, another one continues, and some may be skipped. A timeout around `anext` ends the
-        watch, as it ends every asynchronous generator.
+        Raises CommandError.
+
+        If the server fails that reports the changes, another one continues, and some may be
+        skipped. A timeout around `anext` ends the watch, as it ends every asynchronous generator.
         """
         check_command(Get(key))
         watch = _Watch(key, asyncio.Queue())
@@ -199,7 +243,11 @@ class Client:
         while True:
             answering = [status for status in (await self.status()).values() if status]
             latest = max(answering, key=lambda status: status.commit_index, default=None)
-            members = [status.server for status in answering if latest and status.server in latest.configuration.members]
+            members = [
+                status.server
+                for status in answering
+                if latest and status.server in latest.configuration.members
+            ]
             if members:
                 watch.reporter = members[0]
                 self._links[members[0]].send(WatchRequest(watch.key))
@@ -209,7 +257,9 @@ class Client:
 
     async def status(self) -> dict[ServerId, Status | None]:
         """The state of each server; None for those that don't answer."""
-        answers = await asyncio.gather(*(self._ask(server, StatusRequest()) for server in self._links))
+        answers = await asyncio.gather(
+            *(self._ask(server, StatusRequest()) for server in self._links)
+        )
         return dict(zip(self._links, answers, strict=True))
 
     async def _ask(self, server: ServerId, request: Struct) -> Status | None:
@@ -224,13 +274,17 @@ class Client:
     # ---- the servers
 
     async def act(self, action: ServerAction) -> Status:
-        """Ask a server for a snapshot, or the leader for a membership change or a transfer of its leadership.
+        """Ask a server for a snapshot, or the leader for a membership change or a transfer of its
+        leadership.
 
-        Returns the state of this server. Raises ControlError if it refuses, ServerNotFound and ConfigError.
+        Returns the state of this server. Raises ControlError if it refuses, ServerNotFound and
+        ConfigError.
         """
         for _, name in names_in_action(check_action(action)):
             self._address_of(cast("ServerId", name))
-        server = action.server if isinstance(action, TakeSnapshot) else (await self._leader()).server
+        server = (
+            action.server if isinstance(action, TakeSnapshot) else (await self._leader()).server
+        )
         status = await self._ask(server, action)
         if status is None:
             raise ControlError(f"{server} does not answer")
@@ -240,33 +294,49 @@ class Client:
             raise ControlError(status.objection)
         return status
 
-    async def change_membership(self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()) -> None:
-        """Make these servers the voters, and these the learners (§6). Returns when that is committed.
+    async def change_membership(
+        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()
+    ) -> None:
+        """Make these servers the voters, and these the learners (§6).
 
-        If the leader changes before, the next one is asked again. Raises ControlError if one refuses, or if a new server does not catch up.
+        Returns when that is committed.
+
+        If the leader changes before, the next one is asked again. Raises ControlError if one
+        refuses, or if a new server does not catch up.
         """
         action = ChangeMembership(0.0, sorted_names(voters), sorted_names(learners))
         while True:
             asked = await self.act(action)
             leader = await self._leader()
-            while leader.is_changing and (leader.term != asked.term or leader.changes == asked.changes):
+            while leader.is_changing and (
+                leader.term != asked.term or leader.changes == asked.changes
+            ):
                 await asyncio.sleep(POLL_S)
                 leader = await self._leader()
             if leader.term == asked.term and leader.given_up == asked.changes:
-                raise ControlError(f"the change was given up; the voters are {', '.join(leader.configuration.voters)}")
+                raise ControlError(
+                    "the change was given up; the voters are "
+                    f"{', '.join(leader.configuration.voters)}"
+                )
             if (
                 leader.term == asked.term or leader.configuration == action.configuration
             ):  # in the same term, another change may have followed
                 return
 
     async def _leader(self) -> Status:
-        """The state of the leader, once it has committed an entry: before, it changes nothing else. Waits for an election.
+        """The state of the leader, once it has committed an entry: before, it changes nothing else.
+
+        Waits for an election.
 
         Raises ControlError if that takes longer than the answer to a command may take.
         """
         limit_s = self._loop.time() + self._limit_s
         while self._loop.time() < limit_s:
-            leaders = [status for status in (await self.status()).values() if status and status.has_committed]
+            leaders = [
+                status
+                for status in (await self.status()).values()
+                if status and status.has_committed
+            ]
             if leaders:
                 return max(leaders, key=lambda status: status.term)
             await asyncio.sleep(POLL_S)
@@ -277,7 +347,8 @@ class Client:
     def _send(self, _source: ClientId, envelopes: Iterable[Envelope]) -> None:
         try:
             parcels = self._post.pack(envelopes)
-        except OSError as error:  # the disk is full: without a trace, nothing is sent, and no command would ever end
+        except OSError as error:
+            # the disk is full: without a trace, nothing is sent, and no command would ever end
             self._close(error)
             return
         for target, parcel in parcels:
@@ -297,10 +368,16 @@ class Client:
             self._refuse(message.reason)
 
     def _lose(self, server: ServerId, message: Struct) -> None:
-        """Handle a message that was not sent: the server has not accepted it, so another one can be asked."""
+        """Handle a message that was not sent: the server has not accepted it, so another one can be
+        asked.
+        """
         if isinstance(message, Parcel):
             self._post.lose(server, message, Reason.SERVER_DOWN)
-            self._client.receive(ClientReply(self.id, message.message.sequence_num, server, False, reason=Reason.NOT_LEADER))
+            self._client.receive(
+                ClientReply(
+                    self.id, message.message.sequence_num, server, False, reason=Reason.NOT_LEADER
+                )
+            )
         else:
             self._report(server, None)
 

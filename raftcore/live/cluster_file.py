@@ -1,7 +1,8 @@
-"""The file `cluster.json` of a data directory: the servers of a cluster, their addresses and their configuration.
+"""The file `cluster.json` of a data directory: the servers of a cluster, their addresses and their
+configuration.
 
-The directory also has a folder for each server on this machine, and its socket or its certificate. Only its owner may enter it, which
-protects these.
+The directory also has a folder for each server on this machine, and its socket or its certificate.
+Only its owner may enter it, which protects these.
 """
 
 import json
@@ -40,34 +41,46 @@ LONGEST_HEADER_BYTES = 100
 """More than the first line of a trace file takes."""
 
 NEW = ".new"
-"""The ending of a file that each server has until it starts with a log. Without this file, a server that has no log has lost it."""
+"""The ending of a file that each server has until it starts with a log.
+
+Without this file, a server that has no log has lost it.
+"""
 
 LONGEST_SOCKET_PATH = 103
 """The longest path of a Unix socket, in bytes, that every operating system accepts."""
 
 STARTED_S = time.time() - time.clock_gettime(CLOCK)
-"""When this machine was started, in seconds since 1970. If the date is corrected later, as in a virtual machine that was suspended, this
-process still has files that it has written since.
+"""When this machine was started, in seconds since 1970. If the date is corrected later, as in a
+virtual machine that was suspended, this process still has files that it has written since.
 """
 
 DATES_AGREE_MS = 3_000.0
-"""By how much the date and a trace may differ. A trace is less exact: a slow disk may delay the writing of an event."""
+"""By how much the date and a trace may differ.
+
+A trace is less exact: a slow disk may delay the writing of an event.
+"""
 
 ONLY_WHOLE_RUNS = "and only a whole run can be recorded; create another cluster"
 
 DEFAULTS = Config(max_entries_per_message=1_000, snapshot_every=10_000)
-"""The configuration of a new cluster. Its messages and files are larger than in a simulation, where a person looks at each of them."""
+"""The configuration of a new cluster.
+
+Its messages and files are larger than in a simulation, where a person looks at each of them.
+"""
 
 
 class ClusterFile(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """The contents of the file.
 
-    cluster_id: distinguishes it from other clusters. It ends with what can't change: the number of first voters, since others could elect
-        a leader without the acknowledged writes, and session_timeout_ms, since servers that replay their logs with another one would take
+    cluster_id: distinguishes it from other clusters. It ends with what can't change: the number of
+        first voters, since others could elect a leader without the acknowledged writes, and
+        session_timeout_ms, since servers that replay their logs with another one would take
         commands that they have acknowledged for commands of expired sessions.
     created_at_s: in seconds since 1970.
-    servers: the address of each server: the name of its socket in the data directory, or HOST:PORT for TCP with mutual TLS.
-    voters: how many of them are members at first, S1, S2 … The log has every later change of the membership.
+    servers: the address of each server: the name of its socket in the data directory, or HOST:PORT
+        for TCP with mutual TLS.
+    voters: how many of them are members at first, S1, S2 … The log has every later change of the
+        membership.
     traced: whether all processes record their events from the beginning on.
     """
 
@@ -82,14 +95,20 @@ class ClusterFile(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     @property
     def first_voters(self) -> tuple[ServerId, ...]:
         """The members at first."""
-        return tuple(f"S{number}" for number in range(1, self.voters + 1))  # also if somebody has removed a server from the file
+        # also if somebody has removed a server from the file
+        return tuple(f"S{number}" for number in range(1, self.voters + 1))
 
     @property
     def lease_settings(self) -> str:
-        """The settings on which the leases of other servers rely (thesis 6.4.1), so all servers must have the same."""
+        """The settings on which the leases of other servers rely (thesis 6.4.1), so all servers
+        must have the same.
+        """
         config = self.config
         timeout = f"election_timeout_ms={config.election_timeout_ms}"
-        return f"{timeout}, max_clock_drift={config.max_clock_drift}, leader_guard={config.leader_guard}"
+        return (
+            f"{timeout}, max_clock_drift={config.max_clock_drift}, "
+            f"leader_guard={config.leader_guard}"
+        )
 
     @property
     def trace_header(self) -> bytes:
@@ -106,10 +125,15 @@ class DataDirectory(Struct, frozen=True):
     def check_server(self, server: ServerId) -> None:
         """Raise ServerNotFound unless the cluster has a server of this name."""
         if server not in [*self.cluster.servers]:  # a dictionary would refuse to look for a list
-            raise ServerNotFound(f"no server {short_repr(server)}; {self.path} has {', '.join(self.cluster.servers)}")
+            raise ServerNotFound(
+                f"no server {short_repr(server)}; {self.path} has {', '.join(self.cluster.servers)}"
+            )
 
     def address(self, server: ServerId, own: str = CLIENT) -> ServerAddress:
-        """How to reach a server. own: the server that does, or CLIENT. Raises ServerNotFound and ConfigError."""
+        """How to reach a server.
+
+        own: the server that does, or CLIENT. Raises ServerNotFound and ConfigError.
+        """
         self.check_server(server)
         address = parse_address(self.cluster.servers[server], server, own, self.path)
         if isinstance(address, TlsAddress):
@@ -118,7 +142,10 @@ class DataDirectory(Struct, frozen=True):
 
     @property
     def why_untraced(self) -> str:
-        """Why this run is not recorded, or "". If events were lost, it would seem to break invariants, so it is not recorded further."""
+        """Why this run is not recorded, or "".
+
+        If events were lost, it would seem to break invariants, so it is not recorded further.
+        """
         if not self.cluster.traced:
             return "this cluster keeps no trace; create one with LiveCluster(trace=True)"
         for file in trace_files(self.path, self.cluster.servers):
@@ -130,7 +157,10 @@ class DataDirectory(Struct, frozen=True):
             return f"{file.name} {fault}, {ONLY_WHOLE_RUNS}"
         for server in self.cluster.servers:
             if _may_lack_its_end(self.path / f"{server}.trace"):
-                return f"this computer was switched off while {server} ran, so {server}.trace may lack its end, {ONLY_WHOLE_RUNS}"
+                return (
+                    f"this computer was switched off while {server} ran, "
+                    f"so {server}.trace may lack its end, {ONLY_WHOLE_RUNS}"
+                )
         return ""
 
     def has_events(self, server: ServerId) -> bool:
@@ -139,8 +169,12 @@ class DataDirectory(Struct, frozen=True):
 
 
 def _may_lack_its_end(trace: Path) -> bool:
-    """Whether this machine has started since the file was written, and no server recorded its end there. Traces are not synced."""
-    return trace.stat().st_mtime < STARTED_S and not isinstance(latest_event(trace), Crashed | Halted | None)
+    """Whether this machine has started since the file was written, and no server recorded its end
+    there. Traces are not synced.
+    """
+    return trace.stat().st_mtime < STARTED_S and not isinstance(
+        latest_event(trace), Crashed | Halted | None
+    )
 
 
 def _first_line(trace: Path) -> bytes:
@@ -165,19 +199,24 @@ def trace_file(data: DataDirectory, name: str) -> TraceWriter | None:
 def start_clock(data: DataDirectory) -> RealClock:
     """The clock of a process that begins to use this directory.
 
-    It shows the time since the cluster was created: by the machine's date, or as the latest trace counts it if that differs. Then somebody
-    has corrected the date, and what happens now would seem to happen before or long after what other processes have recorded.
+    It shows the time since the cluster was created: by the machine's date, or as the latest trace
+    counts it if that differs. Then somebody has corrected the date, and what happens now would seem
+    to happen before or long after what other processes have recorded.
     """
     now_s = time.time()
     by_date_ms = max(now_s - data.cluster.created_at_s, 0.0) * 1_000
-    written_s, file = max(((file.stat().st_mtime, file) for file in data.path.glob("*.trace")), default=(0.0, None))
+    written_s, file = max(
+        ((file.stat().st_mtime, file) for file in data.path.glob("*.trace")), default=(0.0, None)
+    )
     latest = file and latest_event(file)
     by_trace_ms = latest.at_ms + max(now_s - written_s, 0.0) * 1_000 if latest else by_date_ms
     return RealClock(by_date_ms if abs(by_trace_ms - by_date_ms) < DATES_AGREE_MS else by_trace_ms)
 
 
 def new_client_name(data: DataDirectory) -> ClientId:
-    """A name that no other client has now. Recordings need C1, C2 … C9999; in a traced cluster, a file that grows by a byte counts them.
+    """A name that no other client has now.
+
+    Recordings need C1, C2 … C9999; in a traced cluster, a file that grows by a byte counts them.
 
     C1 … C9 are left for clients that are given a name, as those of a lab.
     """
@@ -198,7 +237,8 @@ def create_cluster(
 ) -> DataDirectory:
     """Make a data directory for a new cluster.
 
-    addresses: HOST:PORT of each server; by default, they use Unix sockets. voters: how many are members at first; by default all.
+    addresses: HOST:PORT of each server; by default, they use Unix sockets. voters: how many are
+    members at first; by default all.
 
     Raises ConfigError or OSError.
     """
@@ -206,7 +246,10 @@ def create_cluster(
     size = Scenario(size=size, seed=0, config=config).size  # raises ConfigError
     members = size if voters is None else as_int(voters)
     if members is None or not 1 <= members <= size:
-        raise ConfigError(f"{short_repr(voters)} of {size} servers can't be voters; give a number from 1 to {size}")
+        raise ConfigError(
+            f"{short_repr(voters)} of {size} servers can't be voters; "
+            f"give a number from 1 to {size}"
+        )
     _check_message_size(config)
     names = [f"S{number}" for number in range(1, size + 1)]
     servers = dict(zip(names, addresses or [f"{name}.sock" for name in names], strict=True))
@@ -219,7 +262,14 @@ def create_cluster(
     if addresses:
         _make_certificates(folder, names)
     cluster_id = f"{token_hex(8)}-{members}-{config.session_timeout_ms}"
-    cluster = ClusterFile(cluster_id=cluster_id, created_at_s=time.time(), servers=servers, voters=members, traced=traced, config=config)
+    cluster = ClusterFile(
+        cluster_id=cluster_id,
+        created_at_s=time.time(),
+        servers=servers,
+        voters=members,
+        traced=traced,
+        config=config,
+    )
     for trace in trace_files(folder, names) if traced else ():
         trace.touch(mode=0o600)
         trace.write_bytes(cluster.trace_header)
@@ -239,14 +289,22 @@ def _check_addresses(addresses: Sequence[str]) -> None:
 
 def _check_socket_paths(folder: Path, addresses: Iterable[str]) -> None:
     """Raise ConfigError if no server could listen in this folder."""
-    if any(":" not in address and len(os.fsencode(folder / address)) > LONGEST_SOCKET_PATH for address in addresses):
-        raise ConfigError(f"{folder} is too long for the path of a Unix socket; choose a directory with a shorter path")
+    if any(
+        ":" not in address and len(os.fsencode(folder / address)) > LONGEST_SOCKET_PATH
+        for address in addresses
+    ):
+        raise ConfigError(
+            f"{folder} is too long for the path of a Unix socket; "
+            "choose a directory with a shorter path"
+        )
 
 
 def _refuse_earlier_cluster(folder: Path, names: Sequence[ServerId]) -> None:
     for old in (*(folder / name for name in names), *trace_files(folder, names)):
         if old.exists():
-            raise ConfigError(f"{old} has the log of an earlier cluster; choose another directory, or remove it")
+            raise ConfigError(
+                f"{old} has the log of an earlier cluster; choose another directory, or remove it"
+            )
 
 
 def _make_directory(folder: Path) -> None:
@@ -259,19 +317,27 @@ def _make_directory(folder: Path) -> None:
 
 def _make_certificates(folder: Path, names: Sequence[ServerId]) -> None:
     try:
-        from raftcore.live.certificates import write_certificates  # noqa: PLC0415  needs a package that other clusters do not
+        # needs a package that other clusters do not
+        from raftcore.live.certificates import write_certificates  # noqa: PLC0415
     except ModuleNotFoundError as error:
-        raise ConfigError(f"certificates need the package {error.name}; pip install trustme") from None
+        raise ConfigError(
+            f"certificates need the package {error.name}; pip install trustme"
+        ) from None
     write_certificates(folder, names)
 
 
 def open_cluster(path: str | Path) -> DataDirectory:
-    """Read the cluster file of a data directory. Raises ConfigError if there is none, FileError if it is invalid, and OSError."""
+    """Read the cluster file of a data directory.
+
+    Raises ConfigError if there is none, FileError if it is invalid, and OSError.
+    """
     folder = check_path(path).absolute()
     try:
         text = (folder / FILE_NAME).read_bytes()
     except FileNotFoundError:
-        raise ConfigError(f"there is no cluster in {folder}; python -m raftcore serve --data {path} creates one") from None
+        raise ConfigError(
+            f"there is no cluster in {folder}; python -m raftcore serve --data {path} creates one"
+        ) from None
     _check_access(folder)
     cluster = _parse(text, folder / FILE_NAME)
     _check_message_size(cluster.config)
@@ -279,22 +345,43 @@ def open_cluster(path: str | Path) -> DataDirectory:
     return DataDirectory(folder, cluster)
 
 
-def open_or_create(path: Path, size: int | None, config: Config | None, traced: bool | None, voters: int | None) -> DataDirectory:
-    """Open the cluster in this directory, or create one. Raises ConfigError for what does not fit, and what these functions raise."""
+def open_or_create(
+    path: Path, size: int | None, config: Config | None, traced: bool | None, voters: int | None
+) -> DataDirectory:
+    """Open the cluster in this directory, or create one.
+
+    Raises ConfigError for what does not fit, and what these functions raise.
+    """
     if not (path / FILE_NAME).exists():
-        return create_cluster(path, 3 if size is None else size, config or DEFAULTS, traced is not False, voters=voters)
+        return create_cluster(
+            path,
+            3 if size is None else size,
+            config or DEFAULTS,
+            traced is not False,
+            voters=voters,
+        )
     data = open_cluster(path)
     if size not in (None, len(data.cluster.servers)):
         raise ConfigError(
-            f"{path} has a cluster of {len(data.cluster.servers)} servers, not {size}; choose another directory for a new one"
+            f"{path} has a cluster of {len(data.cluster.servers)} servers, not {size}; "
+            "choose another directory for a new one"
         )
     if voters not in (None, data.cluster.voters):
-        raise ConfigError(f"{path} has a cluster that began with {data.cluster.voters} voters; use change_membership")
+        raise ConfigError(
+            f"{path} has a cluster that began with {data.cluster.voters} voters; "
+            "use change_membership"
+        )
     if config and with_real_links(config) != with_real_links(data.cluster.config):
-        raise ConfigError(f"{path} has a cluster with another configuration; stop all servers before you change it in {path / FILE_NAME}")
+        raise ConfigError(
+            f"{path} has a cluster with another configuration; "
+            f"stop all servers before you change it in {path / FILE_NAME}"
+        )
     is_traced = not data.why_untraced
     if traced not in (None, is_traced):
-        raise ConfigError(f"{path} has a cluster that is {'' if is_traced else 'not '}traced, and this can't change")
+        raise ConfigError(
+            f"{path} has a cluster that is {'' if is_traced else 'not '}traced, "
+            "and this can't change"
+        )
     return data
 
 
@@ -303,7 +390,10 @@ def _parse(text: bytes, name: Path) -> ClusterFile:
         contents: Any = msgspec.json.decode(text)
         version = contents.get("version") if isinstance(contents, dict) else None
         if version != VERSION:
-            raise FileError(f"{name} has version {short_repr(version)}, and this program reads version {VERSION}")
+            raise FileError(
+                f"{name} has version {short_repr(version)}, and this program reads "
+                f"version {VERSION}"
+            )
         cluster = msgspec.convert(contents, ClusterFile)
     except UNREADABLE as error:
         raise FileError(f"{name} is no cluster file: {shortened(error)}") from None
@@ -311,22 +401,34 @@ def _parse(text: bytes, name: Path) -> ClusterFile:
     if wrong or not cluster.servers:
         raise FileError(f"{name} must name the servers S1, S2 …, and has {short_repr(wrong)}")
     if not 1 <= cluster.voters <= len(cluster.servers):
-        raise FileError(f"{name} must have a number of voters from 1 to {len(cluster.servers)}, and has {cluster.voters}")
+        raise FileError(
+            f"{name} must have a number of voters from 1 to {len(cluster.servers)}, "
+            f"and has {cluster.voters}"
+        )
     _, voters, timeout_ms = (*cluster.cluster_id.split("-"), "", "")[:3]
     if voters != str(cluster.voters):
-        raise FileError(f"{name} must keep voters={voters}; once servers run, python -m raftcore members changes the membership")
+        raise FileError(
+            f"{name} must keep voters={voters}; once servers run, "
+            "python -m raftcore members changes the membership"
+        )
     if timeout_ms != str(cluster.config.session_timeout_ms):
-        raise FileError(f"{name} must keep session_timeout_ms={timeout_ms}: what the servers have applied depends on it")
+        raise FileError(
+            f"{name} must keep session_timeout_ms={timeout_ms}: "
+            "what the servers have applied depends on it"
+        )
     return cluster
 
 
 def _check_message_size(config: Config) -> None:
     """Raise ConfigError if servers could send each other messages that are too long."""
-    entries_bytes = config.max_bytes_per_message + config.max_entries_per_message * LONGEST_HEAD_BYTES
+    entries_bytes = (
+        config.max_bytes_per_message + config.max_entries_per_message * LONGEST_HEAD_BYTES
+    )
     longest_bytes = max(entries_bytes, config.snapshot_chunk_bytes) + LONGEST_HEAD_BYTES
     if longest_bytes > MAX_FRAME_BYTES:
         raise ConfigError(
-            f"messages could have {longest_bytes:,} bytes, and live servers accept {MAX_FRAME_BYTES:,}; "
+            f"messages could have {longest_bytes:,} bytes, and live servers accept "
+            f"{MAX_FRAME_BYTES:,}; "
             "lower max_entries_per_message, max_bytes_per_message or snapshot_chunk_bytes"
         )
 
@@ -334,4 +436,6 @@ def _check_message_size(config: Config) -> None:
 def _check_access(folder: Path) -> None:
     if folder.stat().st_mode & 0o077:
         advice = f"choose another directory, or close this one: chmod 700 {folder}"
-        raise ConfigError(f"other users may enter {folder}, and could then use the cluster; {advice}")
+        raise ConfigError(
+            f"other users may enter {folder}, and could then use the cluster; {advice}"
+        )

@@ -33,7 +33,9 @@ if TYPE_CHECKING:
     from raftcore.live.live_cluster import LiveCluster
 
 DONE, FAILED, NO_ANSWER = 0, 1, 3
-"""Exit codes, beside those of `raftcore.__main__`. FAILED: the command was executed and had no effect or no value.
+"""Exit codes, beside those of `raftcore.__main__`.
+
+FAILED: the command was executed and had no effect or no value.
 
 NO_ANSWER: its outcome is unknown.
 """
@@ -58,17 +60,48 @@ _STORE_COMMANDS: Mapping[str, tuple[type[Command], str]] = {
 def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
     """Describe all commands."""
     command = _add(commands, "serve", "start a cluster on this machine", _serve)
-    command.add_argument("--servers", type=int, default=None, metavar="N", help="number of servers of a new cluster (3)")
-    command.add_argument("--voters", type=int, default=None, metavar="N", help="how many of them are members at first (all)")
-    command.add_argument("--trace", action="store_true", default=None, help="record all events of a new cluster, for recordings")
+    command.add_argument(
+        "--servers",
+        type=int,
+        default=None,
+        metavar="N",
+        help="number of servers of a new cluster (3)",
+    )
+    command.add_argument(
+        "--voters",
+        type=int,
+        default=None,
+        metavar="N",
+        help="how many of them are members at first (all)",
+    )
+    command.add_argument(
+        "--trace",
+        action="store_true",
+        default=None,
+        help="record all events of a new cluster, for recordings",
+    )
     _add_settings(command)
-    command = _add(commands, "create", "prepare a cluster on several machines, with certificates", _create)
-    command.add_argument("addresses", nargs="+", metavar="HOST:PORT", help="the address of each server, S1 first")
-    command.add_argument("--voters", type=int, default=None, metavar="N", help="how many of them are members at first (all)")
+    command = _add(
+        commands, "create", "prepare a cluster on several machines, with certificates", _create
+    )
+    command.add_argument(
+        "addresses", nargs="+", metavar="HOST:PORT", help="the address of each server, S1 first"
+    )
+    command.add_argument(
+        "--voters",
+        type=int,
+        default=None,
+        metavar="N",
+        help="how many of them are members at first (all)",
+    )
     _add_settings(command)
     command = _add(commands, "server", "start one server of a cluster", _server)
     command.add_argument("--id", required=True, metavar="S1", help="its name")
-    command.add_argument("--until-eof", action="store_true", help="stop when standard input ends, as it does when the parent process ends")
+    command.add_argument(
+        "--until-eof",
+        action="store_true",
+        help="stop when standard input ends, as it does when the parent process ends",
+    )
     for name, (kind, what) in _STORE_COMMANDS.items():
         command = _add_client(commands, name, what, _execute)
         for field in kind.__struct_fields__:
@@ -77,36 +110,71 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
         command.set_defaults(kind=kind)
     command = _add_client(commands, "watch", "print the value of a key, and each new one", _watch)
     command.add_argument("key")
-    command = _add_client(commands, "bench", "measure how many commands the cluster executes", _bench)
-    command.add_argument("--clients", type=int, default=8, metavar="N", help="clients that each send one command after another (8)")
+    command = _add_client(
+        commands, "bench", "measure how many commands the cluster executes", _bench
+    )
+    command.add_argument(
+        "--clients",
+        type=int,
+        default=8,
+        metavar="N",
+        help="clients that each send one command after another (8)",
+    )
     command.add_argument("--seconds", type=_seconds, default=5.0, metavar="S", help="duration (5)")
-    command = _add_client(commands, "members", "change which servers have a vote", _change_membership)
-    command.add_argument("voters", nargs="+", metavar="S1", help="each server that shall have a vote")
-    command.add_argument("--learners", nargs="+", default=[], metavar="S4", help="servers that shall receive the log without a vote")
+    command = _add_client(
+        commands, "members", "change which servers have a vote", _change_membership
+    )
+    command.add_argument(
+        "voters", nargs="+", metavar="S1", help="each server that shall have a vote"
+    )
+    command.add_argument(
+        "--learners",
+        nargs="+",
+        default=[],
+        metavar="S4",
+        help="servers that shall receive the log without a vote",
+    )
     _add_client(commands, "status", "print the state of each server", _status)
 
 
 def _add(
-    commands: "Commands[argparse.ArgumentParser]", name: str, what: str, act: Callable[[argparse.Namespace], int]
+    commands: "Commands[argparse.ArgumentParser]",
+    name: str,
+    what: str,
+    act: Callable[[argparse.Namespace], int],
 ) -> argparse.ArgumentParser:
     command = commands.add_parser(name, help=what, description=f"{what[0].upper()}{what[1:]}.")
     what_data = "the cluster's data directory, or the Unix socket of a server in it (raft-data)"
-    command.add_argument("--data", type=_data_directory, default=Path("raft-data"), metavar="DIR", help=what_data)
+    command.add_argument(
+        "--data", type=_data_directory, default=Path("raft-data"), metavar="DIR", help=what_data
+    )
     command.set_defaults(run=act)
     return command
 
 
 def _add_client(
-    commands: "Commands[argparse.ArgumentParser]", name: str, what: str, act: Callable[[argparse.Namespace], int]
+    commands: "Commands[argparse.ArgumentParser]",
+    name: str,
+    what: str,
+    act: Callable[[argparse.Namespace], int],
 ) -> argparse.ArgumentParser:
     command = _add(commands, name, what, act)
     command.add_argument("--json", action="store_true", help="print the result as JSON")
-    command.add_argument("--limit", type=_seconds, default=10.0, metavar="SECONDS", help="how long to wait for an answer (10)")
+    command.add_argument(
+        "--limit",
+        type=_seconds,
+        default=10.0,
+        metavar="SECONDS",
+        help="how long to wait for an answer (10)",
+    )
     return command
 
 
 def _add_settings(command: argparse.ArgumentParser) -> None:
-    what = "a setting of a new cluster, such as heartbeat_ms=20 or election_timeout_ms=150,300; help(raftcore.Config) explains all"
+    what = (
+        "a setting of a new cluster, such as heartbeat_ms=20 or election_timeout_ms=150,300; "
+        "help(raftcore.Config) explains all"
+    )
     command.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help=what)
 
 
@@ -115,14 +183,17 @@ def _data_directory(text: str) -> Path:
     host, _, port = text.rpartition(":")
     if host and "/" not in host and port.isdecimal() and not path.exists():
         raise argparse.ArgumentTypeError(
-            f"{text} is an address, and its servers accept only who has a certificate; name the directory that has "
+            f"{text} is an address, and its servers accept only who has a certificate; "
+            "name the directory that has "
             "cluster.json, authority.pem and client.pem from python -m raftcore create"
         )
     return path.parent if path.suffix == ".sock" else path
 
 
 def _config(settings: Sequence[str]) -> Config | None:
-    """The configuration of a new cluster with these settings, each NAME=VALUE; None if there are none. Raises ConfigError."""
+    """The configuration of a new cluster with these settings, each NAME=VALUE; None if there are
+    none. Raises ConfigError.
+    """
     kinds, values = get_type_hints(Config), dict[str, Any]()
     for setting in settings:
         name, equals, text = setting.partition("=")
@@ -137,7 +208,9 @@ def _config(settings: Sequence[str]) -> Config | None:
 def _seconds(text: str) -> float:
     seconds = float(text)
     if not SHORTEST_S <= seconds <= LONGEST_S:
-        raise argparse.ArgumentTypeError(f"{text} is not from {SHORTEST_S:g} to {LONGEST_S:g} seconds")
+        raise argparse.ArgumentTypeError(
+            f"{text} is not from {SHORTEST_S:g} to {LONGEST_S:g} seconds"
+        )
     return seconds
 
 
@@ -154,13 +227,16 @@ def _print_error(sentence: str) -> None:
 
 
 def _serve(wanted: argparse.Namespace) -> int:
-    from raftcore.live.live_cluster import LiveCluster  # noqa: PLC0415  other commands need neither this nor the checks
+    # other commands need neither this nor the checks
+    from raftcore.live.live_cluster import LiveCluster  # noqa: PLC0415
 
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     is_new = not (wanted.data / FILE_NAME).exists()
     trace = bool(wanted.trace) if is_new else wanted.trace  # None: as it is
     with catch_warnings(record=True) as warnings:
-        cluster = LiveCluster(wanted.servers, wanted.data, _config(wanted.set), trace, wanted.voters)
+        cluster = LiveCluster(
+            wanted.servers, wanted.data, _config(wanted.set), trace, wanted.voters
+        )
     with cluster:
         for warning in warnings:
             _print_error(str(warning.message))
@@ -188,7 +264,13 @@ def _report_ends(cluster: "LiveCluster") -> None:
 def _create(wanted: argparse.Namespace) -> int:
     if (wanted.data / FILE_NAME).exists():
         raise ConfigError(f"{wanted.data} has a cluster already; choose another directory")
-    create_cluster(wanted.data, len(wanted.addresses), _config(wanted.set) or DEFAULTS, addresses=wanted.addresses, voters=wanted.voters)
+    create_cluster(
+        wanted.data,
+        len(wanted.addresses),
+        _config(wanted.set) or DEFAULTS,
+        addresses=wanted.addresses,
+        voters=wanted.voters,
+    )
     _print(f"{wanted.data} is ready to be copied to each machine.")
     return DONE
 
@@ -225,7 +307,11 @@ async def _ask(wanted: argparse.Namespace, command: Command) -> int:
         answer = await client.run(command)
         servers = await client.status() if answer.ok is None else {}
     if wanted.json:
-        _print(json.dumps({"ok": answer.ok, "value": answer.value, "index": answer.index}, ensure_ascii=False))
+        _print(
+            json.dumps(
+                {"ok": answer.ok, "value": answer.value, "index": answer.index}, ensure_ascii=False
+            )
+        )
     if answer.ok is None:
         _print_error(_no_answer(command, servers))
         return NO_ANSWER
@@ -236,7 +322,9 @@ def _print_answer(answer: Completed, as_json: bool) -> int:
     command = answer.command
     if not answer.ok:
         reason = (
-            f"its value is {json.dumps(answer.value, ensure_ascii=False)}" if isinstance(command, Cas) else "the value would be too long"
+            f"its value is {json.dumps(answer.value, ensure_ascii=False)}"
+            if isinstance(command, Cas)
+            else "the value would be too long"
         )
         _print_error(f"{shortened(format_command(command))} changed nothing: {reason}")
         return FAILED
@@ -250,7 +338,11 @@ def _print_answer(answer: Completed, as_json: bool) -> int:
 
 def _no_answer(command: Command, servers: Mapping[ServerId, Status | None]) -> str:
     """What is wrong with the cluster, and what that means for the command."""
-    effect = "" if isinstance(command, Get) else ". It is unknown whether the command was, or will be, executed"
+    effect = (
+        ""
+        if isinstance(command, Get)
+        else ". It is unknown whether the command was, or will be, executed"
+    )
     return f"no answer to {shortened(format_command(command))}: {_why_no_answer(servers)}{effect}"
 
 
@@ -260,7 +352,10 @@ def _why_no_answer(servers: Mapping[ServerId, Status | None]) -> str:
     running = [server for server in voters if servers[server]]
     majority = len(voters) // 2 + 1
     if len(running) < majority:
-        return f"only {len(running)} of {len(voters)} servers can be reached, and a leader needs {majority}"
+        return (
+            f"only {len(running)} of {len(voters)} servers can be reached, "
+            f"and a leader needs {majority}"
+        )
     return "no server answered in time" if _has_leader(servers) else "there is no leader now"
 
 
@@ -293,7 +388,9 @@ def _bench(wanted: argparse.Namespace) -> int:
         raise ConfigError(f"a measurement needs clients, not {wanted.clients}")
     from raftcore.live.benchmark import measure  # noqa: PLC0415  statistics take long to import
 
-    measured = asyncio.run(measure(wanted.data, wanted.clients, wanted.seconds, wanted.limit * 1_000))
+    measured = asyncio.run(
+        measure(wanted.data, wanted.clients, wanted.seconds, wanted.limit * 1_000)
+    )
     _print(msgspec.json.encode(measured).decode() if wanted.json else str(measured))
     return FAILED if measured.unanswered else DONE
 
@@ -315,11 +412,16 @@ async def _members(wanted: argparse.Namespace) -> str:
     """Change the membership. Returns why that is not committed within the limit, or ""."""
     async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
         try:
-            await asyncio.wait_for(client.change_membership(wanted.voters, wanted.learners), wanted.limit)
+            await asyncio.wait_for(
+                client.change_membership(wanted.voters, wanted.learners), wanted.limit
+            )
         except TimeoutError:
             servers = await client.status()
             if _has_leader(servers):
-                return "the change is not committed yet; python -m raftcore status shows how it goes on"
+                return (
+                    "the change is not committed yet; python -m raftcore status "
+                    "shows how it goes on"
+                )
             return f"the change is not committed: {_why_no_answer(servers)}"
     return ""
 
@@ -327,10 +429,15 @@ async def _members(wanted: argparse.Namespace) -> str:
 def _status(wanted: argparse.Namespace) -> int:
     servers = asyncio.run(_ask_status(wanted.data))
     if wanted.json:
-        described = {name: status and asdict(status) | {"configuration": asdict(status.configuration)} for name, status in servers.items()}
+        described = {
+            name: status and asdict(status) | {"configuration": asdict(status.configuration)}
+            for name, status in servers.items()
+        }
         _print(msgspec.json.encode(described).decode())
     else:
-        _print(f"{'server':8}{'role':11}{'member':9}{'term':>6}{'log':>11}{'committed':>11}{'applied':>11}{'process':>11}")
+        _print(
+            f"{'server':8}{'role':11}{'member':9}{'term':>6}{'log':>11}{'committed':>11}{'applied':>11}{'process':>11}"
+        )
         for server, status in servers.items():
             _print(f"{server:8}{_status_line(status)}")
     return DONE if _has_leader(servers) else FAILED
@@ -352,4 +459,6 @@ def _status_line(status: Status | None) -> str:
     if status is None:
         return "does not answer"
     numbers = (status.last_index, status.commit_index, status.applied_index, status.process_id)
-    return f"{status.role.value:11}{_member(status):9}{status.term:>6}" + "".join(f"{number:>11}" for number in numbers)
+    return f"{status.role.value:11}{_member(status):9}{status.term:>6}" + "".join(
+        f"{number:>11}" for number in numbers
+    )

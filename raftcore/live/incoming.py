@@ -1,4 +1,7 @@
-"""A connection that another server or a client has opened to this server. Whatever arrives on it can only end the connection."""
+"""A connection that another server or a client has opened to this server.
+
+Whatever arrives on it can only end the connection.
+"""
 
 import asyncio
 import logging
@@ -58,8 +61,9 @@ HELLO_LIMIT_S = 5.0
 class Host(Protocol):
     """What a connection needs from its server.
 
-    connections: all of them. clients: the connection of each client, for replies. watches: those that watch a key. last_refusal: what was
-    logged last of those that were refused, since many are refused again and again.
+    connections: all of them. clients: the connection of each client, for replies. watches: those
+    that watch a key. last_refusal: what was logged last of those that were refused, since many are
+    refused again and again.
     """
 
     connections: "set[Incoming]"
@@ -90,7 +94,9 @@ class Incoming(asyncio.Protocol):
         self._watched: set[str] = set()
 
     def send(self, message: Struct) -> None:
-        """Send a message back, together with all others of this moment: a system call takes longer than a command."""
+        """Send a message back, together with all others of this moment: a system call takes longer
+        than a command.
+        """
         if not self._unsent:
             asyncio.get_running_loop().call_soon(self._flush)
         self._unsent += encode_frame(message)
@@ -111,7 +117,8 @@ class Incoming(asyncio.Protocol):
 
     # ---- called by asyncio
 
-    def connection_made(self, transport: asyncio.WriteTransport) -> None:  # type: ignore[override]  # as of all streams
+    # as of all streams
+    def connection_made(self, transport: asyncio.WriteTransport) -> None:  # type: ignore[override]
         """Remember where to reply, and expect a Hello."""
         self._transport = transport
         self._host.connections.add(self)
@@ -164,7 +171,10 @@ class Incoming(asyncio.Protocol):
     def _accept_hello(self, body: bytes) -> None:
         hello: Hello = decode(HELLO, body)
         if hello.version != VERSION:
-            raise FrameError(f"this server speaks version {VERSION} of the protocol, and the other side version {hello.version}")
+            raise FrameError(
+                f"this server speaks version {VERSION} of the protocol, "
+                f"and the other side version {hello.version}"
+            )
         assert self._transport
         if not is_of(self._transport.get_extra_info("peercert"), hello.source or CLIENT):
             raise FrameError(f"its certificate is not that of {hello.source or 'a client'}")
@@ -202,7 +212,8 @@ class Incoming(asyncio.Protocol):
     def _receive_command(self, parcel: Parcel[ClientRequest], size_bytes: int) -> None:
         message = parcel.message
         command = message.command
-        if not isinstance(command, OpenSession) and (size_bytes > MAX_KEY_BYTES or not command.key):  # nothing in a short frame is too long
+        # nothing in a short frame is too long
+        if not isinstance(command, OpenSession) and (size_bytes > MAX_KEY_BYTES or not command.key):
             check_command(command)
         if self._host.clients.get(message.client_id) is not self:
             self._add_client(message.client_id)

@@ -8,7 +8,9 @@ from raftcore.vocabulary.basic_types import ServerId
 
 
 class JsonLines(logging.Formatter):
-    """Formats a record as {"time": …, "level": …, "server": …, "message": …}, with "error" for a traceback."""
+    """Formats a record as {"time": …, "level": …, "server": …, "message": …}, with "error" for a
+    traceback.
+    """
 
     def __init__(self, server: ServerId) -> None:
         super().__init__()
@@ -17,16 +19,24 @@ class JsonLines(logging.Formatter):
     def format(self, record: logging.LogRecord) -> str:
         """The line, without its end."""
         at = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
-        line = {"time": at, "level": record.levelname.lower(), "server": self._server, "message": record.getMessage()}
+        line = {
+            "time": at,
+            "level": record.levelname.lower(),
+            "server": self._server,
+            "message": record.getMessage(),
+        }
         if record.exc_info:
             line["error"] = self.formatException(record.exc_info)
         return json.dumps(line, ensure_ascii=False)
 
 
 def last_error(text: str) -> str:
-    r"""The message of the last error in a log; the line itself if it is no JSON, such as the end of a traceback.
+    r"""The message of the last error in a log; the line itself if it is no JSON, such as the end of
+    a traceback.
 
-    >>> last_error('{"level": "error", "message": "S1 does not start"}\n{"level": "info", "message": "of another process"}')
+    >>> last_error(
+    ...     '{"level": "error", "message": "S1 does not start"}\n{"level": "info", "message": "of another process"}'
+    ... )
     'S1 does not start'
     """
     for line in reversed(text.strip().split("\n")):

@@ -1,4 +1,6 @@
-"""Faults of the network between real servers: links that are cut, slow or lossy, as in the simulation."""
+"""Faults of the network between real servers: links that are cut, slow or lossy, as in the
+simulation.
+"""
 
 from asyncio import AbstractEventLoop
 from collections import defaultdict, deque
@@ -20,11 +22,20 @@ HEALTHY = Link((0.0, 0.0))
 
 def with_real_links(config: Config) -> Config:
     """The configuration without its simulated delays and losses, so that HEALTHY is healthy."""
-    return replace(config, delay_ms=HEALTHY.delay_ms, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=(), loss=HEALTHY.loss)
+    return replace(
+        config,
+        delay_ms=HEALTHY.delay_ms,
+        delay_quantiles=(),
+        reply_delays_ms=(),
+        late_replies_ms=(),
+        loss=HEALTHY.loss,
+    )
 
 
 class LinkFaults:
-    """Applies the faults of the links from one server to others. Messages on a link keep their order.
+    """Applies the faults of the links from one server to others.
+
+    Messages on a link keep their order.
 
     carry: sends a message. lose: records that one is lost.
     """
@@ -39,14 +50,20 @@ class LinkFaults:
         self._carry = carry
         self._lose = lose
         self._links: dict[ServerId, Link] = {}
-        self._waiting: dict[ServerId, deque[tuple[float, Parcel[Any]]]] = defaultdict(deque)  # with the times of their arrival
+        # with the times of their arrival
+        self._waiting: dict[ServerId, deque[tuple[float, Parcel[Any]]]] = defaultdict(deque)
         self._random = SystemRandom()
 
     def set_link(self, target: ServerId, link: Link) -> None:
-        """Change the link to this server. Messages on their way arrive after its new delay at the latest: the next ones wait for them."""
+        """Change the link to this server.
+
+        Messages on their way arrive after its new delay at the latest: the next ones wait for them.
+        """
         self._links[target] = link
         latest_s = monotonic() + link.delay_ms[1] / 1_000
-        self._waiting[target] = deque((min(arrival_s, latest_s), parcel) for arrival_s, parcel in self._waiting[target])
+        self._waiting[target] = deque(
+            (min(arrival_s, latest_s), parcel) for arrival_s, parcel in self._waiting[target]
+        )
         self._deliver_at(target, latest_s)
 
     def send(self, target: ServerId, parcel: Parcel[Any]) -> None:
@@ -59,7 +76,10 @@ class LinkFaults:
         elif link.delay_ms == HEALTHY.delay_ms and not self._waiting[target]:
             self._carry(target, parcel)
         else:
-            waiting, arrival_s = self._waiting[target], monotonic() + self._random.uniform(*link.delay_ms) / 1_000
+            waiting, arrival_s = (
+                self._waiting[target],
+                monotonic() + self._random.uniform(*link.delay_ms) / 1_000,
+            )
             arrival_s = max(arrival_s, waiting[-1][0]) if waiting else arrival_s
             waiting.append((arrival_s, parcel))
             self._deliver_at(target, arrival_s)
@@ -68,7 +88,9 @@ class LinkFaults:
         self._loop.call_later(at_s - monotonic(), self._deliver, target, at_s)
 
     def _deliver(self, target: ServerId, until_s: float) -> None:
-        if monotonic() < until_s:  # timers of uvloop count whole milliseconds from the start of an iteration, so they may be early
+        # timers of uvloop count whole milliseconds from the start of an iteration, so they may be
+        # early
+        if monotonic() < until_s:
             self._deliver_at(target, until_s)
             return
         waiting = self._waiting[target]

@@ -44,12 +44,16 @@ _PROGRAM = Path(__file__).parents[2]
 
 
 class LiveCluster(LiveRun):
-    """Raft servers as processes on this machine. They end with this object, with its `with` block, or with this process.
+    """Raft servers as processes on this machine.
 
-    size: 1 to 9 servers, S1 … Sn; by default 3, or those that `data` has already. data: their directory, which stays; by default a
-    temporary one. config, trace, voters: for a new cluster. config: its links are simulated ones, and `set_link` changes the real ones.
-    trace: whether to record the run, which takes time and space on the disk. voters: how many servers are members at first, by default
-    all; the others can become members by `change_membership`. Raises ConfigError, FileError, OSError, and ControlError if no server
+    They end with this object, with its `with` block, or with this process.
+
+    size: 1 to 9 servers, S1 … Sn; by default 3, or those that `data` has already. data: their
+    directory, which stays; by default a temporary one. config, trace, voters: for a new cluster.
+    config: its links are simulated ones, and `set_link` changes the real ones.
+    trace: whether to record the run, which takes time and space on the disk. voters: how many
+    servers are members at first, by default all; the others can become members by
+    `change_membership`. Raises ConfigError, FileError, OSError, and ControlError if no server
     starts. If only some do, it warns.
     """
 
@@ -69,11 +73,13 @@ class LiveCluster(LiveRun):
         if data is None:
             temporary = TemporaryFolder()
             data = temporary.path
-        self._remove = finalize(self, _remove_all, self._processes, temporary)  # also if nobody closes it, and at the end of this process
+        # also if nobody closes it, and at the end of this process
+        self._remove = finalize(self, _remove_all, self._processes, temporary)
         self._data = open_or_create(check_path(data), size, config, trace, voters)
         super().__init__(self._data)
         self._paused: set[ServerId] = set()
-        self._started: dict[ServerId, subprocess.Popen[bytes]] = {}  # those that were ready, until their end is seen
+        # those that were ready, until their end is seen
+        self._started: dict[ServerId, subprocess.Popen[bytes]] = {}
         self._starting = Lock()  # a lab and a notebook cell may start the same server
         self._links: dict[tuple[ServerId, ServerId], Link] = {}  # those that were ever changed
         self._clients: BackgroundClients | None = None
@@ -87,7 +93,12 @@ class LiveCluster(LiveRun):
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, _type: type[BaseException] | None, _error: BaseException | None, _trace: TracebackType | None) -> None:
+    def __exit__(
+        self,
+        _type: type[BaseException] | None,
+        _error: BaseException | None,
+        _trace: TracebackType | None,
+    ) -> None:
         self.close()
 
     @property
@@ -96,11 +107,17 @@ class LiveCluster(LiveRun):
         return self._data.path
 
     def start(self, *servers: ServerId) -> None:
-        """Start these servers, by default all that don't run, and wait until they accept connections. Raises ControlError."""
+        """Start these servers, by default all that don't run, and wait until they accept
+        connections. Raises ControlError.
+        """
         self._refuse_if_closed()
         with self._starting:
             self._record_ends()  # later, they would seem to follow the start
-            started = [server for server in dict.fromkeys(servers or self.server_ids) if not self.is_running(server)]
+            started = [
+                server
+                for server in dict.fromkeys(servers or self.server_ids)
+                if not self.is_running(server)
+            ]
             unready = {*started}
 
             def finish(server: ServerId) -> None:
@@ -116,12 +133,16 @@ class LiveCluster(LiveRun):
                     self._processes[server] = self._spawn(server)
                 _for_each(started, finish)
             finally:
-                for server in unready & self._processes.keys():  # after an interrupt, for example: they don't know which links are cut
+                # after an interrupt, for example: they don't know which links are cut
+                for server in unready & self._processes.keys():
                     self._processes[server].kill()
                     self._processes[server].wait()
 
     def _start_first(self) -> None:
-        """Start all servers. One that can't trust its disk must not keep the others from their data."""
+        """Start all servers.
+
+        One that can't trust its disk must not keep the others from their data.
+        """
         try:
             self.start()
         except ControlError as error:
@@ -151,7 +172,8 @@ class LiveCluster(LiveRun):
         running = [server for server in servers or self.server_ids if self.is_running(server)]
         for server in running:
             self._processes[server].terminate()
-            self._processes[server].send_signal(signal.SIGCONT)  # a paused process would wait with it
+            # a paused process would wait with it
+            self._processes[server].send_signal(signal.SIGCONT)
         for server in running:
             try:
                 self._processes[server].wait(STOP_LIMIT_S)
@@ -159,13 +181,19 @@ class LiveCluster(LiveRun):
                 self.kill(server)
 
     def rolling_restart(self, *servers: ServerId) -> None:
-        """Restart these servers, by default all, one after the other and in good order. Clients lose no command."""
+        """Restart these servers, by default all, one after the other and in good order.
+
+        Clients lose no command.
+        """
         for server in servers or self.server_ids:
             self.stop(server)
             self.start(server)
 
     def pause(self, server: ServerId) -> None:
-        """Stop the process for a while (SIGSTOP). The other servers can't tell this from a crash."""
+        """Stop the process for a while (SIGSTOP).
+
+        The other servers can't tell this from a crash.
+        """
         with self._starting:  # a server that is paused while it starts would never be ready
             process = self._running(server)
             if server in self._paused:
@@ -190,7 +218,8 @@ class LiveCluster(LiveRun):
     def _act_now(self, action: act.Action) -> None:
         """Take an action, as a lab does. A crash is always a `kill -9`, without the loss of power.
 
-        Raises ControlError for actions that only a simulated cluster can take, and what the method for this action raises.
+        Raises ControlError for actions that only a simulated cluster can take, and what the method
+        for this action raises.
         """
         match action:
             case act.Crash():
@@ -202,7 +231,13 @@ class LiveCluster(LiveRun):
             case act.Resume():
                 self.resume(action.server)
             case act.SetLink():
-                self.set_link(**{name: value for name, value in asdict(action).items() if name != "at_ms" and value is not UNSET})
+                self.set_link(
+                    **{
+                        name: value
+                        for name, value in asdict(action).items()
+                        if name != "at_ms" and value is not UNSET
+                    }
+                )
             case act.Partition():
                 self.partition(*action.groups)
             case act.Isolate():
@@ -214,10 +249,17 @@ class LiveCluster(LiveRun):
             case act.ChangeMembership() | act.TransferLeadership() | act.TakeSnapshot():
                 self._clients_for(action).act(action)
             case _:
-                raise ControlError(f"{act.method_name(type(action))} needs a simulated cluster; this one is live")
+                raise ControlError(
+                    f"{act.method_name(type(action))} needs a simulated cluster; this one is live"
+                )
 
-    def change_membership(self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()) -> None:
-        """Ask the leader to make these servers the voters, and these the learners (§6). `view.configuration` shows when that is done."""
+    def change_membership(
+        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()
+    ) -> None:
+        """Ask the leader to make these servers the voters, and these the learners (§6).
+
+        `view.configuration` shows when that is done.
+        """
         self._act_now(act.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners)))
 
     def transfer_leadership(self, target: ServerId) -> None:
@@ -225,8 +267,8 @@ class LiveCluster(LiveRun):
         self._act_now(act.TransferLeadership(0.0, target))
 
     def _clients_for(self, action: act.Action) -> BackgroundClients:
-        """The clients, if the action has only valid values and names. Raises ControlError, ConfigError,
-        CommandError, ServerNotFound and ClientNotFound.
+        """The clients, if the action has only valid values and names. Raises ControlError,
+        ConfigError, CommandError, ServerNotFound and ClientNotFound.
         """
         self._refuse_if_closed()
         for kind, name in names_in_action(check_action(action)):
@@ -239,7 +281,10 @@ class LiveCluster(LiveRun):
 
     def _refuse_if_closed(self) -> None:
         if self._closed:
-            raise ControlError("this cluster was closed; make a new LiveCluster, with data=… if its servers are to keep their logs")
+            raise ControlError(
+                "this cluster was closed; make a new LiveCluster, "
+                "with data=… if its servers are to keep their logs"
+            )
 
     # ---- links between servers
 
@@ -254,9 +299,11 @@ class LiveCluster(LiveRun):
         duplication: float | None = None,
         reordering: float | None = None,
     ) -> None:
-        """Change one direction of a link: up=False cuts it, loss=0.1 loses every tenth message, and delay_ms=(5, 20) delays them.
+        """Change one direction of a link: up=False cuts it, loss=0.1 loses every tenth message, and
+        delay_ms=(5, 20) delays them.
 
-        What isn't named stays as it is, also after a restart of the servers. Raises ConfigError, ServerNotFound and ControlError.
+        What isn't named stays as it is, also after a restart of the servers. Raises ConfigError,
+        ServerNotFound and ControlError.
         """
         if unknown := without_none(duplication=duplication, reordering=reordering):
             raise ConfigError(f"a live link takes up, loss and delay_ms, not {', '.join(unknown)}")
@@ -266,7 +313,9 @@ class LiveCluster(LiveRun):
         self._change_links({(source, target): without_none(up=up, delay_ms=delay_ms, loss=loss)})
 
     def partition(self, *groups: Iterable[Address]) -> None:
-        """Let only servers of the same group communicate. Servers in no group form a group of their own. Clients reach every server.
+        """Let only servers of the same group communicate.
+
+        Servers in no group form a group of their own. Clients reach every server.
 
         Raises ConfigError, ServerNotFound and ControlError.
         """
@@ -276,22 +325,41 @@ class LiveCluster(LiveRun):
         self._check_servers(*chain.from_iterable(groups))
         group_of = {server: number for number, group in enumerate(groups) for server in group}
         ends = permutations(self.server_ids, 2)
-        self._change_links({(source, target): {"up": group_of.get(source) == group_of.get(target)} for source, target in ends})
+        self._change_links(
+            {
+                (source, target): {"up": group_of.get(source) == group_of.get(target)}
+                for source, target in ends
+            }
+        )
 
     def isolate(self, server: ServerId) -> None:
         """Cut all links between this server and the others, in both directions."""
         self._check_servers(server)
-        self._change_links({ends: {"up": False} for ends in permutations(self.server_ids, 2) if server in ends})
+        self._change_links(
+            {ends: {"up": False} for ends in permutations(self.server_ids, 2) if server in ends}
+        )
 
     def heal(self) -> None:
         """Make every link healthy."""
-        self._change_links({ends: {"up": True, "loss": 0.0, "delay_ms": (0.0, 0.0)} for ends in self._links})
+        self._change_links(
+            {ends: {"up": True, "loss": 0.0, "delay_ms": (0.0, 0.0)} for ends in self._links}
+        )
 
     def _change_links(self, changes: Mapping[tuple[ServerId, ServerId], Mapping[str, Any]]) -> None:
         """Change these links. A server that is down or paused learns of it when it continues."""
-        self._links |= {ends: replace(self._links.get(ends, HEALTHY), **changed) for ends, changed in changes.items()}
+        self._links |= {
+            ends: replace(self._links.get(ends, HEALTHY), **changed)
+            for ends, changed in changes.items()
+        }
         sources = dict.fromkeys(source for source, _ in changes)
-        _for_each([source for source in sources if self.is_running(source) and source not in self._paused], self._shape_links)
+        _for_each(
+            [
+                source
+                for source in sources
+                if self.is_running(source) and source not in self._paused
+            ],
+            self._shape_links,
+        )
 
     def _check_servers(self, *servers: ServerId) -> None:
         """Raise ServerNotFound if the cluster has no server of one of these names."""
@@ -300,7 +368,11 @@ class LiveCluster(LiveRun):
 
     def _shape_links(self, source: ServerId) -> None:
         """Tell a server the state of its links, if it runs. Raises ControlError."""
-        requests = [LinkRequest(target, link) for (end, target), link in self._links.items() if end == source]
+        requests = [
+            LinkRequest(target, link)
+            for (end, target), link in self._links.items()
+            if end == source
+        ]
         hello = Hello(VERSION, self._data.cluster.cluster_id, "", source)
         reader, answers = FrameReader(), 0
         try:
@@ -313,7 +385,9 @@ class LiveCluster(LiveRun):
                     answers += len(reader.feed(data))
         except OSError:
             if self.is_running(source):
-                raise ControlError(f"{source} does not answer, so its links are as before") from None
+                raise ControlError(
+                    f"{source} does not answer, so its links are as before"
+                ) from None
 
     # ---- processes
 
@@ -357,8 +431,9 @@ class LiveCluster(LiveRun):
     def _spawn(self, server: ServerId) -> "subprocess.Popen[bytes]":
         """Start the process. It ends when its standard input does, so it can't outlive this one.
 
-        In a process group of its own, it gets no Ctrl-C of a terminal or interrupt of a notebook. If it is paused when this process ends,
-        the operating system ends it, because it belongs to the same session.
+        In a process group of its own, it gets no Ctrl-C of a terminal or interrupt of a notebook.
+        If it is paused when this process ends, the operating system ends it, because it belongs to
+        the same session.
         """
         with (self.data / f"{server}.log").open("ab") as log:
             return subprocess.Popen(  # noqa: S603  the program is this one
@@ -375,9 +450,13 @@ class LiveCluster(LiveRun):
         assert process.stdout
         readable, _, _ = select.select([process.stdout], [], [], START_LIMIT_S)
         if not readable:
-            raise ControlError(f"{server} did not start: it was not ready within {START_LIMIT_S:g} s")
+            raise ControlError(
+                f"{server} did not start: it was not ready within {START_LIMIT_S:g} s"
+            )
         if process.stdout.readline().decode().strip() != READY:
-            said = last_error((self.data / f"{server}.log").read_text(encoding="utf-8", errors="replace"))
+            said = last_error(
+                (self.data / f"{server}.log").read_text(encoding="utf-8", errors="replace")
+            )
             why = said.removeprefix(f"{server} does not start: ") or "its process has ended"
             raise ControlError(f"{server} did not start: {why}")
 
@@ -390,7 +469,9 @@ class LiveCluster(LiveRun):
                     pipe.close()
 
 
-def _remove_all(processes: dict[ServerId, subprocess.Popen[bytes]], temporary: TemporaryFolder | None) -> None:
+def _remove_all(
+    processes: dict[ServerId, subprocess.Popen[bytes]], temporary: TemporaryFolder | None
+) -> None:
     """End the servers of a cluster, and remove its folder if it is a temporary one."""
     for process in processes.values():
         with process:  # which closes its pipes and waits
@@ -400,7 +481,10 @@ def _remove_all(processes: dict[ServerId, subprocess.Popen[bytes]], temporary: T
 
 
 def _for_each(servers: Iterable[ServerId], act: Callable[[ServerId], None]) -> None:
-    """Do this for each server, also after it has failed for another one. Raises ControlError with all reasons."""
+    """Do this for each server, also after it has failed for another one.
+
+    Raises ControlError with all reasons.
+    """
     failures = []
     for server in servers:
         try:

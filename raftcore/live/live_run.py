@@ -1,4 +1,6 @@
-"""What happened in a live cluster, with the interface of a simulated one: views, checks and recordings."""
+"""What happened in a live cluster, with the interface of a simulated one: views, checks and
+recordings.
+"""
 
 from threading import RLock
 from typing import TYPE_CHECKING
@@ -24,7 +26,10 @@ if TYPE_CHECKING:
 
 
 class LiveRun:
-    """The run of the cluster in this data directory. Times are real milliseconds since the cluster was created."""
+    """The run of the cluster in this data directory.
+
+    Times are real milliseconds since the cluster was created.
+    """
 
     def __init__(self, data: DataDirectory) -> None:
         self._cluster = data.cluster
@@ -40,7 +45,9 @@ class LiveRun:
 
     def __reduce__(self) -> str:
         """A live cluster can't leave its process. Raises NotSendableError."""
-        raise NotSendableError("a live cluster can't be pickled or copied; send cluster.recording, which is its data")
+        raise NotSendableError(
+            "a live cluster can't be pickled or copied; send cluster.recording, which is its data"
+        )
 
     @property
     def server_ids(self) -> tuple[ServerId, ...]:
@@ -54,13 +61,18 @@ class LiveRun:
 
     @property
     def scenario(self) -> Scenario:
-        """The first voters and the configuration. A live run can't be repeated, so there is neither a seed nor an action in it."""
+        """The first voters and the configuration.
+
+        A live run can't be repeated, so there is neither a seed nor an action in it.
+        """
         return Scenario(size=self._cluster.voters, seed=0, config=self.config, live=True)
 
     @property
     def now_ms(self) -> float:
         """The time now, or when the run ended."""
-        return self._trace.end_ms if self._has_ended else max(self._clock.now_ms, self._trace.end_ms)
+        return (
+            self._trace.end_ms if self._has_ended else max(self._clock.now_ms, self._trace.end_ms)
+        )
 
     @property
     def trace(self) -> Trace:
@@ -94,14 +106,17 @@ class LiveRun:
     @property
     def recording(self) -> "Recording":
         """This run as tables and as a file. It grows with the run."""
-        from raftcore.recording import Recording  # noqa: PLC0415  # imports pandas, which takes long
+        # imports pandas, which takes long
+        from raftcore.recording import Recording  # noqa: PLC0415
 
         if self._recording is None:
             self._recording = Recording(self, find_violations=lambda: self.violations)
         return self._recording
 
     def record(self, event: ServerEvent) -> None:
-        """Add an event that the server can't report itself, after everything that it has reported."""
+        """Add an event that the server can't report itself, after everything that it
+        has reported.
+        """
         writer = trace_file(self._data, event.server)
         if writer:
             writer.add(event)

@@ -14,26 +14,34 @@ from raftcore.vocabulary.errors import ControlError, DiskFullError, DiskReadErro
 _FULL = {ENOSPC, EDQUOT, EFBIG}
 
 LOCK_LIMIT_S = 5.0
-"""A server whose parent process was killed hands over its leadership before it ends, and the next one may start already."""
+"""A server whose parent process was killed hands over its leadership before it ends, and the next
+one may start already.
+"""
 
 
 class OsDisk:
-    """The files of one directory, which is created if necessary, and locked as long as this object is open.
+    """The files of one directory, which is created if necessary, and locked as long as this object
+    is open.
 
-    A sync returns when it is done. Whatever arrives meanwhile would have to wait for it anyway, and a thread for it would make each command
-    twice as slow. Raises ControlError if another process keeps the lock for LOCK_LIMIT_S.
+    A sync returns when it is done. Whatever arrives meanwhile would have to wait for it anyway, and
+    a thread for it would make each command twice as slow. Raises ControlError if another process
+    keeps the lock for LOCK_LIMIT_S.
     """
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         folder.mkdir(mode=0o700, exist_ok=True)
-        sync_directory(folder.parent)  # else a power failure could remove the folder with everything in it
+        # else a power failure could remove the folder with everything in it
+        sync_directory(folder.parent)
         self._directory = os.open(folder, os.O_RDONLY)
         if not self._lock():
             os.close(self._directory)
             advice = f"python -m raftcore status --data {folder.parent} shows its number"
-            raise ControlError(f"another process uses {folder}; end it first, or close its LiveCluster ({advice})")
-        self._names = {entry.name for entry in os.scandir(folder) if entry.name.startswith("wal.")}  # others are not the server's
+            raise ControlError(
+                f"another process uses {folder}; end it first, or close its LiveCluster ({advice})"
+            )
+        # others are not the server's
+        self._names = {entry.name for entry in os.scandir(folder) if entry.name.startswith("wal.")}
         self._files: dict[str, int] = {}  # open for appending
         self._unsynced: set[str] = set()
         self._names_changed = False
@@ -65,10 +73,15 @@ class OsDisk:
         try:
             return (self._folder / name).read_bytes()
         except OSError as error:
-            raise DiskReadError(f"the disk can't read {self._folder / name} ({error.strerror})") from None
+            raise DiskReadError(
+                f"the disk can't read {self._folder / name} ({error.strerror})"
+            ) from None
 
     def append(self, name: str, data: bytes) -> None:
-        """Append the bytes to the file. Raises DiskFullError, and writes nothing, if they don't fit."""
+        """Append the bytes to the file.
+
+        Raises DiskFullError, and writes nothing, if they don't fit.
+        """
         if not data:
             return
         if name not in self._files:
@@ -91,7 +104,9 @@ class OsDisk:
         except OSError as error:
             if error.errno not in _FULL:
                 raise
-            raise DiskFullError(f"the disk is full: {self._folder / name} can't be created") from None
+            raise DiskFullError(
+                f"the disk is full: {self._folder / name} can't be created"
+            ) from None
         if name not in self._names:
             self._names.add(name)
             self._names_changed = True
@@ -99,7 +114,9 @@ class OsDisk:
         return file
 
     def _reserve_file(self) -> None:
-        """Keep one file open that the next one of the log can replace, because connections may use all others that a process may have."""
+        """Keep one file open that the next one of the log can replace, because connections may use
+        all others that a process may have.
+        """
         with suppress(OSError):  # there are too many at this moment
             self._reserved = self._reserved or os.dup(self._directory)
 
@@ -116,7 +133,10 @@ class OsDisk:
             self._reserve_file()
 
     def sync(self, done: Callable[[bool], None]) -> None:
-        """Call `done(True)` once all files and names so far are on the disk. After a failure, no later sync succeeds."""
+        """Call `done(True)` once all files and names so far are on the disk.
+
+        After a failure, no later sync succeeds.
+        """
         changed = [self._files[name] for name in self._unsynced]
         if self._names_changed:
             changed.append(self._directory)
@@ -130,7 +150,8 @@ class OsDisk:
             for file in files:
                 sync_file(file)
         except OSError:
-            self._failed = True  # the operating system reports a lost page once, and another sync may cover it
+            # the operating system reports a lost page once, and another sync may cover it
+            self._failed = True
         return not self._failed
 
     def close(self) -> None:
@@ -143,7 +164,8 @@ class OsDisk:
 
 def sync_file(file: int) -> None:
     """Make the file, or the names in a directory, survive a power failure."""
-    full_sync = getattr(fcntl, "F_FULLFSYNC", None)  # macOS: fsync leaves the data in the drive's cache
+    # macOS: fsync leaves the data in the drive's cache
+    full_sync = getattr(fcntl, "F_FULLFSYNC", None)
     if full_sync is None:
         os.fsync(file)
     else:
@@ -151,7 +173,10 @@ def sync_file(file: int) -> None:
 
 
 def write_all(file: int, data: bytes, path: Path) -> None:
-    """Write all bytes to the open file, whose path an error names. Raises DiskFullError and OSError, perhaps after a part of them."""
+    """Write all bytes to the open file, whose path an error names.
+
+    Raises DiskFullError and OSError, perhaps after a part of them.
+    """
     rest = memoryview(data)
     try:
         while rest:
@@ -159,4 +184,6 @@ def write_all(file: int, data: bytes, path: Path) -> None:
     except OSError as error:
         if error.errno not in _FULL:
             raise OSError(error.errno, error.strerror, str(path)) from None
-        raise DiskFullError(f"the disk is full: {len(data):,} more bytes for {path} do not fit") from None
+        raise DiskFullError(
+            f"the disk is full: {len(data):,} more bytes for {path} do not fit"
+        ) from None

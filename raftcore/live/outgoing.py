@@ -24,12 +24,15 @@ LONGEST_PAUSE_S = 0.5
 
 
 class Outgoing(asyncio.Protocol):
-    """A connection to one server. It is opened when there is something to send; after a failure not before a pause, which then doubles.
+    """A connection to one server.
+
+    It is opened when there is something to send; after a failure not before a pause, which then
+    doubles.
 
     Also if the server refuses it, since it does so each time.
 
-    receive: called with the body of each frame that comes back. lose: called with each message that was certainly not sent. end: called
-    when the connection has ended.
+    receive: called with the body of each frame that comes back. lose: called with each message that
+    was certainly not sent. end: called when the connection has ended.
     """
 
     def __init__(
@@ -62,7 +65,9 @@ class Outgoing(asyncio.Protocol):
                 self._transport.write(encode_frame(message))
             else:
                 self._loop.call_soon(self._lose, message)
-        elif len(self._waiting) < MAX_WAITING_MESSAGES and (self._connecting or self._loop.time() >= self._retry_at_s):
+        elif len(self._waiting) < MAX_WAITING_MESSAGES and (
+            self._connecting or self._loop.time() >= self._retry_at_s
+        ):
             self._waiting.append(message)
             self._connecting = self._connecting or self._loop.create_task(self._connect())
         else:
@@ -79,7 +84,11 @@ class Outgoing(asyncio.Protocol):
         self._pause_s, self._retry_at_s = FIRST_PAUSE_S, 0.0
 
     def close(self) -> None:
-        """Close the connection. A Unix socket still delivers what was sent; TLS would wait for the other side, which may be paused."""
+        """Close the connection.
+
+        A Unix socket still delivers what was sent; TLS would wait for the other side, which may be
+        paused.
+        """
         if self._connecting:
             self._connecting.cancel()
         if self._transport and self._transport.get_extra_info("ssl_object"):
@@ -106,7 +115,8 @@ class Outgoing(asyncio.Protocol):
 
     # ---- called by asyncio
 
-    def connection_made(self, transport: asyncio.WriteTransport) -> None:  # type: ignore[override]  # as of all streams
+    # as of all streams
+    def connection_made(self, transport: asyncio.WriteTransport) -> None:  # type: ignore[override]
         """Introduce this side, and send what waited."""
         self._transport = transport
         self._reader = FrameReader()

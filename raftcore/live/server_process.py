@@ -1,4 +1,6 @@
-"""One server as a process: `raftcore.server.Server` with a real clock, real files and real connections."""
+"""One server as a process: `raftcore.server.Server` with a real clock, real files and real
+connections.
+"""
 
 import asyncio
 import logging
@@ -27,7 +29,17 @@ from raftcore.live.link_faults import LinkFaults
 from raftcore.live.os_disk import OsDisk
 from raftcore.live.outgoing import Outgoing
 from raftcore.live.trace_writer import Post, TraceWriter
-from raftcore.live.wire import REFUSED, VERSION, Changed, FrameError, Hello, Parcel, ServerAction, Status, decode
+from raftcore.live.wire import (
+    REFUSED,
+    VERSION,
+    Changed,
+    FrameError,
+    Hello,
+    Parcel,
+    ServerAction,
+    Status,
+    decode,
+)
 from raftcore.server import Server
 from raftcore.storage.wal import generations
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
@@ -57,31 +69,47 @@ from raftcore.vocabulary.reasons import Reason
 LOG = logging.getLogger("raftcore.live")
 
 MAX_OPEN_FILES = MAX_CONNECTIONS + 400
-"""Files that a server may have open: connections from and to it, those that it is about to refuse, and its log."""
+"""Files that a server may have open: connections from and to it, those that it is about to refuse,
+and its log.
+"""
 
 OWNER = "owner"
-"""A file beside each log that says whose it is: somebody may copy the directory of another server."""
+"""A file beside each log that says whose it is: somebody may copy the directory of
+another server.
+"""
 
 READY = "ready"
 """The line on standard output when a server accepts connections."""
 
 
 class ServerProcess:
-    """A server that runs in this process and its event loop. Raises what `Server` raises, and ControlError if its data is in use."""
+    """A server that runs in this process and its event loop.
+
+    Raises what `Server` raises, and ControlError if its data is in use.
+    """
 
     def __init__(self, data: DataDirectory, server_id: ServerId) -> None:
         self._loop = asyncio.get_running_loop()
         self._address = data.address(server_id, server_id)
         self._address_text = data.cluster.servers[server_id]
-        self._cluster_id, self._lease_settings = data.cluster.cluster_id, data.cluster.lease_settings
+        self._cluster_id, self._lease_settings = (
+            data.cluster.cluster_id,
+            data.cluster.lease_settings,
+        )
         self._ended: asyncio.Future[int] = self._loop.create_future()
         self.id = server_id
         self.clients: dict[ClientId, Incoming] = {}
         self.watches: dict[str, set[Incoming]] = {}
         self.connections: set[Incoming] = set()
         self.last_refusal = ""
-        self._faults = LinkFaults(self._loop, lambda target, parcel: self._links[target].send(parcel), self._lose)
-        self._links = {peer: self._link_to(peer, data.address(peer, server_id)) for peer in data.cluster.servers if peer != server_id}
+        self._faults = LinkFaults(
+            self._loop, lambda target, parcel: self._links[target].send(parcel), self._lose
+        )
+        self._links = {
+            peer: self._link_to(peer, data.address(peer, server_id))
+            for peer in data.cluster.servers
+            if peer != server_id
+        }
         self._disk = OsDisk(data.path / server_id)
         self._new = data.path / f"{server_id}{NEW}"
         self._is_new = self._new.exists()
@@ -107,11 +135,15 @@ class ServerProcess:
             self._halt,
         )
         self._server.reports_applied = self._trace is not None
-        if self._has_log and not self._is_new and not self._server.node.state.current_term:  # which this server had saved
+        # which this server had saved
+        if self._has_log and not self._is_new and not self._server.node.state.current_term:
             raise self._refusal(f"{self.id} finds its log empty")
 
     def _find_log(self, owner: Path) -> bool:
-        """Whether there is a log. Raises ControlError if it was lost, or replaced by that of another server."""
+        """Whether there is a log.
+
+        Raises ControlError if it was lost, or replaced by that of another server.
+        """
         label, fault = f"{self.id} of cluster {self._cluster_id}", ""
         if generations(self._disk.names()):
             found = owner.read_text(errors="replace") if owner.exists() else "an unknown server"
@@ -128,11 +160,18 @@ class ServerProcess:
     def _refusal(self, fault: str) -> ControlError:
         """The error for a log that is not the one that this server has synced."""
         advice = "take it out of the cluster, and add one with another name"
-        return ControlError(f"{fault}, and a server that forgot its vote must not vote again (thesis 3.8); {advice}")
+        return ControlError(
+            f"{fault}, and a server that forgot its vote must not vote again (thesis 3.8); {advice}"
+        )
 
     def _link_to(self, peer: ServerId, address: ServerAddress) -> Outgoing:
         hello = Hello(VERSION, self._cluster_id, self.id, peer, self._lease_settings)
-        return Outgoing(address, hello, partial(self._refused, peer), partial(self._lose, peer, reason=Reason.SERVER_DOWN))
+        return Outgoing(
+            address,
+            hello,
+            partial(self._refused, peer),
+            partial(self._lose, peer, reason=Reason.SERVER_DOWN),
+        )
 
     async def start(self) -> None:
         """Start the server, and accept connections. Raises OSError."""
@@ -179,7 +218,9 @@ class ServerProcess:
         self._end(0)
 
     async def _hand_over(self) -> None:
-        """If this server leads, let the follower with the longest log take over, so that clients wait for no election timeout."""
+        """If this server leads, let the follower with the longest log take over, so that clients
+        wait for no election timeout.
+        """
         state = self._server.node.state
         followers = [peer for peer in state.configuration.all_voters if peer in state.progress]
         if state.role is not Role.LEADER or not followers:
@@ -202,14 +243,18 @@ class ServerProcess:
         self._end(1)
 
     def _fail(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
-        """Stop after an unexpected error: a step may be incomplete. What the disk has is complete."""
+        """Stop after an unexpected error: a step may be incomplete.
+
+        What the disk has is complete.
+        """
         error = context.get("exception")
         if isinstance(error, DiskFullError):  # for the trace
             if not self._ended.done():
                 LOG.error("%s stops: %s", self.id, error)
         else:
             loop.default_exception_handler(context)
-        if "socket" in context:  # there are too many open files for another connection; asyncio tries again after a second
+        # there are too many open files for another connection; asyncio tries again after a second
+        if "socket" in context:
             return
         self._server.stop()
         self._end(1)
@@ -220,7 +265,8 @@ class ServerProcess:
         if self._trace:
             self._trace.emit(event)
             if type(event) is SnapshotTaken or type(event) is SnapshotInstalled:
-                self._trace.flush()  # before the sync: if the server is killed then, its log begins with this snapshot
+                # before the sync: if the server is killed then, its log begins with this snapshot
+                self._trace.flush()
         if type(event) is RoleChanged:
             LOG.info("%s is %s in term %s", self.id, event.role.value, event.term)
             self._role_changed.set()
@@ -229,19 +275,24 @@ class ServerProcess:
             self._is_changing = False
             if event.why:
                 self._given_up = self._changes
-        elif type(event) is Synced and self._is_new and event.current_term:  # and nothing that depends on it was sent
+        elif type(event) is Synced and self._is_new and event.current_term:
+            # and nothing that depends on it was sent
             self._is_new = False
             self._new.unlink(missing_ok=True)
         elif type(event) is Applied and event.changed_key in self.watches:
             for connection in self.watches[event.changed_key]:
                 connection.send(Changed(event.changed_key, event.new_value, event.index))
-        elif type(event) is SnapshotInstalled or (type(event) is ConfigurationChanged and self.id not in event.configuration.members):
+        elif type(event) is SnapshotInstalled or (
+            type(event) is ConfigurationChanged and self.id not in event.configuration.members
+        ):
             self._end_watches()
 
     def _end_watches(self) -> None:
-        """End the connections of clients that watch keys, after a snapshot that may have changed them, or when no more changes will arrive.
+        """End the connections of clients that watch keys, after a snapshot that may have changed
+        them, or when no more changes will arrive.
 
-        The clients read the keys again, and watch them at a server that is a member. First they get the answers to their requests.
+        The clients read the keys again, and watch them at a server that is a member. First they get
+        the answers to their requests.
         """
         for connection in {*chain.from_iterable(self.watches.values())}:
             self._loop.call_soon(connection.close)
@@ -251,7 +302,16 @@ class ServerProcess:
         state = self._server.node.state
         log, base = state.log, state.log.base_index
         entries = log.after(base, log.last_index)
-        return Restarted(self._clock.now_ms, self.id, state.current_term, state.voted_for, base, entries, base, state.snapshot)
+        return Restarted(
+            self._clock.now_ms,
+            self.id,
+            state.current_term,
+            state.voted_for,
+            base,
+            entries,
+            base,
+            state.snapshot,
+        )
 
     # ---- messages
 
@@ -281,7 +341,8 @@ class ServerProcess:
             return f"this cluster has no other server {hello.source}"
         if hello.source and hello.lease_settings != self._lease_settings:
             return (  # names no other server: it is logged once for all
-                f"{self.id} runs with {self._lease_settings}, and another server with other values; "
+                f"{self.id} runs with {self._lease_settings}, and another server "
+                "with other values; "
                 "stop all servers before you change cluster.json, and give them the same"
             )
         return ""
@@ -291,13 +352,18 @@ class ServerProcess:
         self._links[server].retry_now()
 
     def receive(self, source: Address, parcel: Parcel[Any]) -> None:
-        """Process a message, together with all others that arrive at this moment: one sync then serves them all."""
+        """Process a message, together with all others that arrive at this moment: one sync then
+        serves them all.
+        """
         if self._server.alive:
             self._process_soon()
             self._server.receive(self._post.unpack(source, parcel))
 
     def _process_soon(self) -> None:
-        """Let what arrives now wait until the event loop continues. In a connection's method, it would ignore an OSError of the disk."""
+        """Let what arrives now wait until the event loop continues.
+
+        In a connection's method, it would ignore an OSError of the disk.
+        """
         if not self._server.paused:
             self._server.pause()
             self._loop.call_soon(self._server.resume)
@@ -308,7 +374,10 @@ class ServerProcess:
         self._server.reports_applied = True
 
     def set_link(self, target: ServerId, link: Link) -> None:
-        """Treat messages to this server as the link would. Raises FrameError if there is no such link."""
+        """Treat messages to this server as the link would.
+
+        Raises FrameError if there is no such link.
+        """
         if target not in self._links:
             raise FrameError(f"{self.id} has no link to {short_repr(target)}")
         self._faults.set_link(target, link)
@@ -329,8 +398,14 @@ class ServerProcess:
                 return objection
             case ChangeMembership():
                 wanted = action.configuration
-                unknown = [name for name in wanted.members if name != self.id and name not in self._links]
-                objection = f"this cluster has no server {unknown[0]}" if unknown else why_no_change(state, wanted)
+                unknown = [
+                    name for name in wanted.members if name != self.id and name not in self._links
+                ]
+                objection = (
+                    f"this cluster has no server {unknown[0]}"
+                    if unknown
+                    else why_no_change(state, wanted)
+                )
                 if self._is_changing and not objection:  # it still waits for the disk
                     objection = CHANGE_IN_PROGRESS
                 if not objection:
@@ -342,7 +417,10 @@ class ServerProcess:
     def status(self, objection: str = "") -> Status:
         """The state of this server."""
         state = self._server.node.state
-        configuration, is_committed = state.configuration, state.log.configuration_index <= state.commit_index
+        configuration, is_committed = (
+            state.configuration,
+            state.log.configuration_index <= state.commit_index,
+        )
         return Status(
             self.id,
             state.role,
@@ -364,14 +442,24 @@ class ServerProcess:
 
 
 def allow_connections() -> None:
-    """Let this process open a file for each connection. macOS allows 256 until a process asks for more."""
+    """Let this process open a file for each connection.
+
+    macOS allows 256 until a process asks for more.
+    """
     allowed, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     if 0 <= allowed < MAX_OPEN_FILES:  # -1: there is no limit
-        resource.setrlimit(resource.RLIMIT_NOFILE, (min(MAX_OPEN_FILES, most) if most >= 0 else MAX_OPEN_FILES, most))
+        resource.setrlimit(
+            resource.RLIMIT_NOFILE,
+            (min(MAX_OPEN_FILES, most) if most >= 0 else MAX_OPEN_FILES, most),
+        )
 
 
 async def serve(data: DataDirectory, server_id: ServerId, until_eof: bool) -> int:
-    """Run a server. Returns its exit code: 1 if it can't trust its disk or can't start. until_eof: also end with standard input."""
+    """Run a server.
+
+    Returns its exit code: 1 if it can't trust its disk or can't start. until_eof: also end with
+    standard input.
+    """
     allow_connections()
     try:
         process = ServerProcess(data, server_id)

@@ -14,7 +14,10 @@ PREFIX = "raft-live-"
 
 
 class TemporaryFolder:
-    """A new folder, which is locked until it is removed. Also removes those of processes that were killed."""
+    """A new folder, which is locked until it is removed.
+
+    Also removes those of processes that were killed.
+    """
 
     def __init__(self) -> None:
         for folder in Path(tempfile.gettempdir()).glob(f"{PREFIX}*"):

@@ -1,4 +1,6 @@
-"""Merges the trace files of a live cluster into one trace, in which no message arrives before it was sent."""
+"""Merges the trace files of a live cluster into one trace, in which no message arrives before it
+was sent.
+"""
 
 from collections import deque
 from collections.abc import Iterator
@@ -8,11 +10,22 @@ from msgspec.structs import replace
 
 from raftcore.live.trace_writer import decode_events
 from raftcore.vocabulary.basic_types import Address, ServerId
-from raftcore.vocabulary.events import Crashed, Event, Halted, MessageDelivered, MessageDropped, MessageSent, Restarted
+from raftcore.vocabulary.events import (
+    Crashed,
+    Event,
+    Halted,
+    MessageDelivered,
+    MessageDropped,
+    MessageSent,
+    Restarted,
+)
 from raftcore.vocabulary.reasons import Reason
 
 LONGEST_WAIT_MS = 1_000
-"""How long the arrival of a message waits for its sending. Then the sender records nothing, and the message is left out."""
+"""How long the arrival of a message waits for its sending.
+
+Then the sender records nothing, and the message is left out.
+"""
 
 
 class _File:
@@ -39,8 +52,9 @@ class _File:
 class TraceMerger:
     """Reads the files `*.trace` of a folder, which grow.
 
-    Events of one file keep their order. Among the next events of all files the earliest comes first, except that the arrival of a message
-    waits for its sending. Where clocks disagree, the time of an event is corrected, so that it never decreases. Messages get new numbers.
+    Events of one file keep their order. Among the next events of all files the earliest comes
+    first, except that the arrival of a message waits for its sending. Where clocks disagree, the
+    time of an event is corrected, so that it never decreases. Messages get new numbers.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -49,24 +63,38 @@ class TraceMerger:
         self._now_ms = 0.0
         self._sent = 0
         self._latest: dict[Address, int] = {}  # the number of each sender's latest message
-        # By sender and target: the messages that may still arrive, by the sender's number. A connection delivers in order.
+        # By sender and target: the messages that may still arrive, by the sender's number. A
+        # connection delivers in order.
         self._in_flight: dict[tuple[Address, Address], dict[int, MessageSent]] = {}
         self._down: set[ServerId] = set()
 
     def take(self, until_ms: float) -> Iterator[Event]:
-        """The next events, up to this time. It must have passed, so that the files have all events before it."""
+        """The next events, up to this time.
+
+        It must have passed, so that the files have all events before it.
+        """
         for path in sorted(self._folder.glob("*.trace")):
             self._files.setdefault(path, _File(path)).read_more()
-        while file := self._earliest(until_ms, awaits_sending=False) or self._earliest(until_ms - LONGEST_WAIT_MS, awaits_sending=True):
+        while file := self._earliest(until_ms, awaits_sending=False) or self._earliest(
+            until_ms - LONGEST_WAIT_MS, awaits_sending=True
+        ):
             event = file.events.popleft()
             self._now_ms = max(self._now_ms, event.at_ms)
-            yield from self._merged(event if event.at_ms == self._now_ms else replace(event, at_ms=self._now_ms))
+            yield from self._merged(
+                event if event.at_ms == self._now_ms else replace(event, at_ms=self._now_ms)
+            )
 
     def _earliest(self, until_ms: float, awaits_sending: bool) -> _File | None:
-        """The file with the earliest next event up to this time, without or with arrivals of messages that were not sent yet."""
+        """The file with the earliest next event up to this time, without or with arrivals of
+        messages that were not sent yet.
+        """
         earliest = None
         for file in self._files.values():
-            if file.events and file.events[0].at_ms <= until_ms and (awaits_sending or not self._awaits_sending(file.events[0])):
+            if (
+                file.events
+                and file.events[0].at_ms <= until_ms
+                and (awaits_sending or not self._awaits_sending(file.events[0]))
+            ):
                 earliest, until_ms = file, file.events[0].at_ms
         return earliest
 
@@ -96,7 +124,14 @@ class TraceMerger:
         for (_, target), flights in self._in_flight.items():
             if target == event.server:
                 for lost in flights.values():
-                    yield MessageDropped(event.at_ms, lost.id, lost.source, lost.target, lost.message, Reason.SERVER_DOWN)
+                    yield MessageDropped(
+                        event.at_ms,
+                        lost.id,
+                        lost.source,
+                        lost.target,
+                        lost.message,
+                        Reason.SERVER_DOWN,
+                    )
                 flights.clear()
 
     def _send(self, event: MessageSent) -> MessageSent:
@@ -107,7 +142,9 @@ class TraceMerger:
         return flight
 
     def _end_flight(self, event: MessageDelivered | MessageDropped) -> Iterator[Event]:
-        """The end of a message, after that of earlier ones on this link, which were lost with a connection."""
+        """The end of a message, after that of earlier ones on this link, which were lost with a
+        connection.
+        """
         flights = self._in_flight.get((event.source, event.target), {})
         flight = flights.pop(event.id, None)
         if flight is None:  # considered lost already
@@ -115,5 +152,10 @@ class TraceMerger:
         if isinstance(event, MessageDelivered):
             for number in [number for number in flights if number < event.id]:
                 lost = flights.pop(number)
-                yield MessageDropped(event.at_ms, lost.id, lost.source, lost.target, lost.message, Reason.LOST)
-        yield replace(event, id=flight.id, source=flight.source, target=flight.target, message=flight.message)  # one copy needs less memory
+                yield MessageDropped(
+                    event.at_ms, lost.id, lost.source, lost.target, lost.message, Reason.LOST
+                )
+        # one copy needs less memory
+        yield replace(
+            event, id=flight.id, source=flight.source, target=flight.target, message=flight.message
+        )

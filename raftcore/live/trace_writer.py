@@ -1,8 +1,10 @@
-"""Writes the events of one process to a file, from which `trace_merger.py` makes the trace of the whole run.
+"""Writes the events of one process to a file, from which `trace_merger.py` makes the trace of the
+whole run.
 
-The first line has the cluster and the version of the format. Each further one is an event as MessagePack, in which line breaks and escape
-characters are escaped. `kill -9` can end a process in the middle of a line, also with a few hundred bytes. Every writer begins with a new
-line, so only that event is lost.
+The first line has the cluster and the version of the format. Each further one is an event as
+MessagePack, in which line breaks and escape characters are escaped. `kill -9` can end a process in
+the middle of a line, also with a few hundred bytes. Every writer begins with a new line, so only
+that event is lost.
 """
 
 import asyncio
@@ -19,7 +21,13 @@ from raftcore.live.wire import ENCODER, Parcel
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.errors import UNREADABLE, FileError
-from raftcore.vocabulary.events import AnyEvent, Event, MessageDelivered, MessageDropped, MessageSent
+from raftcore.vocabulary.events import (
+    AnyEvent,
+    Event,
+    MessageDelivered,
+    MessageDropped,
+    MessageSent,
+)
 from raftcore.vocabulary.keywords import shortened
 from raftcore.vocabulary.messages import Envelope, Message
 from raftcore.vocabulary.reasons import Reason
@@ -41,18 +49,27 @@ def encode_event(event: Event) -> bytes:
 
 
 def _decode_event(line: bytes) -> Event:
-    """Raises what is in UNREADABLE: ValidationError unless the line is empty or the beginning of an event."""
-    return _DECODER.decode(line.removesuffix(b"\x1b").replace(b"\x1b1", b"\n").replace(b"\x1b0", b"\x1b"))
+    """Raises what is in UNREADABLE: ValidationError unless the line is empty or the beginning of an
+    event.
+    """
+    return _DECODER.decode(
+        line.removesuffix(b"\x1b").replace(b"\x1b1", b"\n").replace(b"\x1b0", b"\x1b")
+    )
 
 
 def decode_events(lines: Iterable[bytes], file: Path) -> Iterator[Event]:
-    """The events in these lines of a file, without their ends. Incomplete and empty lines have none. Raises FileError for all others."""
+    """The events in these lines of a file, without their ends.
+
+    Incomplete and empty lines have none. Raises FileError for all others.
+    """
     for line in lines:
         try:
             yield _decode_event(line)
         except UNREADABLE as error:
             if isinstance(error, msgspec.ValidationError):
-                raise FileError(f"{file} is damaged, so this run can't be recorded: {shortened(error)}") from None
+                raise FileError(
+                    f"{file} is damaged, so this run can't be recorded: {shortened(error)}"
+                ) from None
 
 
 def latest_event(file: Path) -> Event | None:
@@ -66,10 +83,13 @@ def latest_event(file: Path) -> Event | None:
 
 
 class TraceWriter:
-    """Events in the order in which they happened here. Several processes may append to the same file.
+    """Events in the order in which they happened here.
 
-    They are in the file before a message that was sent after them, so no effect is recorded without its cause, even after `kill -9`.
-    on_error: called if what was emitted can't be written, and nobody waits for that; None lets the event loop handle it.
+    Several processes may append to the same file.
+
+    They are in the file before a message that was sent after them, so no effect is recorded without
+    its cause, even after `kill -9`. on_error: called if what was emitted can't be written, and
+    nobody waits for that; None lets the event loop handle it.
     """
 
     def __init__(self, path: Path) -> None:
@@ -98,7 +118,9 @@ class TraceWriter:
             self.on_error(error)
 
     def flush(self) -> None:
-        """Write the events so far. Those after `close` are lost: the number of the file may now be that of another one.
+        """Write the events so far.
+
+        Those after `close` are lost: the number of the file may now be that of another one.
 
         Raises DiskFullError and OSError.
         """
@@ -117,7 +139,10 @@ class TraceWriter:
 
 
 class Post:
-    """Numbers the messages that one address sends, and records what happens to its messages. trace: None records nothing."""
+    """Numbers the messages that one address sends, and records what happens to its messages.
+
+    trace: None records nothing.
+    """
 
     def __init__(self, address: Address, clock: Clock, trace: TraceWriter | None) -> None:
         self._address = address
@@ -133,7 +158,9 @@ class Post:
             parcels.append((target, Parcel(self._number, message)))
             if self._trace:
                 now_ms = self._clock.now_ms
-                self._trace.emit(MessageSent(now_ms, self._number, self._address, target, message, now_ms))
+                self._trace.emit(
+                    MessageSent(now_ms, self._number, self._address, target, message, now_ms)
+                )
         if self._trace:
             self._trace.flush()
         return parcels
@@ -141,10 +168,18 @@ class Post:
     def unpack(self, source: Address, parcel: Parcel[M]) -> M:
         """The message in a parcel that has arrived."""
         if self._trace:
-            self._trace.emit(MessageDelivered(self._clock.now_ms, parcel.number, source, self._address, parcel.message))
+            self._trace.emit(
+                MessageDelivered(
+                    self._clock.now_ms, parcel.number, source, self._address, parcel.message
+                )
+            )
         return parcel.message
 
     def lose(self, target: Address, parcel: Parcel[Message], reason: Reason) -> None:
         """Record that a parcel will not arrive."""
         if self._trace:
-            self._trace.emit(MessageDropped(self._clock.now_ms, parcel.number, self._address, target, parcel.message, reason))
+            self._trace.emit(
+                MessageDropped(
+                    self._clock.now_ms, parcel.number, self._address, target, parcel.message, reason
+                )
+            )

@@ -1,6 +1,8 @@
-"""How messages travel between processes: as frames, each a length in 4 bytes (big-endian) and a message as MessagePack.
+"""How messages travel between processes: as frames, each a length in 4 bytes (big-endian) and a
+message as MessagePack.
 
-A connection begins with a Hello from the side that opened it. What can't be accepted is answered with a Refused, and the connection ends.
+A connection begins with a Hello from the side that opened it. What can't be accepted is answered
+with a Refused, and the connection ends.
 """
 
 from struct import Struct as Format
@@ -53,7 +55,10 @@ class Refused(Struct, frozen=True, tag=True):
 
 
 class Parcel(Struct, Generic[T], frozen=True, gc=False, tag=True):
-    """A message of Raft, and its number, which increases with every message of its sender. Recordings need it."""
+    """A message of Raft, and its number, which increases with every message of its sender.
+
+    Recordings need it.
+    """
 
     number: int
     message: T
@@ -64,7 +69,10 @@ class StatusRequest(Struct, frozen=True, tag=True):
 
 
 class LinkRequest(Struct, frozen=True, tag=True):
-    """The server shall treat its messages to `target` as this link would. It answers with its Status."""
+    """The server shall treat its messages to `target` as this link would.
+
+    It answers with its Status.
+    """
 
     target: ServerId
     link: Link
@@ -77,7 +85,10 @@ class WatchRequest(Struct, frozen=True, tag=True):
 
 
 class Changed(Struct, frozen=True, tag=True):
-    """The server has applied the entry at `index`, which changed a watched key. value: None if it was removed."""
+    """The server has applied the entry at `index`, which changed a watched key.
+
+    value: None if it was removed.
+    """
 
     key: str
     value: str | None
@@ -87,10 +98,13 @@ class Changed(Struct, frozen=True, tag=True):
 class Status(Struct, frozen=True, tag=True):
     """The state of one server.
 
-    leader: the one that it knows in its term. has_committed: whether it leads and has committed an entry of its term.
-    is_changing: whether the configuration, or a change of it, is not committed yet. changes: the number of changes that it has begun since
-    it started. given_up: the number of the last one that it gave up, or 0.
-    syncs: how often the server has synced its disk since it started. objection: why it refused a ServerAction, or "".
+    leader: the one that it knows in its term. has_committed: whether it leads and has committed an
+        entry of its term.
+    is_changing: whether the configuration, or a change of it, is not committed yet. changes: the
+        number of changes that it has begun since it started. given_up: the number of the last one
+        that it gave up, or 0.
+    syncs: how often the server has synced its disk since it started. objection: why it refused a
+        ServerAction, or "".
     """
 
     server: ServerId
@@ -112,15 +126,21 @@ class Status(Struct, frozen=True, tag=True):
 
 
 ServerAction: TypeAlias = ChangeMembership | TransferLeadership | TakeSnapshot
-"""What a client may ask a server to do. The first two are for the leader. The server answers with its Status."""
+"""What a client may ask a server to do.
 
-ToServer: TypeAlias = Parcel[ClientRequest] | StatusRequest | WatchRequest | LinkRequest | ServerAction
+The first two are for the leader. The server answers with its Status.
+"""
+
+ToServer: TypeAlias = (
+    Parcel[ClientRequest] | StatusRequest | WatchRequest | LinkRequest | ServerAction
+)
 """What a client may send after its Hello. Servers send only an Rpc."""
 
 ToClient: TypeAlias = Parcel[ClientReply] | Status | Changed | Refused
 """What a client may receive. Servers receive only a Refused on a connection that they opened."""
 
-ENCODER = msgspec.msgpack.Encoder(enc_hook=as_plain_str)  # numpy.random.choice(cluster.server_ids) is no str of Python's own
+# numpy.random.choice(cluster.server_ids) is no str of Python's own
+ENCODER = msgspec.msgpack.Encoder(enc_hook=as_plain_str)
 
 HELLO = msgspec.msgpack.Decoder(Hello)
 RPC: msgspec.msgpack.Decoder[Parcel[Rpc]] = msgspec.msgpack.Decoder(Parcel[Rpc])
@@ -141,7 +161,9 @@ def decode(decoder: "msgspec.msgpack.Decoder[Any]", body: bytes) -> Any:
     try:
         return decoder.decode(body)
     except UNREADABLE as error:
-        raise FrameError(f"a frame of {len(body):,} bytes is no message that belongs here ({shortened(error)})") from None
+        raise FrameError(
+            f"a frame of {len(body):,} bytes is no message that belongs here ({shortened(error)})"
+        ) from None
 
 
 class FrameReader:
@@ -157,9 +179,13 @@ class FrameReader:
         return bool(self._buffer)
 
     def feed(self, data: bytes) -> list[bytes]:
-        """The bodies of the frames that are complete with this data. Raises FrameError for a frame that is too long."""
+        """The bodies of the frames that are complete with this data.
+
+        Raises FrameError for a frame that is too long.
+        """
         self._buffer += data
-        if len(self._buffer) < self._complete_bytes:  # a long frame arrives in many parts, and they are copied only once
+        # a long frame arrives in many parts, and they are copied only once
+        if len(self._buffer) < self._complete_bytes:
             return []
         self._complete_bytes = 0
         buffer = bytes(self._buffer)
@@ -167,7 +193,10 @@ class FrameReader:
         while size >= begin + _LENGTH.size:
             [length] = _LENGTH.unpack_from(buffer, begin)
             if length > MAX_FRAME_BYTES:
-                raise FrameError(f"a frame of {length:,} bytes was announced, and the longest has {MAX_FRAME_BYTES:,}")
+                raise FrameError(
+                    f"a frame of {length:,} bytes was announced, "
+                    f"and the longest has {MAX_FRAME_BYTES:,}"
+                )
             end = begin + _LENGTH.size + length
             if size < end:
                 self._complete_bytes = end - begin

@@ -1,7 +1,8 @@
 """Exhaustive model checking of the real server code, as TLC does it for a TLA+ specification.
 
-`explore(Bounds(size=3, terms=2))` runs a breadth-first search over every order of deliveries, timeouts and crashes within the bounds, and
-finds the shortest path to a violation. A `ModelPath` is one such path: choose the next step yourself, or go back.
+`explore(Bounds(size=3, terms=2))` runs a breadth-first search over every order of deliveries,
+timeouts and crashes within the bounds, and finds the shortest path to a violation. A `ModelPath` is
+one such path: choose the next step yourself, or go back.
 """
 
 from raftcore.modelcheck.bfs import ExploreResult, explore

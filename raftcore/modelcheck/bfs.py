@@ -1,7 +1,9 @@
-"""Breadth-first search over all states of a model, so that the first violation is found on a shortest path.
+"""Breadth-first search over all states of a model, so that the first violation is found on a
+shortest path.
 
-States are merged that no rule and no invariant can tell apart, or that differ only in the names of servers. Deliveries without any effect
-are skipped, since a packet that is never delivered has the same effect.
+States are merged that no rule and no invariant can tell apart, or that differ only in the names of
+servers. Deliveries without any effect are skipped, since a packet that is never delivered has the
+same effect.
 """
 
 from array import array
@@ -38,7 +40,8 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
     - seconds: wall-clock time
     - complete: whether every reachable state was visited
     - violation, path: the first violation, and the shortest path to it, which begins with `start`
-    - reached, missed: what should happen in some state, and did or did not, among it a call of each custom rule
+    - reached, missed: what should happen in some state, and did or did not, among it a call of each
+      custom rule
     - asymmetry: why the symmetry reduction was off; "" where it was on
     """
 
@@ -62,7 +65,9 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
 
     @property
     def passed(self) -> bool:
-        """Whether all invariants hold in every state, and the bounds are large enough for that to mean something."""
+        """Whether all invariants hold in every state, and the bounds are large enough for that to
+        mean something.
+        """
         return self.complete and self.violation is None and not self.missed
 
     def model_path(self) -> ModelPath:
@@ -80,25 +85,41 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
         if isinstance(self.violation, RuleFailure):
             return f"The search was aborted: {self.violation.sentence}."
         if self.violation:
-            return f"{self.violation.property} is violated after {len(self.path)} steps: {self.violation.sentence}."
+            return (
+                f"{self.violation.property} is violated after {len(self.path)} steps: "
+                f"{self.violation.sentence}."
+            )
         if not self.complete:
             return "No violation so far; the search is incomplete."
         if self.missed:
-            return f"No violation, but some things never happened: {', '.join(self.missed)}. Choose larger bounds."
-        return f"All invariants hold in every reachable state{' from the given path on' if self.start else ''}."
+            return (
+                f"No violation, but some things never happened: {', '.join(self.missed)}. "
+                "Choose larger bounds."
+            )
+        return (
+            "All invariants hold in every reachable "
+            f"state{' from the given path on' if self.start else ''}."
+        )
 
 
 @checks_keywords
 def explore(
-    bounds: Bounds | ModelPath, limit: int = 1_000_000, on_progress: Callable[[ExploreResult], object] | None = None
+    bounds: Bounds | ModelPath,
+    limit: int = 1_000_000,
+    on_progress: Callable[[ExploreResult], object] | None = None,
 ) -> ExploreResult:
-    """Search all states within the bounds, until an invariant is violated or `limit` distinct states are known.
+    """Search all states within the bounds, until an invariant is violated or `limit` distinct
+    states are known.
 
-    Given a ModelPath, the search starts at its end. Where a rule depends on server names, the search starts again without symmetry
-    reduction. `on_progress` is called with the result so far, and may raise to end the search. Raises ConfigError.
+    Given a ModelPath, the search starts at its end. Where a rule depends on server names, the
+    search starts again without symmetry reduction. `on_progress` is called with the result so far,
+    and may raise to end the search. Raises ConfigError.
     """
     if not isinstance(bounds, Bounds | ModelPath):
-        raise ConfigError(f"bounds={short_repr(bounds)} must be Bounds, for example Bounds(size=3, terms=2), or a ModelPath")
+        raise ConfigError(
+            f"bounds={short_repr(bounds)} must be Bounds, for example Bounds(size=3, terms=2), "
+            "or a ModelPath"
+        )
     count = as_int(limit)
     if count is None or count < 1:
         raise ConfigError(f"limit={short_repr(limit)} must be a number of states, 1 or more")
@@ -114,27 +135,39 @@ def explore(
         raise
 
 
-def _run_search(model_path: ModelPath, limit: int, on_progress: Callable[[ExploreResult], object] | None, asymmetry: str) -> ExploreResult:
+def _run_search(
+    model_path: ModelPath,
+    limit: int,
+    on_progress: Callable[[ExploreResult], object] | None,
+    asymmetry: str,
+) -> ExploreResult:
     search = BreadthFirstSearch(model_path, limit, asymmetry)
     try:
         for _ in search.run():
             if on_progress:
                 on_progress(search.result())
     except NondeterministicRule as difference:
-        return replace(search.result(), violation=RuleFailure(NONDETERMINISTIC, 0.0, str(difference), (), ()), complete=False)
+        return replace(
+            search.result(),
+            violation=RuleFailure(NONDETERMINISTIC, 0.0, str(difference), (), ()),
+            complete=False,
+        )
     return search.result()
 
 
 class BreadthFirstSearch:
     """A breadth-first search that keeps only a fingerprint and the predecessor of each state.
 
-    asymmetry: why the symmetry reduction is off. Where it is "", the reduction is on, and SymmetryBroken is raised if it is invalid.
+    asymmetry: why the symmetry reduction is off. Where it is "", the reduction is on, and
+    SymmetryBroken is raised if it is invalid.
     """
 
     def __init__(self, model_path: ModelPath, limit: int, asymmetry: str) -> None:
         self._start = model_path.path
         self._asymmetry = asymmetry
-        self._model = Model(model_path.bounds, TransitionTable if asymmetry else SymmetricTransitions)
+        self._model = Model(
+            model_path.bounds, TransitionTable if asymmetry else SymmetricTransitions
+        )
         self._symmetry = Symmetry(self._model.interner, model_path.server_ids)
         self._limit = limit
         self._watch = Stopwatch()
@@ -149,7 +182,10 @@ class BreadthFirstSearch:
             self._visit(-1, -1, self._model.state_at(model_path.path), self._frontier)
 
     def run(self) -> Iterator[int]:
-        """Search level by level. Yields the depth from time to time, so that the caller can report progress."""
+        """Search level by level.
+
+        Yields the depth from time to time, so that the caller can report progress.
+        """
         while self._frontier:
             level: list[tuple[int, State]] = []
             for place, (number, state) in enumerate(self._frontier, 1):
@@ -171,7 +207,9 @@ class BreadthFirstSearch:
                 self._path = (*self._path_to(number), index)
                 self._violation = ModelPath(self._model.bounds, self._path).violation
                 if self._violation is None:
-                    raise NondeterministicRule(nondeterminism_message(self._model.bounds.rulebook.custom_code()))
+                    raise NondeterministicRule(
+                        nondeterminism_message(self._model.bounds.rulebook.custom_code())
+                    )
                 return False
             if not is_stuttering(state, step):
                 self._visit(number, index, step.state, level)
@@ -189,7 +227,9 @@ class BreadthFirstSearch:
         servers, messages, ghost_state, budget = state
         if self._asymmetry:
             return array("l", (*budget, *servers, ghost_state, *sorted(messages))).tobytes()
-        return array("l", (*budget, *self._symmetry.representative(servers, messages, ghost_state))).tobytes()
+        return array(
+            "l", (*budget, *self._symmetry.representative(servers, messages, ghost_state))
+        ).tobytes()
 
     def _path_to(self, number: int) -> tuple[int, ...]:
         path: list[int] = []
@@ -217,10 +257,16 @@ class BreadthFirstSearch:
         )
 
     def _sometimes_reached(self) -> dict[str, bool]:
-        """Whether each thing that should happen in some state has happened. A custom rule that was never called was not tested."""
+        """Whether each thing that should happen in some state has happened.
+
+        A custom rule that was never called was not tested.
+        """
         model = self._model
         happened = {it.name: any(map(it.holds, model.ghost_states.values())) for it in SOMETIMES}
-        return happened | {f"{rule} is called": rule in model.transitions.called_rules for rule in model.bounds.rulebook.everywhere.custom}
+        return happened | {
+            f"{rule} is called": rule in model.transitions.called_rules
+            for rule in model.bounds.rulebook.everywhere.custom
+        }
 
 
 def is_stuttering(state: State, step: Successor) -> bool:
@@ -228,4 +274,8 @@ def is_stuttering(state: State, step: Successor) -> bool:
     after, transition, _ = step
     if transition is None or transition.sent:
         return False
-    return after.servers == state.servers and after.ghost_state == state.ghost_state and after.budget == state.budget
+    return (
+        after.servers == state.servers
+        and after.ghost_state == state.ghost_state
+        and after.budget == state.budget
+    )

@@ -14,8 +14,17 @@ from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
 from raftcore.vocabulary.scalars import as_bool, as_int
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
-UNTIMED = Config(pre_vote=False, check_quorum=False, leader_guard=False, snapshot_every=0, max_messages_in_flight=1)
-"""Raft as in Figure 2. Pre-vote, check-quorum and the leader guard depend on time, which a model does not have."""
+UNTIMED = Config(
+    pre_vote=False,
+    check_quorum=False,
+    leader_guard=False,
+    snapshot_every=0,
+    max_messages_in_flight=1,
+)
+"""Raft as in Figure 2.
+
+Pre-vote, check-quorum and the leader guard depend on time, which a model does not have.
+"""
 
 BOUND_NAMES = ("terms", "commands", "heartbeats", "crashes", "losses", "duplications")
 
@@ -33,8 +42,9 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     - slow_disks: whether a sync is a step of its own, so that a crash can come before it
     - rules, config: of all servers; a Rulebook can also replace the server class
 
-    A model has only what Figure 2 has: no membership changes, snapshots or pre-vote. There is no clock: timeouts and deliveries happen in
-    every possible order. So a timer that is too short, or that a vote or a heartbeat does not reset, goes unnoticed. Raises ConfigError.
+    A model has only what Figure 2 has: no membership changes, snapshots or pre-vote. There is no
+    clock: timeouts and deliveries happen in every possible order. So a timer that is too short, or
+    that a vote or a heartbeat does not reset, goes unnoticed. Raises ConfigError.
     """
 
     size: int = 3
@@ -51,28 +61,47 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     def __post_init__(self) -> None:
         size = as_int(self.size)
         if size is None or not 1 <= size <= MAX_SERVERS:
-            raise ConfigError(f"size={short_repr(self.size)} must be a number of servers from 1 to {MAX_SERVERS}; 3 is a good start")
+            raise ConfigError(
+                f"size={short_repr(self.size)} must be a number of servers from 1 to "
+                f"{MAX_SERVERS}; 3 is a good start"
+            )
         force_setattr(self, "size", size)
         for name in BOUND_NAMES:
             count = as_int(getattr(self, name))
             if count is None or count < 0:
-                raise ConfigError(f"{name}={short_repr(getattr(self, name))} must be a whole number, 0 or more")
+                raise ConfigError(
+                    f"{name}={short_repr(getattr(self, name))} must be a whole number, 0 or more"
+                )
             force_setattr(self, name, count)
         if (slow_disks := as_bool(self.slow_disks)) is None:
             raise ConfigError(f"slow_disks={short_repr(self.slow_disks)} must be True or False")
         force_setattr(self, "slow_disks", slow_disks)
         if not isinstance(self.rules, Rules | Rulebook):
-            raise ConfigError(f"rules must be one table for all servers, Rules(…) or Rulebook(server=…), not a {type(self.rules).__name__}")
+            raise ConfigError(
+                "rules must be one table for all servers, Rules(…) or Rulebook(server=…), "
+                f"not a {type(self.rules).__name__}"
+            )
         if not isinstance(self.config, Config):
-            raise ConfigError(f"config={short_repr(self.config)} must be a Config, for example raftcore.modelcheck.UNTIMED")
+            raise ConfigError(
+                f"config={short_repr(self.config)} must be a Config, "
+                "for example raftcore.modelcheck.UNTIMED"
+            )
         if self.rulebook.by_server:
             names = ", ".join(self.rulebook.by_server)
-            raise ConfigError(f"all servers of a model must have the same rules; remove those of {names} from Rulebook(by_server=…)")
+            raise ConfigError(
+                "all servers of a model must have the same rules; "
+                f"remove those of {names} from Rulebook(by_server=…)"
+            )
         for switch in ("pre_vote", "check_quorum", "leader_guard"):
             if getattr(self.config, switch):
-                raise ConfigError(f"{switch} must be False: it depends on time, and a model has no clock")
+                raise ConfigError(
+                    f"{switch} must be False: it depends on time, and a model has no clock"
+                )
         if self.config.snapshot_every:
-            raise ConfigError(f"snapshot_every={self.config.snapshot_every} must be 0: models do not include snapshots")
+            raise ConfigError(
+                f"snapshot_every={self.config.snapshot_every} must be 0: "
+                "models do not include snapshots"
+            )
 
     @property
     def rulebook(self) -> Rulebook:
@@ -86,7 +115,10 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
 
 class Budget(NamedTuple):
-    """What may still happen in a state, for each kind that Bounds limits. The fields have the same names as there."""
+    """What may still happen in a state, for each kind that Bounds limits.
+
+    The fields have the same names as there.
+    """
 
     commands: int
     heartbeats: int

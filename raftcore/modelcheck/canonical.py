@@ -1,7 +1,8 @@
-"""Canonical form of a server's state: immutable data, equal for two states exactly if no rule and no invariant can tell them apart.
+"""Canonical form of a server's state: immutable data, equal for two states exactly if no rule and
+no invariant can tell them apart.
 
-It leaves out time and random numbers, and keeps everything else, also the fields of a server subclass. Of the write-ahead log it keeps
-what a recovery would read, not the overwritten records.
+It leaves out time and random numbers, and keeps everything else, also the fields of a server
+subclass. Of the write-ahead log it keeps what a recovery would read, not the overwritten records.
 """
 
 from collections import deque
@@ -41,14 +42,33 @@ _TIME_FIELDS = {
 _CONSTANT_FIELDS = {"config", "draw"}
 _TRANSFER_FIELDS = {"first_round", "transfer_target"}  # a model has no leadership transfers
 _STATE = tuple(
-    slot for slot in NodeState.__slots__ if slot not in _EMPTY_BETWEEN_STEPS | _TIME_FIELDS | _TRANSFER_FIELDS | _CONSTANT_FIELDS
+    slot
+    for slot in NodeState.__slots__
+    if slot not in _EMPTY_BETWEEN_STEPS | _TIME_FIELDS | _TRANSFER_FIELDS | _CONSTANT_FIELDS
 )
-"""The fields of Figure 2 and its extensions. Fields that are constant, or empty between two steps, are left out."""
+"""The fields of Figure 2 and its extensions.
 
-_HELD = tuple(field for field in Ready.__struct_fields__ if field not in _EMPTY_BETWEEN_STEPS | _TIME_FIELDS | {"send"})
-_ENVIRONMENT_FIELDS = {"_config", "_clock", "_send", "_emit", "_on_halt", "_deadline_ms", "_wake_ms"}
+Fields that are constant, or empty between two steps, are left out.
+"""
+
+_HELD = tuple(
+    field
+    for field in Ready.__struct_fields__
+    if field not in _EMPTY_BETWEEN_STEPS | _TIME_FIELDS | {"send"}
+)
+_ENVIRONMENT_FIELDS = {
+    "_config",
+    "_clock",
+    "_send",
+    "_emit",
+    "_on_halt",
+    "_deadline_ms",
+    "_wake_ms",
+}
 _INVISIBLE_FIELDS = {"_machine", "_generation", "_name", "_oldest", "_end", "_synced_bytes"}
-"""The state machine, which no rule and no invariant reads, and the layout of the log in its files."""
+"""The state machine, which no rule and no invariant reads, and the layout of the log
+in its files.
+"""
 
 _LEFT_OUT = _ENVIRONMENT_FIELDS | _INVISIBLE_FIELDS
 
@@ -68,7 +88,10 @@ def canonicalize(value: Any) -> CanonicalValue:
         return _in_order(value)
     if isinstance(value, Server | WriteAheadLog):  # or a subclass, with its own fields
         return canonicalize({name: it for name, it in vars(value).items() if name not in _LEFT_OUT})
-    raise TypeError(f"a server's state holds a {kind.__name__}, which cannot be compared with another: {value!r}")
+    raise TypeError(
+        f"a server's state holds a {kind.__name__}, which cannot be compared with another: "
+        f"{value!r}"
+    )
 
 
 def _in_order(values: Sequence[Any]) -> CanonicalValue:
@@ -83,21 +106,47 @@ _CANONICAL_FORMS: Mapping[type, Callable[[Any], CanonicalValue]] = {
     set: lambda names: frozenset(map(canonicalize, names)),
     frozenset: lambda names: frozenset(map(canonicalize, names)),
     dict: lambda table: frozenset((key, canonicalize(value)) for key, value in table.items()),
-    Configuration: lambda it: (frozenset(it.voters), frozenset(it.next_voters), frozenset(it.learners), frozenset(it.learners_next)),
-    Log: lambda log: (log.base_index, log.base_term, _in_order(log.entries), _in_order(log.configurations)),
+    Configuration: lambda it: (
+        frozenset(it.voters),
+        frozenset(it.next_voters),
+        frozenset(it.learners),
+        frozenset(it.learners_next),
+    ),
+    Log: lambda log: (
+        log.base_index,
+        log.base_term,
+        _in_order(log.entries),
+        _in_order(log.configurations),
+    ),
     RaftNode: lambda node: tuple(canonicalize(getattr(node.state, slot)) for slot in _STATE),
-    Ready: lambda ready: (_by_target(ready.send), *(canonicalize(getattr(ready, field)) for field in _HELD)),
-    HarnessDisk: lambda disk: tuple(map(canonicalize_files, (disk.synced, disk.written, *(covered for covered, _ in disk.syncs)))),
+    Ready: lambda ready: (
+        _by_target(ready.send),
+        *(canonicalize(getattr(ready, field)) for field in _HELD),
+    ),
+    HarnessDisk: lambda disk: tuple(
+        map(
+            canonicalize_files, (disk.synced, disk.written, *(covered for covered, _ in disk.syncs))
+        )
+    ),
 }
 
 
 def _by_target(envelopes: Sequence[Envelope]) -> CanonicalValue:
-    """The messages by target. The order of targets does not matter, since the network delivers in any order."""
-    return frozenset((target, tuple(canonicalize(message) for to, message in envelopes if to == target)) for target, _ in envelopes)
+    """The messages by target.
+
+    The order of targets does not matter, since the network delivers in any order.
+    """
+    return frozenset(
+        (target, tuple(canonicalize(message) for to, message in envelopes if to == target))
+        for target, _ in envelopes
+    )
 
 
 def canonicalize_files(files: DiskFiles) -> CanonicalValue:
-    """The canonical form of the files on a disk. How often the log was rewritten does not matter."""
+    """The canonical form of the files on a disk.
+
+    How often the log was rewritten does not matter.
+    """
     log = [(generation, files[file_name(generation)]) for generation in generations(list(files))]
     others = frozenset((name, data) for name, data in files.items() if not generations([name]))
     return others, _canonicalize_log(tuple(log))
@@ -106,7 +155,9 @@ def canonicalize_files(files: DiskFiles) -> CanonicalValue:
 def recovered(files: DiskFiles) -> Recovered:
     """What a server would recover from these files."""
     present = generations(list(files))
-    return newest_complete_file(present or [1], lambda generation: files.get(file_name(generation), b""))[1].recovered
+    return newest_complete_file(
+        present or [1], lambda generation: files.get(file_name(generation), b"")
+    )[1].recovered
 
 
 @lru_cache(maxsize=10_000)
@@ -115,7 +166,9 @@ def _canonicalize_log(log: tuple[tuple[int, bytes], ...]) -> CanonicalValue:
 
 
 class Interner:
-    """Assigns consecutive numbers to canonical values, so that states can be compared and stored as numbers."""
+    """Assigns consecutive numbers to canonical values, so that states can be compared and stored as
+    numbers.
+    """
 
     def __init__(self) -> None:
         self.values: list[CanonicalValue] = []

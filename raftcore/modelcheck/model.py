@@ -1,4 +1,6 @@
-"""The next-state relation of a model: which steps are enabled in a state, and which state and violation each leads to."""
+"""The next-state relation of a model: which steps are enabled in a state, and which state and
+violation each leads to.
+"""
 
 from collections.abc import Iterable
 from typing import NamedTuple
@@ -8,7 +10,19 @@ from raftcore.modelcheck import model_invariants, server_state_checks
 from raftcore.modelcheck.bounds import Bounds, Budget
 from raftcore.modelcheck.canonical import Interner, canonicalize
 from raftcore.modelcheck.model_invariants import BrokenInvariant, GhostState
-from raftcore.modelcheck.state import CRASH, DELIVER, DROP, DUPLICATE, REQUEST, RESTART, SEND_HEARTBEATS, SYNC, TIME_OUT, Choice, State
+from raftcore.modelcheck.state import (
+    CRASH,
+    DELIVER,
+    DROP,
+    DUPLICATE,
+    REQUEST,
+    RESTART,
+    SEND_HEARTBEATS,
+    SYNC,
+    TIME_OUT,
+    Choice,
+    State,
+)
 from raftcore.modelcheck.transitions import Transition, TransitionTable
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.membership import Configuration
@@ -16,7 +30,9 @@ from raftcore.vocabulary.messages import ClientRequest
 
 
 class Successor(NamedTuple):
-    """The result of a step: the new state, the transition of the server that took part, if any, and the violated invariant, if any."""
+    """The result of a step: the new state, the transition of the server that took part, if any, and
+    the violated invariant, if any.
+    """
 
     state: State
     transition: Transition | None
@@ -26,7 +42,8 @@ class Successor(NamedTuple):
 class RequiredChecks(NamedTuple):
     """Which checks a transition requires.
 
-    broken: the invariant that it violates in any state, or None. The other fields: which invariants depend on the rest of the state.
+    broken: the invariant that it violates in any state, or None. The other fields: which invariants
+    depend on the rest of the state.
     """
 
     broken: BrokenInvariant | None
@@ -37,9 +54,14 @@ class RequiredChecks(NamedTuple):
 
 
 class Model:
-    """The model for these bounds. Every result is cached, since the same transitions occur in many states."""
+    """The model for these bounds.
 
-    def __init__(self, bounds: Bounds, transition_table: type[TransitionTable] = TransitionTable) -> None:
+    Every result is cached, since the same transitions occur in many states.
+    """
+
+    def __init__(
+        self, bounds: Bounds, transition_table: type[TransitionTable] = TransitionTable
+    ) -> None:
         self.bounds = bounds
         self.interner = Interner()
         self.transitions = transition_table(bounds, self.interner)
@@ -53,7 +75,10 @@ class Model:
         self._deliveries: dict[tuple[int, int, int], int] = {}
         self._answered_rounds: dict[tuple[int, int], BrokenInvariant | None] = {}
         self.initial_state = State(
-            tuple(start.after_id for start in self.transitions.first_starts), (), self._ghost_state_id(GhostState()), Budget.full(bounds)
+            tuple(start.after_id for start in self.transitions.first_starts),
+            (),
+            self._ghost_state_id(GhostState()),
+            Budget.full(bounds),
         )
 
     # ---- steps
@@ -118,24 +143,53 @@ class Model:
             server = self._places[packet.target]
             messages = messages[:place] + messages[place + 1 :]
             if packet.round:
-                state = State(servers, state.messages, self._record_delivery(ghost_state, number, servers[server]), budget)
-            return self._successor(state, server, self.transitions.delivery(servers[server], number), messages, budget)
+                state = State(
+                    servers,
+                    state.messages,
+                    self._record_delivery(ghost_state, number, servers[server]),
+                    budget,
+                )
+            return self._successor(
+                state, server, self.transitions.delivery(servers[server], number), messages, budget
+            )
         if kind == DROP:
             return Successor(
-                State(servers, messages[:place] + messages[place + 1 :], ghost_state, budget._replace(losses=budget.losses - 1)), None, None
+                State(
+                    servers,
+                    messages[:place] + messages[place + 1 :],
+                    ghost_state,
+                    budget._replace(losses=budget.losses - 1),
+                ),
+                None,
+                None,
             )
         if kind == DUPLICATE:
             return Successor(
-                State(servers, (*messages, messages[place]), ghost_state, budget._replace(duplications=budget.duplications - 1)), None, None
+                State(
+                    servers,
+                    (*messages, messages[place]),
+                    ghost_state,
+                    budget._replace(duplications=budget.duplications - 1),
+                ),
+                None,
+                None,
             )
         return self._act(state, kind, place)
 
     def _act(self, state: State, kind: str, server: int) -> Successor:
-        budget, server_state, transition = state.budget, state.servers[server], self.transitions.transition
+        budget, server_state, transition = (
+            state.budget,
+            state.servers[server],
+            self.transitions.transition,
+        )
         if kind == REQUEST:
             request = self.next_request(state)
             return self._successor(
-                state, server, transition(server_state, request), state.messages, budget._replace(commands=budget.commands - 1)
+                state,
+                server,
+                transition(server_state, request),
+                state.messages,
+                budget._replace(commands=budget.commands - 1),
             )
         if kind == SEND_HEARTBEATS:
             budget = budget._replace(heartbeats=budget.heartbeats - 1)
@@ -144,23 +198,38 @@ class Model:
         return self._successor(
             state,
             server,
-            transition(server_state, DeadlineReached() if kind in (SEND_HEARTBEATS, TIME_OUT) else kind),
+            transition(
+                server_state, DeadlineReached() if kind in (SEND_HEARTBEATS, TIME_OUT) else kind
+            ),
             state.messages,
             budget,
         )
 
-    def _successor(self, state: State, server: int, transition: Transition, messages: tuple[int, ...], budget: Budget) -> Successor:
+    def _successor(
+        self,
+        state: State,
+        server: int,
+        transition: Transition,
+        messages: tuple[int, ...],
+        budget: Budget,
+    ) -> Successor:
         servers = state.servers
         server_state = transition.after_id
         if server_state != servers[server]:
             servers = (*servers[:server], server_state, *servers[server + 1 :])
         ghost_state, broken = self._check(state, server, transition, servers)
-        return Successor(State(servers, messages + transition.sent, ghost_state, budget), transition, broken)
+        return Successor(
+            State(servers, messages + transition.sent, ghost_state, budget), transition, broken
+        )
 
     # ---- invariants
 
-    def _check(self, state: State, server: int, transition: Transition, servers: tuple[int, ...]) -> tuple[int, BrokenInvariant | None]:
-        required = self._checks_by_transition.get(transition.id) or self._required_checks(transition)
+    def _check(
+        self, state: State, server: int, transition: Transition, servers: tuple[int, ...]
+    ) -> tuple[int, BrokenInvariant | None]:
+        required = self._checks_by_transition.get(transition.id) or self._required_checks(
+            transition
+        )
         ghost_state, broken = state.ghost_state, required.broken
         if broken is None and required.ghost_state:
             ghost_state, broken = self._update_ghost_state(ghost_state, transition)
@@ -172,7 +241,9 @@ class Model:
             broken = self._check_answered_rounds(ghost_state, transition.after_id)
         if broken is None and required.committed_is_durable:
             broken = model_invariants.check_committed_is_durable(
-                transition, [self.transitions.states[server_state] for server_state in servers], self._voters
+                transition,
+                [self.transitions.states[server_state] for server_state in servers],
+                self._voters,
             )
         return ghost_state, broken
 
@@ -181,18 +252,31 @@ class Model:
         before, after = transition.before, transition.after
         commits = after.is_leader and after.commit_index > before.commit_index
         counts_rounds = after.notes is not None and len(after.notes.answered) > 1
-        broken = model_invariants.check_transition(transition) or server_state_checks.check_own_state(transition)
+        broken = model_invariants.check_transition(
+            transition
+        ) or server_state_checks.check_own_state(transition)
         required = RequiredChecks(
-            broken, model_invariants.changes_ghost_state(transition), before.log_id != after.log_id, commits, counts_rounds
+            broken,
+            model_invariants.changes_ghost_state(transition),
+            before.log_id != after.log_id,
+            commits,
+            counts_rounds,
         )
         self._checks_by_transition[transition.id] = required
         return required
 
-    def _update_ghost_state(self, ghost_state: int, transition: Transition) -> tuple[int, BrokenInvariant | None]:
+    def _update_ghost_state(
+        self, ghost_state: int, transition: Transition
+    ) -> tuple[int, BrokenInvariant | None]:
         known = self._ghost_updates.get((ghost_state, transition.id))
         if known is None:
-            new, broken = model_invariants.update_ghost_state(self.ghost_states[ghost_state], transition)
-            known = self._ghost_updates[ghost_state, transition.id] = self._ghost_state_id(new), broken
+            new, broken = model_invariants.update_ghost_state(
+                self.ghost_states[ghost_state], transition
+            )
+            known = self._ghost_updates[ghost_state, transition.id] = (
+                self._ghost_state_id(new),
+                broken,
+            )
         return known
 
     def _ghost_state_id(self, ghost_state: GhostState) -> int:
@@ -220,7 +304,9 @@ class Model:
                 for follower in servers if leader == me else (me,):
                     pair = leader, follower
                     if pair not in checked:
-                        checked[pair] = server_state_checks.check_match_index(states[leader], states[follower])
+                        checked[pair] = server_state_checks.check_match_index(
+                            states[leader], states[follower]
+                        )
                     if checked[pair]:
                         return checked[pair]
         return None
@@ -231,7 +317,9 @@ class Model:
         if delivery not in self._deliveries:
             self._deliveries[delivery] = self._ghost_state_id(
                 server_state_checks.record_delivery(
-                    self.ghost_states[ghost_state], self.transitions.packets[packet], self.transitions.states[server_state]
+                    self.ghost_states[ghost_state],
+                    self.transitions.packets[packet],
+                    self.transitions.states[server_state],
                 )
             )
         return self._deliveries[delivery]

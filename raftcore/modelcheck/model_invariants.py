@@ -1,7 +1,9 @@
-"""Invariants of the model, checked at each transition. They have the same names as the invariants that every run is checked for.
+"""Invariants of the model, checked at each transition.
 
-Some of them are about the past. What they remember is a GhostState, which is part of the model's state: two states are merged only if no
-invariant can tell them apart.
+They have the same names as the invariants that every run is checked for.
+
+Some of them are about the past. What they remember is a GhostState, which is part of the model's
+state: two states are merged only if no invariant can tell them apart.
 """
 
 from collections.abc import Callable, Iterator
@@ -33,7 +35,9 @@ Vote: TypeAlias = tuple[ServerId, Term, ServerId]
 
 
 class DeliveredRound(NamedTuple):
-    """The latest heartbeat round of a leader that was delivered to a follower while the follower was in no later term."""
+    """The latest heartbeat round of a leader that was delivered to a follower while the follower
+    was in no later term.
+    """
 
     follower: ServerId
     leader: ServerId
@@ -44,8 +48,9 @@ class DeliveredRound(NamedTuple):
 class GhostState(NamedTuple):
     """What invariants remember of the past (a history variable, in TLA+).
 
-    votes: the votes that were sent. leaders: who was elected in which term. committed: the entries that any server committed, from index
-    1 on, each with the term in which that happened. delivered_rounds: see server_state_checks.py.
+    votes: the votes that were sent. leaders: who was elected in which term. committed: the entries
+    that any server committed, from index 1 on, each with the term in which that happened.
+    delivered_rounds: see server_state_checks.py.
     """
 
     votes: frozenset[Vote] = frozenset()
@@ -66,44 +71,86 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
         return
     if after.current_term < before.current_term:
         yield BrokenInvariant(
-            "Monotonic Term", f"{after.server} went back from term {before.current_term} to term {after.current_term} (§5.1)", me
+            "Monotonic Term",
+            (
+                f"{after.server} went back from term {before.current_term} to term "
+                f"{after.current_term} (§5.1)"
+            ),
+            me,
         )
     if before.replay_key is None:
         return
     log, end = before.entries, len(after.entries)
-    if before.is_leader and after.is_leader and before.current_term == after.current_term and after.entries[: len(log)] != log:
+    if (
+        before.is_leader
+        and after.is_leader
+        and before.current_term == after.current_term
+        and after.entries[: len(log)] != log
+    ):
         yield BrokenInvariant(
             "Leader Append-Only",
-            f"{after.server} leads in term {after.current_term}, and has changed or removed entries of its log",
+            (
+                f"{after.server} leads in term {after.current_term}, "
+                "and has changed or removed entries of its log"
+            ),
             me,
         )
-    truncated_to = min((event.last_index for event in transition.outputs if isinstance(event, LogTruncated)), default=end)
+    truncated_to = min(
+        (event.last_index for event in transition.outputs if isinstance(event, LogTruncated)),
+        default=end,
+    )
     if truncated_to < before.commit_index:
         yield BrokenInvariant(
-            "Monotonic Commit", f"{after.server} had committed up to {before.commit_index}, and truncated its log to {truncated_to}", me
+            "Monotonic Commit",
+            (
+                f"{after.server} had committed up to {before.commit_index}, "
+                f"and truncated its log to {truncated_to}"
+            ),
+            me,
         )
-    commits = [before.commit_index, *(event.index for event in transition.outputs if isinstance(event, Committed))]
+    commits = [
+        before.commit_index,
+        *(event.index for event in transition.outputs if isinstance(event, Committed)),
+    ]
     if commits != sorted(commits) or after.commit_index > end:
         row = ", then ".join(map(str, commits))
-        yield BrokenInvariant("Monotonic Commit", f"{after.server} has committed up to {row}, in a log of length {end}", me)
+        yield BrokenInvariant(
+            "Monotonic Commit",
+            f"{after.server} has committed up to {row}, in a log of length {end}",
+            me,
+        )
     log = after.entries
     drop = next((index for index in range(1, end) if log[index].term < log[index - 1].term), 0)
     if drop:
         terms = f"from term {log[drop - 1].term} to term {log[drop].term} at index {drop + 1}"
-        yield BrokenInvariant("Terms Ordered", f"the log of {after.server} goes back {terms} (§5.3)", me)
+        yield BrokenInvariant(
+            "Terms Ordered", f"the log of {after.server} goes back {terms} (§5.3)", me
+        )
     if log and log[-1].term > after.current_term:
         yield BrokenInvariant(
-            "Terms Ordered", f"{after.server} is in term {after.current_term}, but its log ends in term {log[-1].term} (§5.3)", me
+            "Terms Ordered",
+            (
+                f"{after.server} is in term {after.current_term}, "
+                f"but its log ends in term {log[-1].term} (§5.3)"
+            ),
+            me,
         )
 
 
 def changes_ghost_state(transition: Transition) -> bool:
     """Whether this transition may change the ghost state."""
-    return any(isinstance(output, RoleChanged | Committed) or vote_given_by(output) for output in transition.outputs)
+    return any(
+        isinstance(output, RoleChanged | Committed) or vote_given_by(output)
+        for output in transition.outputs
+    )
 
 
-def update_ghost_state(ghost_state: GhostState, transition: Transition) -> tuple[GhostState, BrokenInvariant | None]:
-    """The ghost state after a transition, and the first invariant about the past that the transition violates."""
+def update_ghost_state(
+    ghost_state: GhostState, transition: Transition
+) -> tuple[GhostState, BrokenInvariant | None]:
+    """The ghost state after a transition, and the first invariant about the past that the
+    transition violates.
+    """
     after, term = transition.after, transition.before.current_term
     for event in transition.outputs:
         broken, vote = None, vote_given_by(event)
@@ -121,7 +168,10 @@ def update_ghost_state(ghost_state: GhostState, transition: Transition) -> tuple
 
 
 def vote_given_by(output: Output) -> Vote | None:
-    """The vote that this packet expresses, if any. A candidate votes for itself with its RequestVote."""
+    """The vote that this packet expresses, if any.
+
+    A candidate votes for itself with its RequestVote.
+    """
     match output:
         case Packet(voter, candidate, RequestVoteReply(term=term, vote_granted=True)):
             return voter, term, candidate
@@ -140,58 +190,104 @@ def _record_vote(ghost_state: GhostState, vote: Vote) -> tuple[GhostState, Broke
     return ghost_state._replace(votes=ghost_state.votes | {vote}), None
 
 
-def _record_leader(ghost_state: GhostState, event: RoleChanged, log: tuple[Entry, ...]) -> tuple[GhostState, BrokenInvariant | None]:
+def _record_leader(
+    ghost_state: GhostState, event: RoleChanged, log: tuple[Entry, ...]
+) -> tuple[GhostState, BrokenInvariant | None]:
     me, now = event.server, event.term
     for term, leader in ghost_state.leaders:
         if term == now and leader != me:
-            return ghost_state, BrokenInvariant("Election Safety", f"{leader} and {me} were both elected in term {term}", (leader, me))
+            return ghost_state, BrokenInvariant(
+                "Election Safety",
+                f"{leader} and {me} were both elected in term {term}",
+                (leader, me),
+            )
     for index, (entry, term) in enumerate(ghost_state.committed, 1):
         if term < now and log[index - 1 : index] != (entry,):
-            why = f"entry {index} of term {entry.term} was committed in term {term}, but {me}, elected in term {now}, does not have it"
+            why = (
+                f"entry {index} of term {entry.term} was committed in term {term}, but {me}, "
+                f"elected in term {now}, does not have it"
+            )
             return ghost_state, BrokenInvariant("Leader Completeness", why, (me,))
     return ghost_state._replace(leaders=ghost_state.leaders | {(now, me)}), None
 
 
-def _record_commit(ghost_state: GhostState, event: Committed, me: ServerState, term: Term) -> tuple[GhostState, BrokenInvariant | None]:
+def _record_commit(
+    ghost_state: GhostState, event: Committed, me: ServerState, term: Term
+) -> tuple[GhostState, BrokenInvariant | None]:
     log, known = me.entries[: event.index], ghost_state.committed
     for index, (entry, (first, _)) in enumerate(zip(log, known, strict=False), 1):
         if entry != first:
-            why = f"{me.server} commits an entry of term {entry.term} at index {index}, where one of term {first.term} was committed before"
+            why = (
+                f"{me.server} commits an entry of term {entry.term} at index {index}, "
+                f"where one of term {first.term} was committed before"
+            )
             return ghost_state, BrokenInvariant("State Machine Safety", why, (me.server,))
     if not me.is_leader and event.index > len(known):
-        why = f"{me.server} is not the leader and commits entry {event.index}, which no leader has committed"
+        why = (
+            f"{me.server} is not the leader and commits entry {event.index}, "
+            "which no leader has committed"
+        )
         return ghost_state, BrokenInvariant("Commit Only Own Term", why, (me.server,))
     if me.is_leader and log[-1].term != term:
-        why = f"{me.server} leads in term {term} and commits entry {event.index}, which is of term {log[-1].term} (§5.4.2)"
+        why = (
+            f"{me.server} leads in term {term} and commits entry {event.index}, "
+            f"which is of term {log[-1].term} (§5.4.2)"
+        )
         return ghost_state, BrokenInvariant("Commit Only Own Term", why, (me.server,))
-    return ghost_state._replace(committed=known + tuple((entry, term) for entry in log[len(known) :])), None
+    return ghost_state._replace(
+        committed=known + tuple((entry, term) for entry in log[len(known) :])
+    ), None
 
 
 def check_log_matching(me: ServerState, other: ServerState) -> BrokenInvariant | None:
-    """Log Matching (§5.3): if two logs have an entry with the same index and term, they are identical up to there."""
+    """Log Matching (§5.3): if two logs have an entry with the same index and term, they are
+    identical up to there.
+    """
     mine, others = me.entries, other.entries
-    last = next((at for at in range(min(len(mine), len(others)), 0, -1) if mine[at - 1].term == others[at - 1].term), 0)
+    last = next(
+        (
+            at
+            for at in range(min(len(mine), len(others)), 0, -1)
+            if mine[at - 1].term == others[at - 1].term
+        ),
+        0,
+    )
     if mine[:last] == others[:last]:
         return None
-    why = f"the logs of {me.server} and {other.server} have the same term at index {last}, but differ there or before"
+    why = (
+        f"the logs of {me.server} and {other.server} have the same term at index {last}, "
+        "but differ there or before"
+    )
     return BrokenInvariant("Log Matching", why, (me.server, other.server))
 
 
-def check_committed_is_durable(transition: Transition, servers: list[ServerState], voters: Configuration) -> BrokenInvariant | None:
+def check_committed_is_durable(
+    transition: Transition, servers: list[ServerState], voters: Configuration
+) -> BrokenInvariant | None:
     """Committed Is Durable (Figure 2): what a leader commits is on the disks of a quorum."""
     me = transition.after
     if not me.is_leader or me.commit_index <= transition.before.commit_index:
         return None
     log = me.entries[: me.commit_index]
-    kept = {server_state.server for server_state in servers if server_state.synced_entries[: me.commit_index] == log}
+    kept = {
+        server_state.server
+        for server_state in servers
+        if server_state.synced_entries[: me.commit_index] == log
+    }
     if is_quorum(voters, kept):
         return None
-    why = f"{me.server} has committed up to {me.commit_index}, but only the disks of {', '.join(sorted(kept))} have that"
+    why = (
+        f"{me.server} has committed up to {me.commit_index}, "
+        f"but only the disks of {', '.join(sorted(kept))} have that"
+    )
     return BrokenInvariant("Committed Is Durable", why, (me.server,))
 
 
 class Sometimes(NamedTuple):
-    """Something that should happen in some state. Otherwise the invariants might hold only because nothing happens."""
+    """Something that should happen in some state.
+
+    Otherwise the invariants might hold only because nothing happens.
+    """
 
     name: str
     holds: Callable[[GhostState], bool]

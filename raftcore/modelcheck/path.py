@@ -10,7 +10,15 @@ from raftcore.custom_rules.rule_code import RuleNames
 from raftcore.modelcheck.bounds import BOUND_NAMES, Bounds
 from raftcore.modelcheck.model import Model
 from raftcore.modelcheck.path_trace import PathTrace
-from raftcore.modelcheck.state import DELIVER, DROP, DUPLICATE, REQUEST, SYNC, Choice, describe_packet
+from raftcore.modelcheck.state import (
+    DELIVER,
+    DROP,
+    DUPLICATE,
+    REQUEST,
+    SYNC,
+    Choice,
+    describe_packet,
+)
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
@@ -31,16 +39,22 @@ class ModelPath:
         model_path.choose(0)
         model_path.back()
 
-    path: the steps so far, as indexes among the enabled ones. descriptions: the same as text. violation: what the latest step violated,
-    or None. Raises ConfigError for a step that does not exist.
+    path: the steps so far, as indexes among the enabled ones. descriptions: the same as text.
+    violation: what the latest step violated, or None. Raises ConfigError for a step that does not
+    exist.
     """
 
     def __init__(self, bounds: Bounds, path: Iterable[int] = ()) -> None:
         if not isinstance(bounds, Bounds):
-            raise ConfigError(f"bounds={short_repr(bounds)} must be Bounds, for example Bounds(size=3, terms=2)")
+            raise ConfigError(
+                f"bounds={short_repr(bounds)} must be Bounds, for example Bounds(size=3, terms=2)"
+            )
         steps = as_list(path)
         if steps is None:
-            raise ConfigError(f"path={short_repr(path)} must be indexes among the enabled steps, for example (0, 2)")
+            raise ConfigError(
+                f"path={short_repr(path)} must be indexes among the enabled steps, for example (0, "
+                "2)"
+            )
         self.bounds = bounds
         self._model = Model(bounds)
         self._begin(steps)
@@ -69,14 +83,20 @@ class ModelPath:
         choices = self._model.enabled(self._state)
         place = as_int(index)
         if place is None or not 0 <= place < len(choices):
-            raise ConfigError(f"there is no step {short_repr(index)} after {list(self.path)}; choose one of {len(choices)}, counted from 0")
+            raise ConfigError(
+                f"there is no step {short_repr(index)} after {list(self.path)}; "
+                f"choose one of {len(choices)}, counted from 0"
+            )
         self._take(place, choices[place])
 
     def _take(self, place: int, choice: Choice) -> None:
-        step = self._model.successor(self._state, choice)  # if a rule raises an error here, the path stays as it is
+        # if a rule raises an error here, the path stays as it is
+        step = self._model.successor(self._state, choice)
         self.descriptions = (*self.descriptions, self._describe_choice(choice))
         before = len(self._path_trace.events)
-        self._path_trace.add_choice(choice, self._model.next_request(self._state) if choice[0] == REQUEST else None)
+        self._path_trace.add_choice(
+            choice, self._model.next_request(self._state) if choice[0] == REQUEST else None
+        )
         if step.transition:
             self._path_trace.add_transition(step.transition)
         self._state = step.state
@@ -84,7 +104,11 @@ class ModelPath:
         self._trace = None
         shown = tuple(range(before, len(self._path_trace.events)))
         broken = step.broken
-        self.violation = Violation(broken.property, self.now_ms, broken.sentence, broken.servers, shown) if broken else None
+        self.violation = (
+            Violation(broken.property, self.now_ms, broken.sentence, broken.servers, shown)
+            if broken
+            else None
+        )
 
     def back(self) -> None:
         """Take the latest step back. ControlError if there is none."""
@@ -95,7 +119,10 @@ class ModelPath:
     def _describe_choice(self, choice: Choice) -> str:
         kind, place = choice
         if kind in (DELIVER, DROP, DUPLICATE):
-            return f"{kind} {describe_packet(self._model.transitions.packets[self._state.messages[place]])}"
+            return (
+                f"{kind} "
+                f"{describe_packet(self._model.transitions.packets[self._state.messages[place]])}"
+            )
         name = self.server_ids[place]
         if kind == REQUEST:
             request = self._model.next_request(self._state)
@@ -114,7 +141,9 @@ class ModelPath:
     @property
     def syncing(self) -> tuple[ServerId, ...]:
         """The servers whose disk is syncing: a crash would lose what they wrote last."""
-        servers = [self._model.transitions.states[server_state] for server_state in self._state.servers]
+        servers = [
+            self._model.transitions.states[server_state] for server_state in self._state.servers
+        ]
         return tuple(server_state.server for server_state in servers if server_state.is_syncing)
 
     @property
@@ -125,13 +154,21 @@ class ModelPath:
     @property
     def scenario(self) -> Scenario:
         """Size, configuration and rules. The steps are not part of it; `path` repeats them."""
-        return Scenario(size=self.bounds.size, seed=0, config=self.config, rules=self.bounds.rulebook.names())
+        return Scenario(
+            size=self.bounds.size, seed=0, config=self.config, rules=self.bounds.rulebook.names()
+        )
 
     def as_code(self) -> str:
         """Python code that creates the same path."""
         scenario, names = self.scenario, RuleNames(trusted=True)
-        bounds = [f"{name}={getattr(self.bounds, name)}" for name in BOUND_NAMES] + ["slow_disks=True"] * self.bounds.slow_disks
-        made = [argument for argument in cluster_arguments(scenario, names) if not argument.startswith("seed=")]
+        bounds = [f"{name}={getattr(self.bounds, name)}" for name in BOUND_NAMES] + [
+            "slow_disks=True"
+        ] * self.bounds.slow_disks
+        made = [
+            argument
+            for argument in cluster_arguments(scenario, names)
+            if not argument.startswith("seed=")
+        ]
         lines = [
             *import_lines(scenario, [], names),
             "from raftcore.modelcheck import Bounds, ModelPath",
@@ -148,7 +185,10 @@ class ModelPath:
 
     @property
     def trace(self) -> Trace:
-        """All events so far. It is built anew after each step, since only a delivery determines when its message arrives."""
+        """All events so far.
+
+        It is built anew after each step, since only a delivery determines when its message arrives.
+        """
         if self._trace is None:
             self._trace = Trace(self.server_ids, self._path_trace.events, self.config)
         return self._trace

@@ -1,4 +1,6 @@
-"""Runs one real server without clock and network, and with a disk whose syncs can be separate steps."""
+"""Runs one real server without clock and network, and with a disk whose syncs can be separate
+steps.
+"""
 
 from collections.abc import Callable, Iterable, Mapping
 from typing import TypeAlias
@@ -20,7 +22,8 @@ Output: TypeAlias = Event | Packet
 class HarnessDisk:
     """A Disk that a crash reduces to what was synced.
 
-    synced: what a crash leaves. written: everything that was appended. syncs: for each unfinished sync, what it covers and its callback.
+    synced: what a crash leaves. written: everything that was appended. syncs: for each unfinished
+    sync, what it covers and its callback.
     """
 
     def __init__(self, kept: DiskFiles, is_slow: bool) -> None:
@@ -61,7 +64,10 @@ class HarnessDisk:
 
 
 class ServerHarness:
-    """A server that recovers from the given files. Raises CorruptLogError if it refuses them. outputs: its events and packets, in order."""
+    """A server that recovers from the given files.
+
+    Raises CorruptLogError if it refuses them. outputs: its events and packets, in order.
+    """
 
     now_ms = 0.0
 
@@ -79,7 +85,8 @@ class ServerHarness:
             self.disk.finish_sync()
         else:
             assert not isinstance(stimulus, str)
-            if isinstance(stimulus, DeadlineReached):  # no time passes here, and a rule that starts no new timeout must be noticed
+            # no time passes here, and a rule that starts no new timeout must be noticed
+            if isinstance(stimulus, DeadlineReached):
                 self.server.node.state.deadline_ms = self.now_ms
             self.server.receive(stimulus)
 
@@ -89,8 +96,13 @@ class ServerHarness:
         """Do nothing: timeouts are steps of the model."""
 
     def _send(self, source: Address, envelopes: Iterable[Envelope]) -> None:
-        by_target = sorted(envelopes, key=lambda envelope: envelope[0])  # canonical states ignore the order of targets
-        self.outputs += [Packet(source, target, message) for target, message in by_target if target in self._names]
+        # canonical states ignore the order of targets
+        by_target = sorted(envelopes, key=lambda envelope: envelope[0])
+        self.outputs += [
+            Packet(source, target, message)
+            for target, message in by_target
+            if target in self._names
+        ]
 
     def _emit(self, event: Event) -> None:
         if not isinstance(event, TimerSet):  # there is no clock

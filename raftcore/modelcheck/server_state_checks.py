@@ -31,25 +31,38 @@ def check_own_state(transition: Transition) -> BrokenInvariant | None:
         return _broken(SavedIndexIsDurable, wrong, (after.server,))
     for packet in transition.outputs:
         if isinstance(packet, Packet):
-            wrong = TermAndVoteAreDurable.find_violation(packet.source, packet.target, packet.message, after.synced_term, after.synced_vote)
+            wrong = TermAndVoteAreDurable.find_violation(
+                packet.source, packet.target, packet.message, after.synced_term, after.synced_vote
+            )
             if wrong:
                 return _broken(TermAndVoteAreDurable, wrong, (after.server,))
     return None
 
 
 def check_match_index(leader: ServerState, it: ServerState) -> BrokenInvariant | None:
-    """Check a leader's match index against the follower's log. A follower in a later term may have changed its log."""
+    """Check a leader's match index against the follower's log.
+
+    A follower in a later term may have changed its log.
+    """
     if leader.notes is None or it.current_term > leader.current_term:
         return None
     match = leader.notes.matches.get(it.server)
-    wrong = MatchIndexIsReplicated.find_violation(leader.notes, match, it, it.synced_index) if match else ""
+    wrong = (
+        MatchIndexIsReplicated.find_violation(leader.notes, match, it, it.synced_index)
+        if match
+        else ""
+    )
     return _broken(MatchIndexIsReplicated, wrong, (leader.server, it.server)) if wrong else None
 
 
 def record_delivery(ghost_state: GhostState, packet: Packet, me: ServerState) -> GhostState:
     """The ghost state after this packet was delivered to this server."""
     request = packet.message
-    if not isinstance(request, AppendEntries) or not request.round or me.current_term > request.term:
+    if (
+        not isinstance(request, AppendEntries)
+        or not request.round
+        or me.current_term > request.term
+    ):
         return ghost_state
     now = DeliveredRound(me.server, request.leader_id, request.term, request.round)
     before = next((it for it in ghost_state.delivered_rounds if it[:2] == now[:2]), None)
@@ -63,10 +76,13 @@ def check_answered_rounds(ghost_state: GhostState, leader: ServerState) -> Broke
     if leader.notes is None:
         return None
     wrong = RoundWasDelivered.find_violation(
-        leader.notes, {(it.follower, it.leader): (it.term, it.round) for it in ghost_state.delivered_rounds}
+        leader.notes,
+        {(it.follower, it.leader): (it.term, it.round) for it in ghost_state.delivered_rounds},
     )
     return _broken(RoundWasDelivered, wrong, (leader.server,)) if wrong else None
 
 
-def _broken(invariant: type[StateInvariant], sentence: str, servers: tuple[ServerId, ...]) -> BrokenInvariant:
+def _broken(
+    invariant: type[StateInvariant], sentence: str, servers: tuple[ServerId, ...]
+) -> BrokenInvariant:
     return BrokenInvariant(invariant.name, sentence, servers)

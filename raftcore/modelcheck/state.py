@@ -32,7 +32,8 @@ class Packet(NamedTuple):
 class State(NamedTuple):
     """One state of the model, as numbers (Interner).
 
-    messages: the packets in flight, in the order of sending. ghost_state: what the invariants remember of the past.
+    messages: the packets in flight, in the order of sending. ghost_state: what the invariants
+    remember of the past.
     """
 
     servers: tuple[int, ...]
@@ -42,11 +43,20 @@ class State(NamedTuple):
 
 
 FIRST_START = "starts for the first time"
-TIME_OUT, SEND_HEARTBEATS, CRASH, RESTART, REQUEST, SYNC = "times out", "sends heartbeats", "crashes", "restarts", "is asked", "disk syncs"
+TIME_OUT, SEND_HEARTBEATS, CRASH, RESTART, REQUEST, SYNC = (
+    "times out",
+    "sends heartbeats",
+    "crashes",
+    "restarts",
+    "is asked",
+    "disk syncs",
+)
 DELIVER, DROP, DUPLICATE = "deliver", "lose", "duplicate"
 
 Choice: TypeAlias = tuple[str, int]
-"""A possible step: its kind, and the position of the server, or for deliver, lose and duplicate the position of the packet in flight."""
+"""A possible step: its kind, and the position of the server, or for deliver, lose and duplicate the
+position of the packet in flight.
+"""
 
 
 def describe_packet(packet: Packet | MessageSent) -> str:
@@ -62,16 +72,26 @@ def describe_message(message: Message) -> str:
     """
     match message:
         case RequestVote():
-            text = f"term {message.term}, last entry {message.last_log_index} of term {message.last_log_term}"
+            text = (
+                f"term {message.term}, last entry {message.last_log_index} of term "
+                f"{message.last_log_term}"
+            )
         case RequestVoteReply() | PreVoteReply():
             text = f"term {message.term}, {'granted' if message.vote_granted else 'refused'}"
         case PreVote():
             text = f"next term {message.next_term}"
         case AppendEntries():
             last = message.prev_log_index + len(message.entries)
-            text = f"term {message.term}, {f'entries up to {last}' if message.entries else 'heartbeat'} after {message.prev_log_index}"
+            text = (
+                f"term {message.term}, "
+                f"{f'entries up to {last}' if message.entries else 'heartbeat'} after "
+                f"{message.prev_log_index}"
+            )
         case AppendEntriesReply():
-            text = f"term {message.term}, {f'matches up to {message.match_index}' if message.success else 'refused'}"
+            text = (
+                f"term {message.term}, "
+                f"{f'matches up to {message.match_index}' if message.success else 'refused'}"
+            )
         case _:
             text = "…"
     return f"{type(message).__name__}({text})"

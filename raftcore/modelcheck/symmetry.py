@@ -1,6 +1,7 @@
 """Symmetry reduction, as in TLC: states that differ only in the names of servers count as one.
 
-The reduction is valid only if no rule depends on the name of a server. SymmetricTransitions checks that during the search.
+The reduction is valid only if no rule depends on the name of a server. SymmetricTransitions checks
+that during the search.
 """
 
 from collections import Counter
@@ -32,7 +33,10 @@ def permuted(value: CanonicalValue, names: Mapping[ServerId, ServerId]) -> Canon
 
 
 class Permutation(dict[int, int]):
-    """Maps the number of a canonical value to the number of the same value with other server names. Entries are computed on first use."""
+    """Maps the number of a canonical value to the number of the same value with other server names.
+
+    Entries are computed on first use.
+    """
 
     def __init__(self, interner: Interner, names: Mapping[ServerId, ServerId]) -> None:
         super().__init__()
@@ -40,12 +44,16 @@ class Permutation(dict[int, int]):
         self._names = names
 
     def __missing__(self, number: int) -> int:
-        new = self[number] = self._interner.id_of(permuted(self._interner.values[number], self._names))
+        new = self[number] = self._interner.id_of(
+            permuted(self._interner.values[number], self._names)
+        )
         return new
 
 
 def sorted_orders(keys: tuple[int, ...]) -> list[tuple[int, ...]]:
-    """All ways to sort servers by their keys: several where keys are equal. Each way lists the positions of the servers.
+    """All ways to sort servers by their keys: several where keys are equal.
+
+    Each way lists the positions of the servers.
 
     >>> sorted_orders((5, 3, 4))
     [(1, 2, 0)]
@@ -60,71 +68,104 @@ def sorted_orders(keys: tuple[int, ...]) -> list[tuple[int, ...]]:
 class Symmetry:
     """Chooses one representative of all states that differ only in the names of servers.
 
-    Servers are sorted by a key that does not depend on names. Where keys are equal, all orders are tried, and the least state is chosen.
+    Servers are sorted by a key that does not depend on names. Where keys are equal, all orders are
+    tried, and the least state is chosen.
     """
 
     def __init__(self, interner: Interner, servers: Sequence[ServerId]) -> None:
         self._interner = interner
         self._servers = tuple(servers)
         self._sort_keys: list[Permutation] = [
-            Permutation(interner, {name: "me" if name == me else "other" for name in servers}) for me in servers
+            Permutation(interner, {name: "me" if name == me else "other" for name in servers})
+            for me in servers
         ]
         self._orders = lru_cache(maxsize=None)(sorted_orders)
         self._renamings: dict[tuple[int, ...], Callable[[int], int]] = {}
 
-    def representative(self, servers: tuple[int, ...], messages: tuple[int, ...], ghost_state: int) -> tuple[int, ...]:
+    def representative(
+        self, servers: tuple[int, ...], messages: tuple[int, ...], ghost_state: int
+    ) -> tuple[int, ...]:
         """The numbers of a state, after its servers got the names of the representative."""
         orders = self._orders(tuple(map(getitem, self._sort_keys, servers)))
         if len(orders) == 1:
             return self._permuted(orders[0], servers, messages, ghost_state)
         return min([self._permuted(order, servers, messages, ghost_state) for order in orders])
 
-    def _permuted(self, order: tuple[int, ...], servers: tuple[int, ...], messages: tuple[int, ...], ghost_state: int) -> tuple[int, ...]:
+    def _permuted(
+        self,
+        order: tuple[int, ...],
+        servers: tuple[int, ...],
+        messages: tuple[int, ...],
+        ghost_state: int,
+    ) -> tuple[int, ...]:
         renamed = self._renamings.get(order) or self._renaming(order)
-        return (*map(renamed, map(servers.__getitem__, order)), renamed(ghost_state), *sorted(map(renamed, messages)))
+        return (
+            *map(renamed, map(servers.__getitem__, order)),
+            renamed(ghost_state),
+            *sorted(map(renamed, messages)),
+        )
 
     def _renaming(self, order: tuple[int, ...]) -> Callable[[int], int]:
-        names = {self._servers[server]: name for server, name in zip(order, self._servers, strict=True)}
+        names = {
+            self._servers[server]: name for server, name in zip(order, self._servers, strict=True)
+        }
         renamed = self._renamings[order] = Permutation(self._interner, names).__getitem__
         return renamed
 
 
 class SymmetryBroken(Exception):
-    """A server does not respond as another one would in its place; the message names the stimulus."""
+    """A server does not respond as another one would in its place; the message names
+    the stimulus.
+    """
 
 
 class SymmetricTransitions(TransitionTable):
-    """A TransitionTable that checks that transitions do not depend on server names. Raises SymmetryBroken where they do."""
+    """A TransitionTable that checks that transitions do not depend on server names.
+
+    Raises SymmetryBroken where they do.
+    """
 
     def __init__(self, bounds: Bounds, interner: Interner) -> None:
-        self._transpositions = [Permutation(interner, {one: other, other: one}) for one, other in pairwise(bounds.server_ids)]
+        self._transpositions = [
+            Permutation(interner, {one: other, other: one})
+            for one, other in pairwise(bounds.server_ids)
+        ]
         self._event_ids: dict[int, int] = {}
         super().__init__(bounds, interner)
 
     def _compute(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
         """Compute a transition, and the same one under all other names, and compare them.
 
-        Swaps of neighbouring names are enough, since every permutation is a sequence of them, and each transition that a swap leads to is
-        swapped in turn. All states and packets that a swap leads to are known already: what produced them was computed under all names
-        too.
+        Swaps of neighbouring names are enough, since every permutation is a sequence of them, and
+        each transition that a swap leads to is swapped in turn. All states and packets that a swap
+        leads to are known already: what produced them was computed under all names too.
         """
         first = super()._compute(server_state, stimulus)
         computed = [(server_state, stimulus, first)]
         for state_here, stimulus_here, here in computed:
             for swap in self._transpositions:
                 state_there = swap[state_here]
-                stimulus_there = swap[stimulus_here] if isinstance(stimulus_here, int) else stimulus_here
+                stimulus_there = (
+                    swap[stimulus_here] if isinstance(stimulus_here, int) else stimulus_here
+                )
                 there = self._transitions.get((state_there, stimulus_there))
                 if there is None:
                     there = super()._compute(state_there, stimulus_there)
                     computed.append((state_there, stimulus_there, there))
                 if not self._are_symmetric(here, there, swap):
-                    raise SymmetryBroken(self._describe_difference(there, stimulus_there, here, stimulus_here))
+                    raise SymmetryBroken(
+                        self._describe_difference(there, stimulus_there, here, stimulus_here)
+                    )
         return first
 
     def _are_symmetric(self, here: Transition, there: Transition, swap: Permutation) -> bool:
-        """Whether two transitions are equal after the swap. The order of packets does not matter, since they arrive in any order."""
-        if swap[here.after_id] != there.after_id or swap[self._events_id(here)] != self._events_id(there):
+        """Whether two transitions are equal after the swap.
+
+        The order of packets does not matter, since they arrive in any order.
+        """
+        if swap[here.after_id] != there.after_id or swap[self._events_id(here)] != self._events_id(
+            there
+        ):
             return False
         return Counter([swap[packet] for packet in here.sent]) == Counter(there.sent)
 
@@ -132,13 +173,28 @@ class SymmetricTransitions(TransitionTable):
         """The number of the events that invariants observe, besides packets."""
         number = self._event_ids.get(transition.id)
         if number is None:
-            events: CanonicalValue = tuple([canonicalize(output) for output in transition.outputs if isinstance(output, OBSERVED_EVENTS)])
+            events: CanonicalValue = tuple(
+                [
+                    canonicalize(output)
+                    for output in transition.outputs
+                    if isinstance(output, OBSERVED_EVENTS)
+                ]
+            )
             number = self._event_ids[transition.id] = self._interner.id_of(events)
         return number
 
-    def _describe_difference(self, one: Transition, to_one: int | str | Stimulus, other: Transition, to_other: int | str | Stimulus) -> str:
+    def _describe_difference(
+        self,
+        one: Transition,
+        to_one: int | str | Stimulus,
+        other: Transition,
+        to_other: int | str | Stimulus,
+    ) -> str:
         first, second = self._describe_stimulus(to_one), self._describe_stimulus(to_other)
-        return f"{one.before.server} does not respond to {first} as {other.before.server} responds to {second}"
+        return (
+            f"{one.before.server} does not respond to {first} as {other.before.server} "
+            f"responds to {second}"
+        )
 
     def _describe_stimulus(self, stimulus: int | str | Stimulus) -> str:
         if isinstance(stimulus, int):
@@ -149,4 +205,9 @@ class SymmetricTransitions(TransitionTable):
         return "a timeout" if isinstance(stimulus, DeadlineReached) else "a client's request"
 
 
-_EVENT_NAMES = {FIRST_START: "its first start", CRASH: "a crash", RESTART: "a restart", SYNC: "the end of a sync"}
+_EVENT_NAMES = {
+    FIRST_START: "its first start",
+    CRASH: "a crash",
+    RESTART: "a restart",
+    SYNC: "the end of a sync",
+}

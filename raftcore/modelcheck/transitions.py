@@ -1,7 +1,7 @@
 """The states of single servers, and the transitions between them.
 
-The real server computes each transition, with its rules, its log and a disk. Since it depends only on the server's state and the
-stimulus, it is computed once and then looked up.
+The real server computes each transition, with its rules, its log and a disk. Since it depends only
+on the server's state and the stimulus, it is computed once and then looked up.
 """
 
 from collections.abc import Callable
@@ -29,7 +29,8 @@ from raftcore.vocabulary.messages import Entry
 
 
 class ReplayKey(NamedTuple):
-    """How to create a server in the same state again: the files on its disk at its start, and the stimuli since.
+    """How to create a server in the same state again: the files on its disk at its start, and the
+    stimuli since.
 
     A server is deterministic, so the key takes the place of the server object.
     """
@@ -41,9 +42,10 @@ class ReplayKey(NamedTuple):
 class ServerState(NamedTuple):
     """The state of one server, and what the invariants often read of it.
 
-    replay_key: None while it is down. synced_files, synced_entries, synced_term, synced_vote: what a crash leaves. log_id: the number of
-    its log (Interner). is_syncing: whether it waits for its disk. notes: a summary for invariants that compare two states or two servers.
-    flaw: a violated invariant about this state alone, or None.
+    replay_key: None while it is down. synced_files, synced_entries, synced_term, synced_vote: what
+    a crash leaves. log_id: the number of its log (Interner). is_syncing: whether it waits for its
+    disk. notes: a summary for invariants that compare two states or two servers. flaw: a violated
+    invariant about this state alone, or None.
     """
 
     server: ServerId
@@ -70,11 +72,16 @@ class ServerState(NamedTuple):
     def synced_index(self) -> Index:
         """The last index up to which the disk has the log as it is."""
         pairs = zip(self.entries, self.synced_entries, strict=False)
-        return next((index for index, (one, other) in enumerate(pairs) if one != other), min(len(self.entries), len(self.synced_entries)))
+        return next(
+            (index for index, (one, other) in enumerate(pairs) if one != other),
+            min(len(self.entries), len(self.synced_entries)),
+        )
 
 
 class Transition(NamedTuple):
-    """What a server does in response to a stimulus: its new state, the packets that it sends, and all its outputs in order."""
+    """What a server does in response to a stimulus: its new state, the packets that it sends, and
+    all its outputs in order.
+    """
 
     id: int
     before: ServerState
@@ -85,43 +92,62 @@ class Transition(NamedTuple):
 
 
 class NondeterministicRule(Exception):
-    """A server in the same state did not respond to the same stimuli in the same way; the message names the rule."""
+    """A server in the same state did not respond to the same stimuli in the same way; the message
+    names the rule.
+    """
 
 
 class TransitionTable:
     """All known server states and packets, by number (Interner), and all transitions between them.
 
-    first_starts: the first start of each server. called_rules: the custom rules that were called so far.
+    first_starts: the first start of each server. called_rules: the custom rules that were called so
+    far.
     """
 
     def __init__(self, bounds: Bounds, interner: Interner) -> None:
         self.called_rules: set[str] = set()
         book = bounds.rulebook
         self._custom_code = book.custom_code()
-        self._bounds = replace(bounds, rules=replace(book, everywhere=_tracking_rules(book.everywhere, self.called_rules)))
-        respond = TransitionTable._response  # a bound method would keep the table in memory until the next garbage collection
+        self._bounds = replace(
+            bounds,
+            rules=replace(book, everywhere=_tracking_rules(book.everywhere, self.called_rules)),
+        )
+        # a bound method would keep the table in memory until the next garbage collection
+        respond = TransitionTable._response
         self._respond = book.with_server_limits(respond)
         self._interner = interner
         self._transitions: dict[tuple[int, int | str | Stimulus], Transition] = {}
         self.states: dict[int, ServerState] = {}
         self.packets: dict[int, Packet] = {}
         not_started = [self._add_stopped(server, {}) for server in bounds.server_ids]
-        self.first_starts = tuple([self.transition(server_state, FIRST_START) for server_state in not_started])
+        self.first_starts = tuple(
+            [self.transition(server_state, FIRST_START) for server_state in not_started]
+        )
 
     def transition(self, server_state: int, stimulus: str | Stimulus) -> Transition:
-        """The response of a server in this state to a start, a crash, a restart, the end of a sync, or a stimulus of the node."""
-        return self._transitions.get((server_state, stimulus)) or self._compute(server_state, stimulus)
+        """The response of a server in this state to a start, a crash, a restart, the end of a sync,
+        or a stimulus of the node.
+        """
+        return self._transitions.get((server_state, stimulus)) or self._compute(
+            server_state, stimulus
+        )
 
     def delivery(self, server_state: int, packet: int) -> Transition:
         """The response of a server in this state to a packet."""
         return self._transitions.get((server_state, packet)) or self._compute(server_state, packet)
 
     def _compute(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
-        """Compute the response to a packet, which is given by its number, or to another stimulus."""
+        """Compute the response to a packet, which is given by its number, or to
+        another stimulus.
+        """
         try:
             found: Transition = self._respond(self, server_state, stimulus)
         except BaseException as error:
-            if not self._custom_code or isinstance(error, NondeterministicRule) or not needs_blame(error):
+            if (
+                not self._custom_code
+                or isinstance(error, NondeterministicRule)
+                or not needs_blame(error)
+            ):
                 raise
             raise blame(self._custom_code, error) from None
         self._transitions[server_state, stimulus] = found
@@ -132,7 +158,9 @@ class TransitionTable:
             return self._replay_and_apply(server_state, self.packets[stimulus].message)
         me = self.states[server_state]
         if stimulus == CRASH:
-            return self._transition(me, self._add_stopped(me.server, me.synced_files), [Crashed(0.0, me.server)])
+            return self._transition(
+                me, self._add_stopped(me.server, me.synced_files), [Crashed(0.0, me.server)]
+            )
         if stimulus in (FIRST_START, RESTART):
             return self._start(me, is_first=stimulus == FIRST_START)
         return self._replay_and_apply(server_state, stimulus)
@@ -141,15 +169,28 @@ class TransitionTable:
         try:
             harness = ServerHarness(self._bounds, me.server, me.synced_files)
         except CorruptLogError as error:
-            return self._transition(me, self._add_stopped(me.server, me.synced_files), [Halted(0.0, me.server, str(error))])
+            return self._transition(
+                me,
+                self._add_stopped(me.server, me.synced_files),
+                [Halted(0.0, me.server, str(error))],
+            )
         if not is_first:
             state = harness.server.node.state
-            harness.outputs.append(Restarted(0.0, me.server, state.current_term, state.voted_for, 0, tuple(state.log.entries)))
+            harness.outputs.append(
+                Restarted(
+                    0.0, me.server, state.current_term, state.voted_for, 0, tuple(state.log.entries)
+                )
+            )
         harness.server.start()
-        return self._transition(me, self._add_state(harness, ReplayKey(me.synced_files)), harness.outputs)
+        return self._transition(
+            me, self._add_state(harness, ReplayKey(me.synced_files)), harness.outputs
+        )
 
     def _replay_and_apply(self, server_state: int, stimulus: str | Stimulus) -> Transition:
-        """Create the server again and apply one more stimulus. Raises NondeterministicRule if the server differs from the first time."""
+        """Create the server again and apply one more stimulus.
+
+        Raises NondeterministicRule if the server differs from the first time.
+        """
         me = self.states[server_state]
         assert me.replay_key, "a stopped server has no stimuli"
         disk_at_start, stimuli = me.replay_key
@@ -161,23 +202,38 @@ class TransitionTable:
             raise NondeterministicRule(self._nondeterminism_message(me))
         harness.outputs.clear()
         harness.apply(stimulus)
-        return self._transition(me, self._add_state(harness, ReplayKey(disk_at_start, (*stimuli, stimulus))), harness.outputs)
+        return self._transition(
+            me,
+            self._add_state(harness, ReplayKey(disk_at_start, (*stimuli, stimulus))),
+            harness.outputs,
+        )
 
     def _nondeterminism_message(self, me: ServerState) -> str:
         """Name the rule that does not return the same result twice."""
 
         def repeat(book: Rulebook) -> None:
             assert me.replay_key
-            harness = ServerHarness(replace(self._bounds, rules=book), me.server, me.replay_key.disk_at_start)
+            harness = ServerHarness(
+                replace(self._bounds, rules=book), me.server, me.replay_key.disk_at_start
+            )
             harness.server.start()
             for earlier in me.replay_key.stimuli:
                 harness.apply(earlier)
 
-        return nondeterminism_message(nondeterministic_rule(self._bounds.rulebook, repeat) or self._custom_code)
+        return nondeterminism_message(
+            nondeterministic_rule(self._bounds.rulebook, repeat) or self._custom_code
+        )
 
     def _transition(self, me: ServerState, server_state: int, output: list[Output]) -> Transition:
         sends = tuple([self._packet_id(packet) for packet in output if isinstance(packet, Packet)])
-        return Transition(len(self._transitions), me, self.states[server_state], server_state, sends, tuple(output))
+        return Transition(
+            len(self._transitions),
+            me,
+            self.states[server_state],
+            server_state,
+            sends,
+            tuple(output),
+        )
 
     def _add_state(self, harness: ServerHarness, replay_key: ReplayKey) -> int:
         server, disk, state = harness.server, harness.disk, harness.server.node.state
@@ -208,7 +264,11 @@ class TransitionTable:
         number = self._interner.id_of((server, canonicalize_files(files)))
         if number not in self.states:
             found = recovered(files)
-            entries, term, vote = tuple(found.entries), found.hard_state.current_term, found.hard_state.voted_for
+            entries, term, vote = (
+                tuple(found.entries),
+                found.hard_state.current_term,
+                found.hard_state.voted_for,
+            )
             log = self._interner.id_of(canonicalize(entries))
             self.states[number] = ServerState(
                 server,
@@ -234,7 +294,9 @@ class TransitionTable:
 
 def _tracking_rules(rules: Rules, called: set[str]) -> Rules:
     """Wrap each custom rule, so that a call adds its name to `called`."""
-    return replace(rules, **{name: _tracking_rule(called, name, getattr(rules, name)) for name in rules.custom})
+    return replace(
+        rules, **{name: _tracking_rule(called, name, getattr(rules, name)) for name in rules.custom}
+    )
 
 
 def _tracking_rule(called: set[str], name: str, rule: Callable[..., Any]) -> Callable[..., Any]:

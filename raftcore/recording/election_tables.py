@@ -26,13 +26,25 @@ def elections_frame(rows: EventRows) -> pd.DataFrame:
     elections: dict[Term, _Election] = {}
     for _, event in rows.events(ev.RoleChanged, ev.VoteCounted):
         if type(event) is ev.VoteCounted:
-            votes = elections[event.term].votes if event.term in elections and not event.pre_vote else {}
-            if event.server in votes:  # with a wrong rule, a server may count votes without being a candidate
+            votes = (
+                elections[event.term].votes
+                if event.term in elections and not event.pre_vote
+                else {}
+            )
+            # with a wrong rule, a server may count votes without being a candidate
+            if event.server in votes:
                 votes[event.server] += 1
         elif event.role is CANDIDATE:
             elections.setdefault(event.term, _Election(event.at_ms, {})).votes[event.server] = 0
-        elif event.role is LEADER and event.term in elections and elections[event.term].winner is None:
-            elections[event.term].winner, elections[event.term].won_at_ms = event.server, event.at_ms
+        elif (
+            event.role is LEADER
+            and event.term in elections
+            and elections[event.term].winner is None
+        ):
+            elections[event.term].winner, elections[event.term].won_at_ms = (
+                event.server,
+                event.at_ms,
+            )
     return rows_to_frame(ELECTIONS, [_election(term, it) for term, it in elections.items()])
 
 
@@ -52,16 +64,27 @@ def _election(term: Term, it: _Election) -> dict[str, Any]:
 # ---- pre-vote
 
 
-_ENDS_OF_PRE_VOTES = (ev.PreVoteWithdrawn, ev.RoleChanged, ev.LeaderRecognized, ev.Crashed, ev.Halted)
+_ENDS_OF_PRE_VOTES = (
+    ev.PreVoteWithdrawn,
+    ev.RoleChanged,
+    ev.LeaderRecognized,
+    ev.Crashed,
+    ev.Halted,
+)
 
 
 def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
     """One row for each round of pre-votes, in order of time (thesis 9.6)."""
     rounds: list[dict[str, Any]] = []
     running: dict[ServerId, dict[str, Any]] = {}
-    for _, event in rows.events(ev.VoteCounted, ev.VoteDenied, ev.PreVoteStarted, *_ENDS_OF_PRE_VOTES):
+    for _, event in rows.events(
+        ev.VoteCounted, ev.VoteDenied, ev.PreVoteStarted, *_ENDS_OF_PRE_VOTES
+    ):
         if type(event) is ev.VoteCounted or type(event) is ev.VoteDenied:
-            _count(running.get(event.candidate if type(event) is ev.VoteDenied else event.server), event)
+            _count(
+                running.get(event.candidate if type(event) is ev.VoteDenied else event.server),
+                event,
+            )
             continue
         if (ended := running.pop(event.server, None)) is not None:
             ended |= {
@@ -71,11 +94,17 @@ def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
             }
         if type(event) is ev.PreVoteStarted:
             running[event.server] = {
-                "server": event.server, "term": event.term, "started_at_ms": event.at_ms, "outcome": "running",
-                "granted": 0, "denied_by": set(),
-            }  # fmt: skip
+                "server": event.server,
+                "term": event.term,
+                "started_at_ms": event.at_ms,
+                "outcome": "running",
+                "granted": 0,
+                "denied_by": set(),
+            }
             rounds.append(running[event.server])
-    return rows_to_frame(PRE_VOTES, [round_ | {"denied": len(round_["denied_by"])} for round_ in rounds])
+    return rows_to_frame(
+        PRE_VOTES, [round_ | {"denied": len(round_["denied_by"])} for round_ in rounds]
+    )
 
 
 def _count(round_: dict[str, Any] | None, event: ev.VoteCounted | ev.VoteDenied) -> None:
@@ -95,7 +124,8 @@ def _outcome(event: Any, term: Term) -> str:
             return "asked again"
         case ev.PreVoteWithdrawn():
             return "withdrew"
-        case ev.RoleChanged() if event.term < term:  # it asked as a candidate, and that election is decided after all
+        case ev.RoleChanged() if event.term < term:
+            # it asked as a candidate, and that election is decided after all
             return "won the previous election" if event.role is LEADER else "heard a leader"
         case ev.RoleChanged():
             return "stood for election" if event.role is CANDIDATE else "later term"
@@ -123,13 +153,23 @@ def leaderships_frame(rows: EventRows) -> pd.DataFrame:
                 "duration_ms": event.at_ms - leadership["from_ms"],
                 "ended_by": _ended_by(event, leadership["term"]),
             }
-            leadership["commit_index"] = commits.between(event.server, leadership["position"], position)
+            leadership["commit_index"] = commits.between(
+                event.server, leadership["position"], position
+            )
         if type(event) is ev.RoleChanged and event.role is LEADER:
-            leadership = {"leader": event.server, "term": event.term, "from_ms": event.at_ms, "ended_by": "leads", "position": position}
+            leadership = {
+                "leader": event.server,
+                "term": event.term,
+                "from_ms": event.at_ms,
+                "ended_by": "leads",
+                "position": position,
+            }
             running[event.server] = leadership
             leaderships.append(leadership)
     for leadership in running.values():
-        leadership["commit_index"] = commits.between(leadership["leader"], leadership["position"], len(rows))
+        leadership["commit_index"] = commits.between(
+            leadership["leader"], leadership["position"], len(rows)
+        )
     return rows_to_frame(LEADERSHIPS, leaderships)
 
 
@@ -143,7 +183,9 @@ class _Commits:
         self._at = {server: at[codes == code] for code, server in enumerate(rows.words("server"))}
 
     def between(self, server: ServerId, begin: int, end: int) -> Index | None:
-        """The last index that this server committed between two positions; None if there is none."""
+        """The last index that this server committed between two positions; None if
+        there is none.
+        """
         at = self._at[server]
         last = bisect_left(at, end) - 1
         return int(self._index[at[last]]) if last >= 0 and at[last] > begin else None

@@ -1,6 +1,9 @@
-"""Converts events to typed columns and back. Recordings store these columns, and tables are made from them.
+"""Converts events to typed columns and back.
 
-Most fields of events have a column; the others are in `rest`, as MessagePack. A message is stored with its MessageSent only.
+Recordings store these columns, and tables are made from them.
+
+Most fields of events have a column; the others are in `rest`, as MessagePack. A message is stored
+with its MessageSent only.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -49,7 +52,11 @@ SCHEMA = pa.schema(
 """The columns, in order. docs/data.md describes them."""
 
 STRING_COLUMNS = tuple(field.name for field in SCHEMA if field.type == STRING_CODES)
-NUMERIC_COLUMNS = {field.name: field.type.to_pandas_dtype() for field in SCHEMA if field.type in (pa.int64(), pa.float64())}
+NUMERIC_COLUMNS = {
+    field.name: field.type.to_pandas_dtype()
+    for field in SCHEMA
+    if field.type in (pa.int64(), pa.float64())
+}
 
 COLUMN_OF = {
     "leader": "peer",
@@ -83,7 +90,10 @@ _TERM_AND_INDEX_OF: Mapping[type, tuple[str, str | None]] = {
     msg.InstallSnapshotReply: ("term", "last_included_index"),
     msg.TimeoutNow: ("term", None),
 }
-"""The fields of a message that are in the columns `term` and `index` of its MessageSent. Clients' messages have neither."""
+"""The fields of a message that are in the columns `term` and `index` of its MessageSent.
+
+Clients' messages have neither.
+"""
 
 _FLIGHTS_END = (ev.MessageDelivered, ev.MessageDropped)
 OF_SENT_MESSAGES = (ev.MessageRescheduled, *_FLIGHTS_END)
@@ -97,7 +107,8 @@ Positions: TypeAlias = np.ndarray[Any, np.dtype[np.int64]]
 class ColumnLayout(Struct, frozen=True):
     """The columns of one event type.
 
-    columns: by field. enums: the Enum of each field that has one. rest: the fields without a column. decode: reads them from `rest`.
+    columns: by field. enums: the Enum of each field that has one. rest: the fields without a
+    column. decode: reads them from `rest`.
     """
 
     columns: Mapping[str, str]
@@ -111,12 +122,25 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
     """The columns of this event type."""
     types = get_type_hints(kind)
     fields = [field for field in kind.__struct_fields__ if field not in ("at_ms", "message")]
-    enums = {field: types[field] for field in fields if isinstance(types[field], type) and issubclass(types[field], Enum)}
+    enums = {
+        field: types[field]
+        for field in fields
+        if isinstance(types[field], type) and issubclass(types[field], Enum)
+    }
     columns = {field: "what" if field in enums else COLUMN_OF.get(field, field) for field in fields}
-    columns = {field: name for field, name in columns.items() if field in enums or _fits(types[field], name)}
+    columns = {
+        field: name
+        for field, name in columns.items()
+        if field in enums or _fits(types[field], name)
+    }
     rest = tuple(field for field in fields if field not in columns)
-    assert len(set(columns.values())) == len(columns), f"two fields of {kind.__name__} have the same column"
-    decoder = msgspec.msgpack.Decoder(tuple[tuple(types[field] for field in rest)] if rest else tuple[()])  # type: ignore[misc]  # a dynamic type
+    assert len(set(columns.values())) == len(columns), (
+        f"two fields of {kind.__name__} have the same column"
+    )
+    # a dynamic type
+    decoder = msgspec.msgpack.Decoder(
+        tuple[tuple(types[field] for field in rest)] if rest else tuple[()]
+    )  # type: ignore[misc]
     return ColumnLayout(columns, enums, rest, decoder.decode)
 
 
@@ -148,7 +172,9 @@ class _Numbering(dict[Any, int]):
 
 
 def masked_array(values: np.ndarray[Any, Any], absent: np.ndarray[Any, Any]) -> pa.Array:
-    """`pa.array(values, mask=absent)` for contiguous numbers, which reads the mask bit by bit and takes ten times as long."""
+    """`pa.array(values, mask=absent)` for contiguous numbers, which reads the mask bit by bit and
+    takes ten times as long.
+    """
     buffers = [pa.py_buffer(np.packbits(~absent, bitorder="little")), pa.py_buffer(values)]
     return pa.Array.from_buffers(pa.from_numpy_dtype(values.dtype), len(values), buffers)
 
@@ -161,7 +187,9 @@ class _StringColumn:
         self.numbers = _Numbering()
 
     def put(self, positions: Positions, values: Iterable[Any]) -> None:
-        self.codes[positions] = np.fromiter(map(self.numbers.__getitem__, values), np.int32, len(positions))
+        self.codes[positions] = np.fromiter(
+            map(self.numbers.__getitem__, values), np.int32, len(positions)
+        )
 
     def fill(self, positions: Positions, value: str) -> None:
         self.codes[positions] = self.numbers[value]
@@ -172,7 +200,9 @@ class _StringColumn:
         if None in self.numbers:
             absent |= self.codes == self.numbers[None]
             words[self.numbers[None]] = ""
-        return pa.DictionaryArray.from_arrays(masked_array(self.codes, absent), pa.array(words, pa.string()), safe=False)
+        return pa.DictionaryArray.from_arrays(
+            masked_array(self.codes, absent), pa.array(words, pa.string()), safe=False
+        )
 
 
 class _NumericColumn:
@@ -191,9 +221,12 @@ class _NumericColumn:
 
 
 class EventEncoder:
-    """Converts a run's events to columns, in chunks. It keeps the messages in flight, since a later chunk refers to them by id.
+    """Converts a run's events to columns, in chunks.
 
-    It reads the events field by field, since a tuple for each event would burden the garbage collector.
+    It keeps the messages in flight, since a later chunk refers to them by id.
+
+    It reads the events field by field, since a tuple for each event would burden the garbage
+    collector.
     """
 
     def __init__(self) -> None:
@@ -208,19 +241,28 @@ class EventEncoder:
         for kind, positions, ours in _by_kind(events):
             columns["at_ms"].put(positions, [event.at_ms for event in ours])
             columns["kind"].fill(positions, kind.__name__)
-            left: Iterable[bytes | None] | None = _put_fields(column_layout(kind), ours, positions, columns)
+            left: Iterable[bytes | None] | None = _put_fields(
+                column_layout(kind), ours, positions, columns
+            )
             if kind is ev.MessageSent:
                 left = self._sent(ours, positions, columns)
             elif kind in OF_SENT_MESSAGES:
-                left = self._of_sent_messages(ours, self._in_flight.pop if kind in _FLIGHTS_END else self._in_flight.get)
+                left = self._of_sent_messages(
+                    ours, self._in_flight.pop if kind in _FLIGHTS_END else self._in_flight.get
+                )
             elif kind in _LOG_GROWS:
                 columns["entries"].put(positions, map(len, map(attrgetter("entries"), ours)))
             if left is not None:
                 rest[positions] = np.fromiter(left, object, len(positions))
-        arrays = [pa.array(rest, pa.binary()) if name == "rest" else columns[name].to_arrow() for name in SCHEMA.names]
+        arrays = [
+            pa.array(rest, pa.binary()) if name == "rest" else columns[name].to_arrow()
+            for name in SCHEMA.names
+        ]
         return pa.table(arrays, schema=SCHEMA)
 
-    def _sent(self, events: list[Any], positions: Positions, columns: dict[str, Any]) -> list[bytes]:
+    def _sent(
+        self, events: list[Any], positions: Positions, columns: dict[str, Any]
+    ) -> list[bytes]:
         """Encode the messages in `rest`, and put their most useful fields into columns."""
         messages = [event.message for event in events]
         self._in_flight.update(zip([event.id for event in events], messages, strict=True))
@@ -237,38 +279,55 @@ class EventEncoder:
                 columns["entries"].put(positions[rows], map(len, map(attrgetter("entries"), ours)))
         return encoded
 
-    def _of_sent_messages(self, events: list[Any], find: Callable[[int, None], Message | None]) -> list[bytes | None] | None:
-        """The encoded messages, with None for each that was stored with its MessageSent; None if all were."""
+    def _of_sent_messages(
+        self, events: list[Any], find: Callable[[int, None], Message | None]
+    ) -> list[bytes | None] | None:
+        """The encoded messages, with None for each that was stored with its MessageSent; None if
+        all were.
+        """
         messages = [event.message for event in events]
         stored = list(map(is_, map(find, [event.id for event in events], repeat(None)), messages))
         if all(stored):  # as nearly always, and much faster than the loop
             return None
-        return [None if is_stored else _ENCODE(message) for is_stored, message in zip(stored, messages, strict=True)]
+        return [
+            None if is_stored else _ENCODE(message)
+            for is_stored, message in zip(stored, messages, strict=True)
+        ]
 
 
 def _by_kind(values: Sequence[Any]) -> Iterable[tuple[type, Positions, list[Any]]]:
-    """The types of these values, with the positions and the values of each. What refers to sent messages comes last."""
+    """The types of these values, with the positions and the values of each.
+
+    What refers to sent messages comes last.
+    """
     numbers = _Numbering()
     codes = np.fromiter(map(numbers.__getitem__, map(type, values)), np.int32, len(values))
-    all_values = np.fromiter(values, object, len(values))  # an assignment would ask each value whether it is a sequence
+    # an assignment would ask each value whether it is a sequence
+    all_values = np.fromiter(values, object, len(values))
     for kind in sorted(numbers, key=_order):
         positions = np.flatnonzero(codes == numbers[kind])
         yield kind, positions, all_values[positions].tolist()
 
 
 def _order(kind: type) -> int:
-    """The ends of flights come after all other events of sent messages, since they remove the message from those in flight."""
+    """The ends of flights come after all other events of sent messages, since they remove the
+    message from those in flight.
+    """
     return (kind in OF_SENT_MESSAGES) + (kind in _FLIGHTS_END)
 
 
-def _put_fields(layout: ColumnLayout, events: list[Any], positions: Positions, columns: dict[str, Any]) -> list[bytes] | None:
+def _put_fields(
+    layout: ColumnLayout, events: list[Any], positions: Positions, columns: dict[str, Any]
+) -> list[bytes] | None:
     """Fill the columns of an event type, and return its other fields encoded."""
     for field, column in layout.columns.items():
         values: Iterable[Any] = map(attrgetter(field), events)
         columns[column].put(positions, map(_VALUE, values) if field in layout.enums else values)
     if not layout.rest:
         return None
-    return list(map(_ENCODE, zip(*(map(attrgetter(field), events) for field in layout.rest), strict=True)))
+    return list(
+        map(_ENCODE, zip(*(map(attrgetter(field), events) for field in layout.rest), strict=True))
+    )
 
 
 _VALUE = attrgetter("_value_")  # `value` is a property, and ten times as slow
@@ -278,18 +337,30 @@ _VALUE = attrgetter("_value_")  # `value` is a property, and ten times as slow
 
 
 def to_events(table: pa.Table) -> list[Any]:
-    """The events in these columns, in order. Raises KeyError, ValueError, TypeError or msgspec.DecodeError if the columns are invalid."""
+    """The events in these columns, in order.
+
+    Raises KeyError, ValueError, TypeError or msgspec.DecodeError if the columns are invalid.
+    """
     in_flight: dict[int, Message] = {}
     codes, names = dictionary_codes(table.column("kind"))
     events = np.empty(len(table), dtype=object)
     for code in sorted(np.unique(codes), key=lambda code: _order(EVENT_TYPES[names[code]])):
         positions = np.flatnonzero(codes == code)
-        events[positions] = np.fromiter(decode_events(EVENT_TYPES[names[code]], table, positions, in_flight), object, len(positions))
+        events[positions] = np.fromiter(
+            decode_events(EVENT_TYPES[names[code]], table, positions, in_flight),
+            object,
+            len(positions),
+        )
     return list(events)
 
 
-def decode_events(kind: type[Event], table: pa.Table, positions: Positions, in_flight: dict[int, Message]) -> Iterable[Any]:
-    """The events at these positions, which are of one type. in_flight: the messages by id, from their MessageSent to their end."""
+def decode_events(
+    kind: type[Event], table: pa.Table, positions: Positions, in_flight: dict[int, Message]
+) -> Iterable[Any]:
+    """The events at these positions, which are of one type.
+
+    in_flight: the messages by id, from their MessageSent to their end.
+    """
     layout = column_layout(kind)
     ours = table.select(_columns_of(kind)).take(positions)
     columns = {name: column_to_list(ours.column(name)) for name in ours.column_names}
@@ -300,14 +371,18 @@ def decode_events(kind: type[Event], table: pa.Table, positions: Positions, in_f
             enum = {value.value: value for value in layout.enums[field]}
             fields[field] = [enum[value] for value in columns[column]]
     if layout.rest:
-        fields |= zip(layout.rest, zip(*map(layout.decode, columns["rest"]), strict=True), strict=True)
+        fields |= zip(
+            layout.rest, zip(*map(layout.decode, columns["rest"]), strict=True), strict=True
+        )
     if kind is ev.MessageSent:
         fields["message"] = list(map(_MESSAGES.decode, columns["rest"]))
         in_flight.update(zip(columns["id"], fields["message"], strict=True))
     elif kind in OF_SENT_MESSAGES:
         stored = zip(columns["id"], columns["rest"], strict=True)
         find = in_flight.pop if kind in _FLIGHTS_END else in_flight.__getitem__
-        fields["message"] = [_MESSAGES.decode(rest) if rest is not None else find(number) for number, rest in stored]
+        fields["message"] = [
+            _MESSAGES.decode(rest) if rest is not None else find(number) for number, rest in stored
+        ]
     return map(kind, *(fields[field] for field in kind.__struct_fields__))
 
 
@@ -315,7 +390,8 @@ def column_to_list(column: pa.ChunkedArray) -> list[Any]:
     """The values of a column, with 0 for missing numbers. Much faster than to_pylist."""
     if pa.types.is_dictionary(column.type):
         codes, strings = dictionary_codes(column)
-        values: list[Any] = np.array([*strings, None], dtype=object)[codes].tolist()  # -1 is the last
+        # -1 is the last
+        values: list[Any] = np.array([*strings, None], dtype=object)[codes].tolist()
         return values
     if pa.types.is_binary(column.type):
         decoded: list[Any] = column.to_pylist()
@@ -341,7 +417,9 @@ def filled(numbers: pa.Array | pa.ChunkedArray, missing: int) -> np.ndarray[Any,
 def slots(numbers: pa.Array | pa.ChunkedArray) -> np.ndarray[Any, Any]:
     """These numbers as they are in memory. The slot of a missing one may hold anything."""
     one = _in_one_piece(numbers)
-    values: np.ndarray[Any, Any] = pa.Array.from_buffers(one.type, len(one), [None, one.buffers()[1]], offset=one.offset).to_numpy()
+    values: np.ndarray[Any, Any] = pa.Array.from_buffers(
+        one.type, len(one), [None, one.buffers()[1]], offset=one.offset
+    ).to_numpy()
     return values
 
 
@@ -355,10 +433,13 @@ def is_present(values: pa.Array | pa.ChunkedArray) -> np.ndarray[Any, Any]:
 def _in_one_piece(values: pa.Array | pa.ChunkedArray) -> pa.Array:
     if isinstance(values, pa.Array):
         return values
-    return values.chunk(0) if values.num_chunks == 1 else values.combine_chunks()  # which would copy a single chunk
+    # which would copy a single chunk
+    return values.chunk(0) if values.num_chunks == 1 else values.combine_chunks()
 
 
-def dictionary_codes(column: pa.ChunkedArray) -> tuple[np.ndarray[Any, np.dtype[np.int32]], list[str]]:
+def dictionary_codes(
+    column: pa.ChunkedArray,
+) -> tuple[np.ndarray[Any, np.dtype[np.int32]], list[str]]:
     """The codes of a string column, with -1 for null, and the strings."""
     one = column.unify_dictionaries()
     codes = [filled(chunk.indices, -1) for chunk in one.chunks]

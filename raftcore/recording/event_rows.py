@@ -1,4 +1,6 @@
-"""The columns of a recording as NumPy arrays, from which tables are made without decoding all events."""
+"""The columns of a recording as NumPy arrays, from which tables are made without decoding all
+events.
+"""
 
 from operator import itemgetter
 from typing import Any, TypeAlias
@@ -62,12 +64,17 @@ class EventRows:
         return np.flatnonzero(among)
 
     def events(self, *kinds: type[Event]) -> list[tuple[int, Any]]:
-        """The events of these types with their positions, in order. Slower than the columns; not for messages."""
+        """The events of these types with their positions, in order.
+
+        Slower than the columns; not for messages.
+        """
         found: list[tuple[int, Any]] = []
         for kind in kinds:
             positions = self.where(kind)
             if len(positions):
-                found += zip(positions.tolist(), decode_events(kind, self.table, positions, {}), strict=True)
+                found += zip(
+                    positions.tolist(), decode_events(kind, self.table, positions, {}), strict=True
+                )
         return sorted(found, key=itemgetter(0))
 
     def actions(self) -> tuple[Action, ...]:

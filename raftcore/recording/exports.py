@@ -1,4 +1,6 @@
-"""Exports for other tools: tables for spreadsheets, logs with vector clocks for ShiViz, and client histories in Jepsen's format."""
+"""Exports for other tools: tables for spreadsheets, logs with vector clocks for ShiViz, and client
+histories in Jepsen's format.
+"""
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
@@ -11,7 +13,12 @@ import pyarrow as pa
 from msgspec import UNSET, Struct
 
 from raftcore._support.spreadsheet import ENCODING, escape_formula
-from raftcore.checks.linearizability.client_history import EARLIER_CLIENTS, ClientHistory, Operation, observed_value
+from raftcore.checks.linearizability.client_history import (
+    EARLIER_CLIENTS,
+    ClientHistory,
+    Operation,
+    observed_value,
+)
 from raftcore.checks.linearizability.edn_parser import to_edn
 from raftcore.recording.event_columns import column_to_list
 from raftcore.recording.event_rows import EventRows
@@ -25,10 +32,16 @@ from raftcore.vocabulary.config import Config
 
 
 def csv_bytes(table: pd.DataFrame) -> bytes:
-    """The table as a CSV file without formulas: any text in a recording may come from a stranger."""
-    texts = {str(name): table[name].map(escape_formula, na_action="ignore") for name in table.select_dtypes(["string", "category"])}
+    """The table as a CSV file without formulas: any text in a recording may come from
+    a stranger.
+    """
+    texts = {
+        str(name): table[name].map(escape_formula, na_action="ignore")
+        for name in table.select_dtypes(["string", "category"])
+    }
     table = table.assign(**texts)
-    return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)  # RFC 4180; else a \r in a value would end its row
+    # RFC 4180; else a \r in a value would end its row
+    return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)
 
 
 # ---- ShiViz
@@ -38,7 +51,14 @@ SHIVIZ_PARSER = r"(?<host>\S*) (?<clock>\{.*\})\n(?<event>.*)"
 
 SENT, DELIVERED = ev.MessageSent.__name__, ev.MessageDelivered.__name__
 
-_NOT_EXPORTED = (ev.TimerSet, ev.LinkChanged, ev.ConfigChanged, ev.Acted, ev.MessageRescheduled, ev.MessageDropped)
+_NOT_EXPORTED = (
+    ev.TimerSet,
+    ev.LinkChanged,
+    ev.ConfigChanged,
+    ev.Acted,
+    ev.MessageRescheduled,
+    ev.MessageDropped,
+)
 """Timer events are too frequent, and the others belong to no host."""
 
 
@@ -59,13 +79,17 @@ class _Row(Struct):
 
 
 def shiviz_lines(rows: EventRows, from_ms: float, to_ms: float) -> Iterator[str]:
-    """Two lines for each event in this time: its host with the host's vector clock, and a description."""
+    """Two lines for each event in this time: its host with the host's vector clock, and a
+    description.
+    """
     clocks: dict[Address, dict[Address, int]] = {}
     flights: dict[int, tuple[dict[Address, int], str]] = {}
     for row in _rows(rows, from_ms, to_ms):
         host = _host(row)
         clock = clocks.setdefault(host, {})
-        sent, what = flights.pop(row.id, ({}, "message")) if row.kind == DELIVERED else ({}, row.what or "")
+        sent, what = (
+            flights.pop(row.id, ({}, "message")) if row.kind == DELIVERED else ({}, row.what or "")
+        )
         for other, count in sent.items():
             clock[other] = max(clock.get(other, 0), count)
         clock[host] = clock.get(host, 0) + 1
@@ -80,26 +104,52 @@ def _rows(rows: EventRows, from_ms: float, to_ms: float) -> Iterator[_Row]:
     exported = (at_ms >= from_ms) & (at_ms <= to_ms)
     exported[skipped] = False
     taken = rows.table.take(pa.array(np.flatnonzero(exported)))
-    return starmap(_Row, zip(*(column_to_list(taken.column(name)) for name in _Row.__struct_fields__), strict=True))
+    return starmap(
+        _Row,
+        zip(*(column_to_list(taken.column(name)) for name in _Row.__struct_fields__), strict=True),
+    )
 
 
 def _host(row: _Row) -> Address:
     """The host of an event: the sender or the receiver for a message."""
-    host = row.target if row.kind == DELIVERED else row.source if row.kind == SENT else row.server or row.client
+    host = (
+        row.target
+        if row.kind == DELIVERED
+        else row.source
+        if row.kind == SENT
+        else row.server or row.client
+    )
     assert host is not None  # _NOT_EXPORTED has the events without a host
     return host
 
 
 def _sentence(row: _Row, what: str) -> str:
-    where = f"to {row.target}" if row.kind == SENT else f"from {row.source}" if row.kind == DELIVERED else row.peer
+    where = (
+        f"to {row.target}"
+        if row.kind == SENT
+        else f"from {row.source}"
+        if row.kind == DELIVERED
+        else row.peer
+    )
     number = f"#{row.id}" if row.id else ""
-    term, index = (f"{name} {value}" if value else "" for name, value in (("term", row.term), ("index", row.index)))
-    return " ".join(filter(None, (row.kind, what, number, where, term, index, f"at {row.at_ms:.3f} ms")))
+    term, index = (
+        f"{name} {value}" if value else ""
+        for name, value in (("term", row.term), ("index", row.index))
+    )
+    return " ".join(
+        filter(None, (row.kind, what, number, where, term, index, f"at {row.at_ms:.3f} ms"))
+    )
 
 
 # ---- Jepsen
 
-_VERBS: Mapping[type, str] = {Set: "put", Get: "get", Delete: "delete", Append: "append", Cas: "cas"}
+_VERBS: Mapping[type, str] = {
+    Set: "put",
+    Get: "get",
+    Delete: "delete",
+    Append: "append",
+    Cas: "cas",
+}
 _OUTCOMES = {True: "ok", False: "fail", None: "info"}
 NS_PER_MS = 1_000_000
 
@@ -107,9 +157,11 @@ NS_PER_MS = 1_000_000
 def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -> Iterator[str]:
     """One EDN map for each call and each outcome, in order. server_ids: the initial servers.
 
-    As in Jepsen, a process ends with an unknown outcome; its client continues as a new process, whose number is higher by the number of
-    clients. So does a second client of the same name in a live run, since a process has one call at a time.
-    Operations that `history` marks as stale are left out. `:result` is the value in the answer to an append or a failed compare-and-set.
+    As in Jepsen, a process ends with an unknown outcome; its client continues as a new process,
+    whose number is higher by the number of clients. So does a second client of the same name in a
+    live run, since a process has one call at a time.
+    Operations that `history` marks as stale are left out. `:result` is the value in the answer to
+    an append or a failed compare-and-set.
     """
     events = _without_stale_reads(rows, ClientHistory(server_ids, config))
     clients = sorted({event.client for event in events}, key=natural_sort_key)
@@ -124,12 +176,18 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
         else:
             process = open_calls.pop(call)
         outcome = _OUTCOMES[event.ok] if type(event) is ev.Completed else "invoke"
-        held = observed_value(event) if type(event) is ev.Completed and event.ok is not None else UNSET
-        value, result = _command_value(event.command), "" if held is UNSET else f" :result {to_edn(held)},"
+        held = (
+            observed_value(event) if type(event) is ev.Completed and event.ok is not None else UNSET
+        )
+        value, result = (
+            _command_value(event.command),
+            "" if held is UNSET else f" :result {to_edn(held)},",
+        )
         if isinstance(event.command, Get):
             value, result = to_edn(None if held is UNSET else held), ""
         yield (
-            f"{{:process {process}, :type :{outcome}, :f :{_VERBS[type(event.command)]}, :key {to_edn(event.command.key)}, "
+            f"{{:process {process}, :type :{outcome}, :f :{_VERBS[type(event.command)]}, "
+            f":key {to_edn(event.command.key)}, "
             f":value {value},{result} :time {round(event.at_ms * NS_PER_MS)}}}"
         )
         if outcome == "info" and process == processes[event.client]:
@@ -143,7 +201,11 @@ def _without_stale_reads(rows: EventRows, operations: ClientHistory) -> list[Any
     history = operations.first(len(operations))
     stale = [events[int(it.began)] for it in history if it.stale]
     skipped = {(event.client, event.sequence_num) for event in stale}
-    asked = [it for it in events if isinstance(it, ev.Invoked | ev.Completed) and (it.client, it.sequence_num) not in skipped]
+    asked = [
+        it
+        for it in events
+        if isinstance(it, ev.Invoked | ev.Completed) and (it.client, it.sequence_num) not in skipped
+    ]
     return [*_earlier_commands(history), *asked]
 
 

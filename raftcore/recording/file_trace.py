@@ -1,4 +1,7 @@
-"""The trace of a loaded recording. The events of a long one stay in the columns, since as objects they take twice as much memory."""
+"""The trace of a loaded recording.
+
+The events of a long one stay in the columns, since as objects they take twice as much memory.
+"""
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache, partial
@@ -16,14 +19,19 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event, MessageSent
 
 LONG_EVENTS = 1_500_000
-"""Up to this length all events are kept as objects, which is several times faster to read, and takes less than 1 GB."""
+"""Up to this length all events are kept as objects, which is several times faster to read, and
+takes less than 1 GB.
+"""
 
 KEPT_CHUNKS = 8
 """The decoded chunks of a longer recording that stay in memory."""
 
 
 class DecodedEvents(Sequence[Event]):
-    """The events in these columns, decoded a chunk at a time. Reading them raises what `to_events` raises."""
+    """The events in these columns, decoded a chunk at a time.
+
+    Reading them raises what `to_events` raises.
+    """
 
     def __init__(self, table: pa.Table, chunk_events: int = CHUNK_EVENTS) -> None:
         self._positions = range(len(table))
@@ -31,7 +39,9 @@ class DecodedEvents(Sequence[Event]):
         sent = EventRows(table).where(MessageSent)
         ids = table.column("id").take(sent).to_numpy()
         order = np.argsort(ids, kind="stable")
-        self._chunk = lru_cache(KEPT_CHUNKS)(partial(_decode, table, ids[order], sent[order], chunk_events))
+        self._chunk = lru_cache(KEPT_CHUNKS)(
+            partial(_decode, table, ids[order], sent[order], chunk_events)
+        )
 
     def __len__(self) -> int:
         return len(self._positions)
@@ -54,16 +64,25 @@ class DecodedEvents(Sequence[Event]):
 
 
 def _decode(table: pa.Table, ids: Array, sent: Array, count: int, start: int) -> list[Event]:
-    """So many events from this position on. ids: of all messages, sorted. sent: the position of the MessageSent of each."""
+    """So many events from this position on.
+
+    ids: of all messages, sorted. sent: the position of the MessageSent of each.
+    """
     chunk = EventRows(table.slice(start, count))
     places = np.searchsorted(ids, chunk.numbers("id")[chunk.where(*OF_SENT_MESSAGES)])
     needed = np.unique(sent[places[places < len(ids)]])
-    earlier = needed[needed < start]  # only these have the messages that were in flight at the start
-    return to_events(table.take(np.concatenate([earlier, np.arange(start, start + len(chunk))])))[len(earlier) :]
+    # only these have the messages that were in flight at the start
+    earlier = needed[needed < start]
+    return to_events(table.take(np.concatenate([earlier, np.arange(start, start + len(chunk))])))[
+        len(earlier) :
+    ]
 
 
 class FileTrace(Trace):
-    """The trace in these columns, to which nothing can be added. Raises what `to_events` raises, or the views of inconsistent events."""
+    """The trace in these columns, to which nothing can be added.
+
+    Raises what `to_events` raises, or the views of inconsistent events.
+    """
 
     def __init__(self, server_ids: Iterable[ServerId], table: pa.Table, config: Config) -> None:
         super().__init__(server_ids, (), config)
@@ -74,7 +93,8 @@ class FileTrace(Trace):
             self._events = list(self._events)
         else:  # views take most of the memory then, and decoding a chunk takes most of the time
             self._keyframe_every = CHUNK_EVENTS // 2
-        for position in range(0, len(table), CHUNK_EVENTS):  # find inconsistent events now, not in a caller
+        # find inconsistent events now, not in a caller
+        for position in range(0, len(table), CHUNK_EVENTS):
             self.view_after(position + CHUNK_EVENTS)
 
     def position_before(self, at_ms: float) -> int:

@@ -1,4 +1,7 @@
-"""The columns of a run that is still going on. For tables, each chunk of events is converted only once."""
+"""The columns of a run that is still going on.
+
+For tables, each chunk of events is converted only once.
+"""
 
 from collections.abc import Iterable, Iterator
 from threading import RLock
@@ -33,7 +36,10 @@ class IncrementalColumns:
             return self._parts[0] if self._parts else EMPTY
 
     def parts(self) -> Iterable[pa.Table]:
-        """The columns of all events up to now, in parts, for a file. If no table needed them before, they are not kept in memory."""
+        """The columns of all events up to now, in parts, for a file.
+
+        If no table needed them before, they are not kept in memory.
+        """
         with self._lock:
             if self._finished or self._count:
                 self._convert_new_events()

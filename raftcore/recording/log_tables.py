@@ -1,4 +1,6 @@
-"""The tables of log entries, one row for each server that had the entry, and of removals from logs."""
+"""The tables of log entries, one row for each server that had the entry, and of
+removals from logs.
+"""
 
 from collections.abc import Iterable, Sequence
 from math import nan
@@ -31,12 +33,22 @@ class EntryFields(NamedTuple):
 
 Kinds: TypeAlias = tuple[type[ev.ServerEvent], ...]
 
-_SIMPLE: Kinds = (ev.EntriesAppended, ev.Committed, ev.Applied, ev.LogTruncated, ev.SnapshotTaken, ev.RoleChanged, ev.LeaderRecognized)
+_SIMPLE: Kinds = (
+    ev.EntriesAppended,
+    ev.Committed,
+    ev.Applied,
+    ev.LogTruncated,
+    ev.SnapshotTaken,
+    ev.RoleChanged,
+    ev.LeaderRecognized,
+)
 _RARE: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted)
 
 
 def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
-    """log: one row for each entry that a server appended, in order of time. Entries from an installed snapshot have no row.
+    """log: one row for each entry that a server appended, in order of time.
+
+    Entries from an installed snapshot have no row.
 
     removals: one row for each removal of entries from a log, in order of time.
     """
@@ -47,9 +59,16 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
     kinds = {kind.__name__: kind for kind in (*_SIMPLE, *_RARE)}
     kind_of = [kinds.get(name) for name in rows.words("kind")]
     at = rows.where(*_SIMPLE, *_RARE)
-    columns = [rows.codes("kind")[at], rows.codes("server")[at], rows.numbers("at_ms")[at], rows.numbers("index")[at]]
+    columns = [
+        rows.codes("kind")[at],
+        rows.codes("server")[at],
+        rows.numbers("at_ms")[at],
+        rows.numbers("index")[at],
+    ]
     entries = iter(_entries(rows))
-    for position, code, server, at_ms, index in zip(at.tolist(), *(column.tolist() for column in columns), strict=True):
+    for position, code, server, at_ms, index in zip(
+        at.tolist(), *(column.tolist() for column in columns), strict=True
+    ):
         log, kind = logs[server], kind_of[code]
         if kind is ev.Committed:
             log.commit(at_ms, index)
@@ -78,10 +97,15 @@ def _peer(rows: EventRows, position: int) -> ServerId | None:
 
 
 def _entries(rows: EventRows) -> list[list[EntryFields]]:
-    """The entries of each EntriesAppended. Most are decoded only once, since followers append the same entries as their leader."""
+    """The entries of each EntriesAppended.
+
+    Most are decoded only once, since followers append the same entries as their leader.
+    """
     decode = column_layout(ev.EntriesAppended).decode
     known: dict[bytes, list[EntryFields]] = {}
-    encoded: list[bytes] = column_to_list(rows.table.column("rest").take(rows.where(ev.EntriesAppended)))
+    encoded: list[bytes] = column_to_list(
+        rows.table.column("rest").take(rows.where(ev.EntriesAppended))
+    )
     for rest in encoded:
         if rest not in known:
             (entries,) = decode(rest)
@@ -94,18 +118,34 @@ def _entry_fields(entry: Entry) -> EntryFields:
     if command is None:
         return EntryFields(entry.term, None, None, None, None, entry.at_ms)
     if isinstance(command, Configuration):
-        return EntryFields(entry.term, None, compact_configuration(command), None, None, entry.at_ms)
-    return EntryFields(entry.term, format_command(command), None, entry.client_id or None, entry.sequence_num, entry.at_ms)
+        return EntryFields(
+            entry.term, None, compact_configuration(command), None, None, entry.at_ms
+        )
+    return EntryFields(
+        entry.term,
+        format_command(command),
+        None,
+        entry.client_id or None,
+        entry.sequence_num,
+        entry.at_ms,
+    )
 
 
 def compact_configuration(configuration: Configuration) -> str:
-    """The voters, after | the next voters, after + the learners, and after > the voters that become learners.
+    """The voters, after | the next voters, after + the learners, and after > the voters that become
+    learners.
 
     >>> compact_configuration(Configuration(("S1", "S2"), ("S1", "S3"), ("S4",), ("S2",)))
     'S1 S2 | S1 S3 + S4 > S2'
     """
-    parts = ((" | ", configuration.next_voters), (" + ", configuration.learners), (" > ", configuration.learners_next))
-    return " ".join(configuration.voters) + "".join(mark + " ".join(names) for mark, names in parts if names)
+    parts = (
+        (" | ", configuration.next_voters),
+        (" + ", configuration.learners),
+        (" > ", configuration.learners_next),
+    )
+    return " ".join(configuration.voters) + "".join(
+        mark + " ".join(names) for mark, names in parts if names
+    )
 
 
 class _Table:
@@ -122,7 +162,9 @@ class _Table:
         self.removed_by: list[str | None] = []
         self.removals: list[dict[str, Any]] = []
 
-    def add(self, server: int, at_ms: float, first_index: Index, entries: Sequence[EntryFields]) -> range:
+    def add(
+        self, server: int, at_ms: float, first_index: Index, entries: Sequence[EntryFields]
+    ) -> range:
         """Add rows for these entries, and return their numbers."""
         first_row = len(self.entries)
         for index, entry in enumerate(entries, first_index):
@@ -137,12 +179,18 @@ class _Table:
         return range(first_row, len(self.entries))
 
     def frame(self, servers: Sequence[str]) -> pd.DataFrame:
-        data = {name: [entry[place] for entry in self.entries] for place, name in enumerate(EntryFields._fields)}
-        return to_frame(LOG, data | vars(self) | {"server": CategoryValues.of(self.server, servers)})
+        data = {
+            name: [entry[place] for entry in self.entries]
+            for place, name in enumerate(EntryFields._fields)
+        }
+        return to_frame(
+            LOG, data | vars(self) | {"server": CategoryValues.of(self.server, servers)}
+        )
 
 
 class _Log:
-    """One server's log as row numbers of the table: `rows[i - 1]` is that of the entry at index i, or NO_ROW.
+    """One server's log as row numbers of the table: `rows[i - 1]` is that of the entry at index i,
+    or NO_ROW.
 
     base: the last index in the server's snapshot.
     """
@@ -161,7 +209,9 @@ class _Log:
         self.rows += self.table.add(self.number, at_ms, first_index, entries)
 
     def commit(self, at_ms: float, index: Index) -> None:
-        self._set_first_time(self.table.committed_at_ms, at_ms, self.rows[self.commit_index : index])
+        self._set_first_time(
+            self.table.committed_at_ms, at_ms, self.rows[self.commit_index : index]
+        )
         self.commit_index = index
 
     def apply(self, at_ms: float, index: Index) -> None:
@@ -172,7 +222,10 @@ class _Log:
         del self.rows[last_index:]
 
     def compact(self, at_ms: float, included: Index) -> None:
-        """Record a compaction. The rows stay, since a crash may restore an older snapshot and these entries."""
+        """Record a compaction.
+
+        The rows stay, since a crash may restore an older snapshot and these entries.
+        """
         present = [row for row in self.rows[self.base : included] if row != NO_ROW]
         self._add_removal(at_ms, "compaction", present)
         self.base = included
@@ -189,7 +242,10 @@ class _Log:
         self.commit_index = included
 
     def restart(self, at_ms: float, event: ev.Restarted) -> None:
-        """Record the loss of unsynced entries. A restored entry keeps its row if it has the same term."""
+        """Record the loss of unsynced entries.
+
+        A restored entry keeps its row if it has the same term.
+        """
         self.term, self.leader = event.current_term, None
         kept = max(event.kept_index, event.snapshot_index)
         before = self.rows[kept:]
@@ -205,14 +261,22 @@ class _Log:
         self.commit_index = self.base = event.snapshot_index
 
     def _end_at(self, last_index: Index) -> None:
-        """Truncate or extend the log to this length; entries in a snapshot have no row. Raises ValueError if the length is impossible."""
-        if last_index > len(self.table.entries):  # each entry has a row, at least that of its leader
-            raise ValueError(f"a log has {last_index:,} entries, but only {len(self.table.entries):,} were appended")
+        """Truncate or extend the log to this length; entries in a snapshot have no row.
+
+        Raises ValueError if the length is impossible.
+        """
+        # each entry has a row, at least that of its leader
+        if last_index > len(self.table.entries):
+            raise ValueError(
+                f"a log has {last_index:,} entries, but only "
+                f"{len(self.table.entries):,} were appended"
+            )
         del self.rows[last_index:]
         self.rows += [NO_ROW] * (last_index - len(self.rows))
 
     def _is_uncommitted(self, row: int) -> bool:
-        return row != NO_ROW and self.table.committed_at_ms[row] != self.table.committed_at_ms[row]  # only NaN differs from itself
+        # only NaN differs from itself
+        return row != NO_ROW and self.table.committed_at_ms[row] != self.table.committed_at_ms[row]
 
     def _remove(self, at_ms: float, removed_by: str, rows: Sequence[int]) -> None:
         """Record that these rows have left the log."""
@@ -225,10 +289,18 @@ class _Log:
     def _add_removal(self, at_ms: float, removed_by: str, gone: Sequence[int]) -> None:
         if gone:
             first, last = self.table.index[gone[0]], self.table.index[gone[-1]]
-            self.table.removals.append({
-                "at_ms": at_ms, "server": self.server, "first_index": first, "last_index": last, "entries": len(gone),
-                "removed_by": removed_by, "term": self.term, "leader": self.leader,
-            })  # fmt: skip
+            self.table.removals.append(
+                {
+                    "at_ms": at_ms,
+                    "server": self.server,
+                    "first_index": first,
+                    "last_index": last,
+                    "entries": len(gone),
+                    "removed_by": removed_by,
+                    "term": self.term,
+                    "leader": self.leader,
+                }
+            )
 
     @staticmethod
     def _set_first_time(column: list[float], at_ms: float, rows: Iterable[int]) -> None:

@@ -7,7 +7,15 @@ import pandas as pd
 
 from raftcore.recording.event_columns import STRING_COLUMNS
 from raftcore.recording.event_rows import Array, EventRows
-from raftcore.recording.table_schemas import EVENTS, MESSAGE_ENDS, MESSAGES, TIME, CategoryValues, NullableIntegers, to_frame
+from raftcore.recording.table_schemas import (
+    EVENTS,
+    MESSAGE_ENDS,
+    MESSAGES,
+    TIME,
+    CategoryValues,
+    NullableIntegers,
+    to_frame,
+)
 from raftcore.vocabulary import events as ev
 
 
@@ -33,11 +41,17 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     at_ms, what = rows.numbers("at_ms"), rows.codes("what")
     dropped = happened & (what[ends] >= 0) if len(sent) else happened  # only a drop has a reason
     copy_of = rows.numbers("copy_of")[sent]
-    data: dict[str, Any] = {name: CategoryValues(rows.codes(name)[sent], rows.words(name)) for name in ("source", "target")}
+    data: dict[str, Any] = {
+        name: CategoryValues(rows.codes(name)[sent], rows.words(name))
+        for name in ("source", "target")
+    }
     data["kind"] = CategoryValues(what[sent], rows.words("what"))
     data["reason"] = CategoryValues(np.where(dropped, what[ends], -1), rows.words("what"))
     data["outcome"] = CategoryValues(np.where(dropped, 1, np.where(happened, 0, 2)), MESSAGE_ENDS)
-    data |= {name: NullableIntegers(rows.numbers(name)[sent], rows.present(name)[sent]) for name in ("id", "term", "entries", "size_bytes")}
+    data |= {
+        name: NullableIntegers(rows.numbers(name)[sent], rows.present(name)[sent])
+        for name in ("id", "term", "entries", "size_bytes")
+    }
     data["copy_of"] = NullableIntegers(copy_of, copy_of > 0)
     data["sent_at_ms"] = at_ms[sent]
     data["ended_at_ms"] = np.where(happened, at_ms[ends], np.nan)
@@ -46,7 +60,9 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
 
 
 def ends_of(rows: EventRows, sent: Array) -> Array:
-    """The positions where the messages sent at these positions were delivered or dropped; -1 if still in flight."""
+    """The positions where the messages sent at these positions were delivered or dropped; -1 if
+    still in flight.
+    """
     ended = rows.where(ev.MessageDelivered, ev.MessageDropped)
     ids = rows.numbers("id")
     found = np.full(len(sent), -1, dtype=np.int64)

@@ -1,9 +1,12 @@
 """The table of outages: times in which no leader could commit an entry in time.
 
-A leader can commit while a majority of its configuration can append, sync and answer in time. By the paper's timing requirement (§5.6),
-a sync or a message that takes as long as an election timeout is too slow, although entries may still be committed late.
-On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the leader, that begins an outage.
-A link that loses so much that most election timeouts pass without an answered heartbeat is too slow as well.
+A leader can commit while a majority of its configuration can append, sync and answer in time. By
+the paper's timing requirement (§5.6), a sync or a message that takes as long as an election timeout
+is too slow, although entries may still be committed late.
+On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the
+leader, that begins an outage.
+A link that loses so much that most election timeouts pass without an answered heartbeat is too slow
+as well.
 A follower that receives a snapshot can't append until it has all of it (§7).
 A full disk counts from the write that fails, since the trace does not say how much room is left.
 """
@@ -30,9 +33,19 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import is_quorum
 
 _RELEVANT = (
-    ev.RoleChanged, ev.ConfigurationChanged, ev.Crashed, ev.Halted, ev.Restarted, ev.Paused, ev.Resumed, ev.LinkChanged, ev.Created,
-    ev.DiskChanged, ev.ConfigChanged, ev.ClockRateChanged,
-)  # fmt: skip
+    ev.RoleChanged,
+    ev.ConfigurationChanged,
+    ev.Crashed,
+    ev.Halted,
+    ev.Restarted,
+    ev.Paused,
+    ev.Resumed,
+    ev.LinkChanged,
+    ev.Created,
+    ev.DiskChanged,
+    ev.ConfigChanged,
+    ev.ClockRateChanged,
+)
 
 _OF_THE_LEADER: Mapping[type, str] = {
     ev.Crashed: "leader crashed",
@@ -65,24 +78,42 @@ def outages_frame(rows: EventRows, config: Config) -> pd.DataFrame:
         able = cluster.leader_that_can_commit()
         if leader is None and able is not None:
             begun = found[-1]
-            begun |= {"to_ms": event.at_ms, "next_leader": able, "duration_ms": event.at_ms - begun["from_ms"]}
+            begun |= {
+                "to_ms": event.at_ms,
+                "next_leader": able,
+                "duration_ms": event.at_ms - begun["from_ms"],
+            }
             if not begun["duration_ms"]:
                 found.pop()  # it had no duration
         elif leader is not None and able is None:
-            found.append({"from_ms": event.at_ms, "leader": leader, "cause": _cause(event, leader, cluster)})
+            found.append(
+                {"from_ms": event.at_ms, "leader": leader, "cause": _cause(event, leader, cluster)}
+            )
         leader = able
     return rows_to_frame(OUTAGES, found)
 
 
 def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
-    """The ProgressChanged events with which sending a snapshot begins or ends, and their positions. All others are too many to decode."""
+    """The ProgressChanged events with which sending a snapshot begins or ends, and their positions.
+
+    All others are too many to decode.
+    """
     if SNAPSHOT.value not in rows.words("what"):
         return []
     positions = rows.where(ev.ProgressChanged)
-    positions = positions[np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))]
+    positions = positions[
+        np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))
+    ]
     is_sending = rows.codes("what")[positions] == rows.words("what").index(SNAPSHOT.value)
-    positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])  # and the next event about the same follower
-    return list(zip(positions.tolist(), decode_events(ev.ProgressChanged, rows.table, positions, {}), strict=True))
+    # and the next event about the same follower
+    positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])
+    return list(
+        zip(
+            positions.tolist(),
+            decode_events(ev.ProgressChanged, rows.table, positions, {}),
+            strict=True,
+        )
+    )
 
 
 def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
@@ -96,7 +127,10 @@ def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
 
 
 class _Server(Struct):
-    """A server. disk: None if it was never changed. clock_rate: at most 1. sends_snapshot_to: while it leads."""
+    """A server.
+
+    disk: None if it was never changed. clock_rate: at most 1. sends_snapshot_to: while it leads.
+    """
 
     alive: bool = True
     paused: bool = False
@@ -113,9 +147,11 @@ class _Cluster:
 
     def __init__(self, config: Config) -> None:
         self.config = config
-        self._median_share = median(config.delay_quantiles or (0.0, 1.0))  # of the way from a link's shortest delay to its longest
+        # of the way from a link's shortest delay to its longest
+        self._median_share = median(config.delay_quantiles or (0.0, 1.0))
         self._median_reply_ms = median(config.reply_delays_ms or (0.0,))
-        self._lateness_ms = min(config.late_replies_ms, default=0.0)  # a later reply overtakes a late one, and confirms its entries too
+        # a later reply overtakes a late one, and confirms its entries too
+        self._lateness_ms = min(config.late_replies_ms, default=0.0)
         self.servers: dict[ServerId, _Server] = {}
         self.links: dict[tuple[Address, Address], Link] = {}
 
@@ -135,7 +171,9 @@ class _Cluster:
             self.links[event.source, event.target] = event.link
             return
         if type(event) is ev.ConfigChanged:
-            self.links = {ends: link for ends, link in self.links.items() if link != self.config.healthy_link}
+            self.links = {
+                ends: link for ends, link in self.links.items() if link != self.config.healthy_link
+            }
             self.config = event.config
             return
         server = self._server(event.server)
@@ -160,13 +198,25 @@ class _Cluster:
                 server.clock_rate = min(event.rate, 1.0)
 
     def leader_that_can_commit(self) -> ServerId | None:
-        """The leader of the highest term that can exchange messages with a majority; None if there is none."""
-        leaders = [name for name, server in self.servers.items() if server.role is LEADER and self._answers(server)]
-        return max(filter(self._reaches_majority, leaders), key=lambda name: self.servers[name].term, default=None)
+        """The leader of the highest term that can exchange messages with a majority; None if there
+        is none.
+        """
+        leaders = [
+            name
+            for name, server in self.servers.items()
+            if server.role is LEADER and self._answers(server)
+        ]
+        return max(
+            filter(self._reaches_majority, leaders),
+            key=lambda name: self.servers[name].term,
+            default=None,
+        )
 
     def _reaches_majority(self, leader: ServerId) -> bool:
         configuration = self.servers[leader].configuration
-        return is_quorum(configuration, {name for name in configuration.all_voters if self._reach(leader, name)})
+        return is_quorum(
+            configuration, {name for name in configuration.all_voters if self._reach(leader, name)}
+        )
 
     def _reach(self, leader: ServerId, name: ServerId) -> bool:
         if name == leader:
@@ -176,19 +226,29 @@ class _Cluster:
         return can_append and self._connected(leader, name) and self._answers(server)
 
     def what_is_too_slow(self, leader: ServerId) -> str:
-        """What keeps this leader from committing since the election timeouts are shorter, a clock faster, or the links slower."""
+        """What keeps this leader from committing since the election timeouts are shorter, a clock
+        faster, or the links slower.
+        """
         if not self._answers(self.servers[leader]):
             return "leader's disk stuck"
         configuration = self.servers[leader].configuration
-        connected = {name for name in configuration.all_voters if name == leader or self._connected(leader, name)}
+        connected = {
+            name
+            for name in configuration.all_voters
+            if name == leader or self._connected(leader, name)
+        }
         return "majority's disks stuck" if is_quorum(configuration, connected) else "links too slow"
 
     def _connected(self, leader: ServerId, follower: ServerId) -> bool:
-        in_time = self._carries(leader, follower, is_reply=False) and self._carries(follower, leader, is_reply=True)
+        in_time = self._carries(leader, follower, is_reply=False) and self._carries(
+            follower, leader, is_reply=True
+        )
         return in_time and not self._loses_too_much(leader, follower)
 
     def _loses_too_much(self, leader: ServerId, follower: ServerId) -> bool:
-        """Whether it is more likely than not that no heartbeat of an election timeout is answered."""
+        """Whether it is more likely than not that no heartbeat of an election timeout
+        is answered.
+        """
         answered = (1 - self._link(leader, follower).loss) * (1 - self._link(follower, leader).loss)
         heartbeats = self.config.election_timeout_ms[1] / self.config.heartbeat_ms
         return math.pow(1 - answered, heartbeats) > 0.5
@@ -200,9 +260,16 @@ class _Cluster:
         return self.servers.setdefault(name, _Server())
 
     def _carries(self, source: ServerId, target: ServerId, is_reply: bool) -> bool:
-        """Whether most messages arrive in time. The shortest delay says little, since a message waits for those before it."""
+        """Whether most messages arrive in time.
+
+        The shortest delay says little, since a message waits for those before it.
+        """
         link = self._link(source, target)
-        return link.carries and self._delay_ms(link, is_reply) * self._server(target).clock_rate < self.config.election_timeout_ms[1]
+        return (
+            link.carries
+            and self._delay_ms(link, is_reply) * self._server(target).clock_rate
+            < self.config.election_timeout_ms[1]
+        )
 
     def _delay_ms(self, link: Link, is_reply: bool) -> float:
         """How long a request or a reply typically takes on this link."""

@@ -1,4 +1,5 @@
-"""The file format of recordings: Parquet, with the scenario and the violations of the run in its metadata.
+"""The file format of recordings: Parquet, with the scenario and the violations of the run in its
+metadata.
 
 A checksum detects damage before the data is read. A file that was forged to exhaust memory may do
 so. Only the encodings of Parquet 1 are used (plain, dictionary, run-length), since not every reader
@@ -39,21 +40,39 @@ ROW_GROUP_EVENTS = 1 << 16
 """The events that are in memory as columns while a file is written."""
 
 READ_AT_ONCE_EVENTS = 1_500_000
-"""The columns of a longer file are copied into the system's memory. That is slower, but Arrow's allocator keeps 40 % more than it needs."""
+"""The columns of a longer file are copied into the system's memory.
+
+That is slower, but Arrow's allocator keeps 40 % more than it needs.
+"""
 
 SPOOLED_BYTES = 1 << 24
-"""A larger file waits on the disk while it is written, since the writer needs ten times the size of the header at the end."""
+"""A larger file waits on the disk while it is written, since the writer needs ten times the size of
+the header at the end.
+"""
 
 _ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms": 15}
-"""Higher levels gain nothing for ascending numbers. Only high ones find the three bytes that similar times in `until_ms` share."""
+"""Higher levels gain nothing for ascending numbers.
 
-LAB_VERSION = version("raft-lab")  # read once, since an interrupt while it is read would leave a file open
+Only high ones find the three bytes that similar times in `until_ms` share.
+"""
 
-_WHAT_PYARROW_RAISES = (pa.ArrowException, OSError, ValueError, TypeError, MemoryError, OverflowError)
+# read once, since an interrupt while it is read would leave a file open
+LAB_VERSION = version("raft-lab")
+
+_WHAT_PYARROW_RAISES = (
+    pa.ArrowException,
+    OSError,
+    ValueError,
+    TypeError,
+    MemoryError,
+    OverflowError,
+)
 
 
 _DTYPES = {pa.int64(): "Int64", pa.float64(): "float64", pa.binary(): "object"}
-_IN_PANDAS = pd.DataFrame({field.name: pd.Series(dtype=_DTYPES.get(field.type, "category")) for field in SCHEMA})
+_IN_PANDAS = pd.DataFrame(
+    {field.name: pd.Series(dtype=_DTYPES.get(field.type, "category")) for field in SCHEMA}
+)
 _TYPED = SCHEMA.with_metadata(pa.Schema.from_pandas(_IN_PANDAS, preserve_index=False).metadata)
 """With metadata that makes pandas read integer columns with missing values as Int64."""
 
@@ -61,7 +80,8 @@ _TYPED = SCHEMA.with_metadata(pa.Schema.from_pandas(_IN_PANDAS, preserve_index=F
 class Header(Struct, frozen=True, kw_only=True):
     """The metadata of a run, stored as JSON under "raftlab".
 
-    made_with: versions of the software. events: the number of events. violations: None if the run was not checked.
+    made_with: versions of the software. events: the number of events. violations: None if the run
+    was not checked.
     """
 
     format: str = FORMAT
@@ -126,7 +146,10 @@ def _write(file: IO[bytes], tables: Iterable[pa.Table], make_header: Callable[[]
 
 
 def sealed(file: BytesIO) -> bytes:
-    """The contents of the file with its checksum filled in. They are not copied, since they may be long."""
+    """The contents of the file with its checksum filled in.
+
+    They are not copied, since they may be long.
+    """
     place = _place_of_checksum(file.getvalue())
     checksum = _checksum(file.getvalue(), place)
     file.seek(place)
@@ -135,7 +158,9 @@ def sealed(file: BytesIO) -> bytes:
 
 
 def _place_of_checksum(data: bytes) -> int:
-    """The offset of the checksum in the metadata, after its name and a type and length byte; -1 if there is none."""
+    """The offset of the checksum in the metadata, after its name and a type and length byte; -1 if
+    there is none.
+    """
     name = data.rfind(_CHECKSUM)
     return name + len(_CHECKSUM) + 2 if name >= 0 else -1
 
@@ -147,7 +172,10 @@ def _checksum(data: bytes, place: int) -> bytes:
 
 
 def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
-    """The columns and the header of a file. name: of the file, for errors. Raises FileError if the data is invalid."""
+    """The columns and the header of a file.
+
+    name: of the file, for errors. Raises FileError if the data is invalid.
+    """
     table, header = _read(data, name)
     check_columns(table, header.now_ms, name)
     scenario_of_events(table, header.scenario, name)  # raises if an event has an impossible action
@@ -158,7 +186,10 @@ def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
     if not data.startswith(PARQUET):
         raise FileError(f"{name} is not a recording of this lab, which is a Parquet file")
     if len(data) < 12 or not data.endswith(PARQUET):
-        raise FileError(f"{name} is cut off: it ends after {len(data):,} bytes without the {PARQUET.decode()} at the end of a Parquet file")
+        raise FileError(
+            f"{name} is cut off: it ends after {len(data):,} bytes without the {PARQUET.decode()} "
+            "at the end of a Parquet file"
+        )
     place = _place_of_checksum(data)
     intact = place >= 0 and data[place : place + len(_UNSEALED)] == _checksum(data, place)
     try:
@@ -166,12 +197,15 @@ def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
         header = _read_header(file.metadata.metadata or {}, name, intact)
         _check_schema(file.schema_arrow, name)
         _check_size(file.metadata, header, name)
-        columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}  # the largest one while there is room
+        # the largest one while there is room
+        columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}
         return pa.table(columns, schema=SCHEMA), header
     except FileError:
         raise
     except _WHAT_PYARROW_RAISES as error:
-        raise FileError(f"{name} is damaged: {shortened(error) if intact else _NOT_AS_WRITTEN}") from None
+        raise FileError(
+            f"{name} is damaged: {shortened(error) if intact else _NOT_AS_WRITTEN}"
+        ) from None
 
 
 def _read_column(file: pq.ParquetFile, name: str) -> pa.ChunkedArray:
@@ -179,7 +213,10 @@ def _read_column(file: pq.ParquetFile, name: str) -> pa.ChunkedArray:
     if file.metadata.num_rows <= READ_AT_ONCE_EVENTS:
         table, pool = file.read([name], use_threads=False), pa.default_memory_pool()
     else:
-        groups = [file.read_row_group(number, [name], use_threads=False) for number in range(file.num_row_groups)]
+        groups = [
+            file.read_row_group(number, [name], use_threads=False)
+            for number in range(file.num_row_groups)
+        ]
         table, pool = pa.concat_tables(groups), pa.system_memory_pool()
     table.validate(full=True)  # the reader checks neither UTF-8 nor the indexes into dictionaries
     return table.combine_chunks(pool).column(0)
@@ -195,12 +232,18 @@ def _check_schema(schema: pa.Schema, name: str) -> None:
 
 def _check_size(metadata: pq.FileMetaData, header: Header, name: str) -> None:
     if metadata.num_rows != header.events:
-        raise FileError(f"{name} is damaged: it has {metadata.num_rows:,} events, but its header says {header.events:,}")
+        raise FileError(
+            f"{name} is damaged: it has {metadata.num_rows:,} events, "
+            f"but its header says {header.events:,}"
+        )
 
 
 def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Header:
     if _HEADER not in metadata:
-        raise FileError(f"{name} is a Parquet file, but not a recording of this lab: its metadata has no {_HEADER.decode()!r}")
+        raise FileError(
+            f"{name} is a Parquet file, but not a recording of this lab: "
+            f"its metadata has no {_HEADER.decode()!r}"
+        )
     encoded = metadata[_HEADER]
     try:
         kind = msgspec.json.decode(encoded, type=_Kind)
@@ -212,20 +255,26 @@ def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Heade
         check_scenario(header.scenario)
         _check_header(header)
     except (*UNREADABLE, ConfigError, CommandError) as error:
-        raise FileError(f"{name} is a damaged recording: {shortened(error) if intact else _NOT_AS_WRITTEN}") from None
+        raise FileError(
+            f"{name} is a damaged recording: {shortened(error) if intact else _NOT_AS_WRITTEN}"
+        ) from None
     return header
 
 
 def _check_kind(kind: _Kind, name: str) -> None:
     if kind.format != FORMAT:
-        raise FileError(f"{name} has the format {short_repr(kind.format)}; a recording has {FORMAT!r}")
+        raise FileError(
+            f"{name} has the format {short_repr(kind.format)}; a recording has {FORMAT!r}"
+        )
     if kind.version > VERSION:
         raise FileError(
-            f"{name} is a recording of version {short_repr(kind.version)}, but this lab reads version {VERSION}; load it with a newer lab"
+            f"{name} is a recording of version {short_repr(kind.version)}, "
+            f"but this lab reads version {VERSION}; load it with a newer lab"
         )
     if kind.version < VERSION:
         raise FileError(
-            f"{name} is a recording of version {kind.version}, but this lab reads version {VERSION}. Repeat the run: its scenario is in "
+            f"{name} is a recording of version {kind.version}, "
+            f"but this lab reads version {VERSION}. Repeat the run: its scenario is in "
             f"the metadata of the file, as JSON under {_HEADER.decode()!r}"
         )
 
@@ -234,8 +283,11 @@ def _check_header(header: Header) -> None:
     """Raise ConfigError for impossible values."""
     check_time("have run for", header.now_ms)
     for violation in header.violations or ():
-        if not violation.evidence or not all(0 <= position < header.events for position in violation.evidence):
+        if not violation.evidence or not all(
+            0 <= position < header.events for position in violation.evidence
+        ):
             raise ConfigError(
-                f"the evidence of {short_repr(violation.property)} is {short_repr(violation.evidence)}, but "
+                f"the evidence of {short_repr(violation.property)} is "
+                f"{short_repr(violation.evidence)}, but "
                 f"there are {header.events:,} events"
             )

@@ -53,8 +53,9 @@ def _document_columns(getter: _Getter) -> _Getter:
 class Recording:
     """The data of a run: its trace, its scenario, and tables as pandas DataFrames.
 
-    `cluster.recording` grows with the run, `Recording.load(path)` reads a file, and `Recording(InMemorySource(trace, scenario))` takes an
-    existing trace. Times are simulated milliseconds since the start of the run.
+    `cluster.recording` grows with the run, `Recording.load(path)` reads a file, and
+    `Recording(InMemorySource(trace, scenario))` takes an existing trace. Times are simulated
+    milliseconds since the start of the run.
     """
 
     def __init__(
@@ -62,14 +63,22 @@ class Recording:
         run: Source,
         table: pa.Table | None = None,
         find_violations: Callable[[], tuple[Violation, ...]] | None = None,
-        paused: AbstractContextManager[object] = nullcontext(),  # noqa: B008  # it can be entered many times
+        # it can be entered many times
+        paused: AbstractContextManager[object] = nullcontext(),  # noqa: B008
     ) -> None:
-        """table: the columns of a finished run. find_violations: returns the violations; None: the trace is checked when needed."""
+        """table: the columns of a finished run.
+
+        find_violations: returns the violations; None: the trace is checked when needed.
+        """
         self.paused = paused
         """A context in which the run makes no progress."""
         self._run = run
-        self._find_violations = find_violations or (lambda: check_trace(self.trace, self.scenario.config))
-        self.errors_name_file: Callable[[], AbstractContextManager[None]] = run.reading if isinstance(run, FileSource) else nullcontext
+        self._find_violations = find_violations or (
+            lambda: check_trace(self.trace, self.scenario.config)
+        )
+        self.errors_name_file: Callable[[], AbstractContextManager[None]] = (
+            run.reading if isinstance(run, FileSource) else nullcontext
+        )
         """A context that turns errors in the columns into a FileError with the file's name."""
         self._columns = IncrementalColumns(run, table)
         self._rows = EventRows(EMPTY)
@@ -101,11 +110,15 @@ class Recording:
 
     @property
     def parameters(self) -> dict[str, int | float | str]:
-        """The size, the seed and the initial configuration, as columns for a table: `run.operations.assign(**run.parameters)`.
+        """The size, the seed and the initial configuration, as columns for a table:
+        `run.operations.assign(**run.parameters)`.
 
         A range becomes two columns, with the suffixes `_min` and `_max`.
         """
-        parameters: dict[str, int | float | str] = {"size": self.scenario.size, "seed": self.scenario.seed}
+        parameters: dict[str, int | float | str] = {
+            "size": self.scenario.size,
+            "seed": self.scenario.seed,
+        }
         for name, value in asdict(self.scenario.config).items():
             if name in ("delay_quantiles", "reply_delays_ms", "late_replies_ms"):
                 parameters[name] = " ".join(map(str, value))
@@ -153,7 +166,10 @@ class Recording:
     @property
     @_document_columns
     def log(self) -> pd.DataFrame:
-        """One row for each entry that a server appended, in order of `appended_at_ms`. Entries in a received snapshot have none."""
+        """One row for each entry that a server appended, in order of `appended_at_ms`.
+
+        Entries in a received snapshot have none.
+        """
         return self._frame("log", log_frames)
 
     @property
@@ -183,7 +199,9 @@ class Recording:
     @property
     @_document_columns
     def outages(self) -> pd.DataFrame:
-        """One row for each period in which no leader could commit in time (§5.6), in order of `from_ms`. The first begins with the run."""
+        """One row for each period in which no leader could commit in time (§5.6), in order of
+        `from_ms`. The first begins with the run.
+        """
         return self._frame("outages", lambda rows: outages_frame(rows, self.scenario.config))
 
     @property
@@ -195,17 +213,22 @@ class Recording:
     @property
     @_document_columns
     def violations(self) -> pd.DataFrame:
-        """One row for each violation of an invariant, up to five for each invariant, in order of `at_ms`."""
+        """One row for each violation of an invariant, up to five for each invariant, in order of
+        `at_ms`.
+        """
         return self._frame("violations", lambda rows: violations_frame(self._violations(len(rows))))
 
-    def _frame(self, name: str, make: Callable[[EventRows], pd.DataFrame | dict[str, pd.DataFrame]]) -> pd.DataFrame:
+    def _frame(
+        self, name: str, make: Callable[[EventRows], pd.DataFrame | dict[str, pd.DataFrame]]
+    ) -> pd.DataFrame:
         with self._lock:
             rows = self._all_rows()
             if name not in self._frames:
                 with self.errors_name_file():
                     made = make(rows)
                     self._frames |= made if isinstance(made, dict) else {name: made}
-            return self._frames[name].copy(deep=False)  # pandas copies on write, so the stored table never changes
+            # pandas copies on write, so the stored table never changes
+            return self._frames[name].copy(deep=False)
 
     def _all_rows(self) -> EventRows:
         with self._lock:
@@ -219,14 +242,20 @@ class Recording:
     def _violations(self, events: int) -> tuple[Violation, ...]:
         """The violations in the first events."""
         with self.errors_name_file():
-            return tuple(violation for violation in self._find_violations() if violation.evidence[-1] < events)
+            return tuple(
+                violation
+                for violation in self._find_violations()
+                if violation.evidence[-1] < events
+            )
 
     # ---- files
 
     def save(self, path: str | Path) -> None:
-        """Write one Parquet file, from which the run can be repeated, and which pandas.read_parquet opens too.
+        """Write one Parquet file, from which the run can be repeated, and which pandas.read_parquet
+        opens too.
 
-        An existing file is replaced atomically. Raises ConfigError if `path` is no path, and OSError.
+        An existing file is replaced atomically. Raises ConfigError if `path` is no path, and
+        OSError.
         """
         save_atomically(check_path(path), partial(_write_bytes, data=self._to_bytes()))
 
@@ -246,13 +275,21 @@ class Recording:
 
         def header() -> Header:
             scenario = replace(self.scenario, actions=tuple(actions))
-            return Header(made_with=versions(), scenario=scenario, now_ms=now_ms, events=events, violations=self._violations(events))
+            return Header(
+                made_with=versions(),
+                scenario=scenario,
+                now_ms=now_ms,
+                events=events,
+                violations=self._violations(events),
+            )
 
         with self.errors_name_file():
             return to_parquet(parts(), header)
 
     def __reduce__(self) -> tuple[Callable[[bytes, str], "Recording"], tuple[bytes, str]]:
-        """Pickle the contents of a file with the run so far, so that joblib and Dask can send it to other processes."""
+        """Pickle the contents of a file with the run so far, so that joblib and Dask can send it to
+        other processes.
+        """
         return _from_bytes, (self._to_bytes(), "this recording")
 
     @classmethod
@@ -263,9 +300,11 @@ class Recording:
     # ---- exports
 
     def to_csv(self, folder: str | Path) -> None:
-        """Write each table to a CSV file in this folder: events.csv, messages.csv … The folder is created if needed.
+        """Write each table to a CSV file in this folder: events.csv, messages.csv … The folder is
+        created if needed.
 
-        A text that a spreadsheet would take for a formula gets an apostrophe in front; `save_tables` keeps all values. Raises OSError.
+        A text that a spreadsheet would take for a formula gets an apostrophe in front;
+        `save_tables` keeps all values. Raises OSError.
         """
         place = check_path(folder)
         place.mkdir(parents=True, exist_ok=True)
@@ -273,9 +312,11 @@ class Recording:
             save_atomically(place / f"{name}.csv", partial(_write_bytes, data=csv_bytes(table)))
 
     def save_tables(self, folder: str | Path) -> None:
-        """Write each table to a Parquet file in this folder: events.parquet, messages.parquet … The folder is created if needed.
+        """Write each table to a Parquet file in this folder: events.parquet, messages.parquet … The
+        folder is created if needed.
 
-        pandas restores the same dtypes, except for categories in tables without rows; polars, DuckDB and others read the files too.
+        pandas restores the same dtypes, except for categories in tables without rows; polars,
+        DuckDB and others read the files too.
         Raises OSError.
         """
         place = check_path(folder)
@@ -296,24 +337,31 @@ class Recording:
                 self._is_fixed = False
 
     def to_edn(self, path: str | Path) -> None:
-        """Write the client history in Jepsen's format, one EDN map for each call and each outcome; `read_edn` reads it.
+        """Write the client history in Jepsen's format, one EDN map for each call and each outcome;
+        `read_edn` reads it.
 
         Reads that `history` marks as stale are left out. Raises OSError.
         """
         with self.errors_name_file():
-            lines = list(edn_lines(self._all_rows(), self.server_ids[: self.scenario.size], self.scenario.config))
+            lines = list(
+                edn_lines(
+                    self._all_rows(), self.server_ids[: self.scenario.size], self.scenario.config
+                )
+            )
         _save_lines(check_path(path), lines)
 
     def to_shiviz(self, path: str | Path, from_ms: float = 0.0, to_ms: float = inf) -> None:
-        """Write a log with vector clocks for ShiViz, which parses it with the regular expression SHIVIZ_PARSER.
+        """Write a log with vector clocks for ShiViz, which parses it with the regular expression
+        SHIVIZ_PARSER.
 
-        from_ms, to_ms: the time to export, in simulated milliseconds; ShiViz works best with a few hundred events. Raises ConfigError for
-        an invalid time, and OSError.
+        from_ms, to_ms: the time to export, in simulated milliseconds; ShiViz works best with a few
+        hundred events. Raises ConfigError for an invalid time, and OSError.
         """
         begin_ms, end_ms = as_float(from_ms), as_float(to_ms)
         if begin_ms is None or end_ms is None or not begin_ms < end_ms:
             raise ConfigError(
-                f"from_ms={short_repr(from_ms)}, to_ms={short_repr(to_ms)} must be two times in milliseconds, the earlier one first"
+                f"from_ms={short_repr(from_ms)}, to_ms={short_repr(to_ms)} must be two times in "
+                "milliseconds, the earlier one first"
             )
         with self.errors_name_file():
             lines = list(shiviz_lines(self._all_rows(), begin_ms, end_ms))
@@ -324,7 +372,11 @@ def _from_bytes(data: bytes, name: str) -> Recording:
     """The recording in the contents of a file. Raises FileError."""
     table, header = from_parquet(data, name)
     violations = header.violations
-    return Recording(FileSource(table, header, name), table, (lambda: violations) if violations is not None else None)
+    return Recording(
+        FileSource(table, header, name),
+        table,
+        (lambda: violations) if violations is not None else None,
+    )
 
 
 def _write_bytes(file: Path, data: bytes) -> None:
@@ -332,4 +384,6 @@ def _write_bytes(file: Path, data: bytes) -> None:
 
 
 def _save_lines(path: str | Path, lines: Iterable[str]) -> None:
-    save_atomically(path, partial(_write_bytes, data="".join(f"{line}\n" for line in lines).encode()))
+    save_atomically(
+        path, partial(_write_bytes, data="".join(f"{line}\n" for line in lines).encode())
+    )

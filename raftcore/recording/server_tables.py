@@ -13,17 +13,35 @@ from raftcore.vocabulary.basic_types import FOLLOWER, Role
 ROLES = tuple(role.value for role in Role)
 
 STATE_EVENTS = (
-    ev.Started, ev.ConfigurationChanged, ev.Created, ev.RoleChanged, ev.Committed, ev.Applied, ev.EntriesAppended, ev.LogTruncated,
-    ev.SnapshotInstalled, ev.Crashed, ev.Halted, ev.Restarted, ev.Paused, ev.Resumed,
-)  # fmt: skip
-"""The events that can change a server's row. The first event of a server is Started, ConfigurationChanged or Created."""
+    ev.Started,
+    ev.ConfigurationChanged,
+    ev.Created,
+    ev.RoleChanged,
+    ev.Committed,
+    ev.Applied,
+    ev.EntriesAppended,
+    ev.LogTruncated,
+    ev.SnapshotInstalled,
+    ev.Crashed,
+    ev.Halted,
+    ev.Restarted,
+    ev.Paused,
+    ev.Resumed,
+)
+"""The events that can change a server's row.
+
+The first event of a server is Started, ConfigurationChanged or Created.
+"""
 
 STATE = ("alive", "paused", "role", "term", "commit_index", "last_applied", "last_index")
 INITIAL_STATE = {"alive": 1}
 
 
 class _Changes:
-    """The changes of the servers' states, as one array for each field. Other fields keep their previous values."""
+    """The changes of the servers' states, as one array for each field.
+
+    Other fields keep their previous values.
+    """
 
     def __init__(self, rows: EventRows) -> None:
         self.rows = rows
@@ -60,7 +78,9 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
     """One row for each change of a server's state."""
     changes = _Changes(rows)
     index, entries, term = rows.numbers("index"), rows.numbers("entries"), rows.numbers("term")
-    roles = np.array([ROLES.index(word) if word in ROLES else -1 for word in rows.words("what")], dtype=np.int64)
+    roles = np.array(
+        [ROLES.index(word) if word in ROLES else -1 for word in rows.words("what")], dtype=np.int64
+    )
     at = rows.where(ev.RoleChanged)
     changes.set(at, role=roles[rows.codes("what")[at]] if len(at) else 0, term=term[at])
     at = rows.where(ev.Started)
@@ -80,10 +100,23 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
     for position, event in rows.events(ev.Restarted):
         base = event.snapshot_index
         last_index = max(event.kept_index, base) + len(event.entries)
-        changes.set([position], alive=1, term=event.current_term, commit_index=base, last_applied=base, last_index=last_index, **down)
+        changes.set(
+            [position],
+            alive=1,
+            term=event.current_term,
+            commit_index=base,
+            last_applied=base,
+            last_index=last_index,
+            **down,
+        )
     for position, event in rows.events(ev.SnapshotInstalled):
         included = event.last_included_index
-        changes.set([position], commit_index=included, last_applied=included, **({} if event.kept else {"last_index": included}))
+        changes.set(
+            [position],
+            commit_index=included,
+            last_applied=included,
+            **({} if event.kept else {"last_index": included}),
+        )
     changes.fill()
     return _frame(rows, changes)
 

@@ -45,11 +45,18 @@ class InMemorySource:
     @property
     def server_ids(self) -> tuple[ServerId, ...]:
         """The initial servers and those that were created later."""
-        return (*self.trace.server_ids, *(event.server for event in self.trace if type(event) is Created))
+        return (
+            *self.trace.server_ids,
+            *(event.server for event in self.trace if type(event) is Created),
+        )
 
 
 class FileSource:
-    """The run in a file. Events are decoded only when needed, since most tables need none. Raises FileError if they are invalid."""
+    """The run in a file.
+
+    Events are decoded only when needed, since most tables need none. Raises FileError if they are
+    invalid.
+    """
 
     def __init__(self, table: pa.Table, header: Header, name: str) -> None:
         self._table = table
@@ -71,7 +78,10 @@ class FileSource:
     def server_ids(self) -> tuple[ServerId, ...]:
         """The initial servers and those that were created later."""
         with self.reading():
-            return (*self._initial_ids, *(event.server for _, event in EventRows(self._table).events(Created)))
+            return (
+                *self._initial_ids,
+                *(event.server for _, event in EventRows(self._table).events(Created)),
+            )
 
     def reading(self) -> AbstractContextManager[None]:
         """Turn errors in the columns into a FileError with the file's name."""

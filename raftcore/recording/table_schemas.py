@@ -1,6 +1,8 @@
-"""The columns of each table, with dtypes and meanings, and the functions that create tables with them.
+"""The columns of each table, with dtypes and meanings, and the functions that create tables with
+them.
 
-All times are simulated milliseconds since the start of the run. What has the same name in two tables means the same, so they join by it.
+All times are simulated milliseconds since the start of the run. What has the same name in two
+tables means the same, so they join by it.
 """
 
 import re
@@ -40,7 +42,9 @@ def _values(kinds: Iterable[type[Enum]]) -> set[str]:
 
 MESSAGE_ENDS = ("delivered", "dropped", "in flight")
 MESSAGE_KINDS = tuple(kind.__name__ for kind in get_args(Message))
-_ENUM_VALUES = _values(enum for kind in EVENT_TYPES.values() for enum in column_layout(kind).enums.values())
+_ENUM_VALUES = _values(
+    enum for kind in EVENT_TYPES.values() for enum in column_layout(kind).enums.values()
+)
 
 Columns: TypeAlias = Mapping[str, Column]
 
@@ -50,19 +54,35 @@ EVENTS: Columns = {
     "server": Column(TEXT, "the server at which it happened"),
     "peer": Column(TEXT, "the other server concerned: leader, candidate, voter or follower"),
     "source": Column(TEXT, "the sender of the message, or the start of the link"),
-    "target": Column(TEXT, "the receiver of the message, the end of the link, or the next leader of a transfer"),
+    "target": Column(
+        TEXT, "the receiver of the message, the end of the link, or the next leader of a transfer"
+    ),
     "client": Column(TEXT, "the client"),
     "what": category(
-        "the role, the reason, the read mode, the follower's progress state, or the class of the message", _ENUM_VALUES.union(MESSAGE_KINDS)
+        (
+            "the role, the reason, the read mode, the follower's progress state, "
+            "or the class of the message"
+        ),
+        _ENUM_VALUES.union(MESSAGE_KINDS),
     ),
     "term": Column(COUNT, "the term of the server, the election or the sender"),
-    "index": Column(COUNT, "a log index: of the entry, of the first of several, or of the last one concerned"),
+    "index": Column(
+        COUNT, "a log index: of the entry, of the first of several, or of the last one concerned"
+    ),
     "entries": Column(COUNT, "the number of log entries appended or in the message"),
     "id": Column(COUNT, "the message"),
-    "copy_of": Column(COUNT, "the id of the message that the network duplicated; 0 if it is no copy"),
+    "copy_of": Column(
+        COUNT, "the id of the message that the network duplicated; 0 if it is no copy"
+    ),
     "sequence_num": Column(COUNT, "the sequence number of the client's command"),
     "size_bytes": Column(COUNT, "the size of the message or the snapshot, as MessagePack"),
-    "until_ms": Column(TIME, "when the message is due to arrive (infinity while it is held), or the timer, lease or transfer ends"),
+    "until_ms": Column(
+        TIME,
+        (
+            "when the message is due to arrive (infinity while it is held), or the timer, "
+            "lease or transfer ends"
+        ),
+    ),
 }
 
 MESSAGES: Columns = {
@@ -71,8 +91,12 @@ MESSAGES: Columns = {
     "source": Column(TEXT, "the server or client that sent it"),
     "target": Column(TEXT, "the receiver"),
     "kind": category("its class in raftcore.vocabulary.messages", MESSAGE_KINDS),
-    "term": Column(COUNT, "the sender's term, or the term of the election; none for a client's message"),
-    "entries": Column(COUNT, "the number of log entries in an AppendEntries; none for other messages"),
+    "term": Column(
+        COUNT, "the sender's term, or the term of the election; none for a client's message"
+    ),
+    "entries": Column(
+        COUNT, "the number of log entries in an AppendEntries; none for other messages"
+    ),
     "size_bytes": Column(COUNT, "its size, as MessagePack"),
     "outcome": category("delivered, dropped, or in flight when the recording ends", MESSAGE_ENDS),
     "ended_at_ms": Column(TIME, "when it was delivered or dropped"),
@@ -82,7 +106,9 @@ MESSAGES: Columns = {
 }
 
 SERVERS: Columns = {
-    "at_ms": Column(TIME, "when the server entered this state, which lasts until the server's next row"),
+    "at_ms": Column(
+        TIME, "when the server entered this state, which lasts until the server's next row"
+    ),
     "server": Column(TEXT, "the server"),
     "alive": Column(BOOLEAN, "False from a crash or halt to the restart"),
     "paused": Column(BOOLEAN, "True while it was paused"),
@@ -90,7 +116,9 @@ SERVERS: Columns = {
     "term": Column(COUNT, "its term"),
     "commit_index": Column(COUNT, "its commit index; 0 while it is down"),
     "last_applied": Column(COUNT, "the index of its last applied entry; 0 while it is down"),
-    "last_index": Column(COUNT, "the index of its last log entry, including entries in its snapshot"),
+    "last_index": Column(
+        COUNT, "the index of its last log entry, including entries in its snapshot"
+    ),
 }
 
 LOG: Columns = {
@@ -99,32 +127,58 @@ LOG: Columns = {
     "term": Column(COUNT, "the term of the leader that created it"),
     "command": Column(TEXT, "the command, such as SET x 1; none for no-ops and configurations"),
     "configuration": Column(
-        TEXT, "the voters; after | the new voters of a joint configuration, after + the learners, after > voters that become learners"
+        TEXT,
+        (
+            "the voters; after | the new voters of a joint configuration, after + the learners, "
+            "after > voters that become learners"
+        ),
     ),
     "client": Column(TEXT, "the client that sent the command"),
-    "sequence_num": Column(COUNT, "the sequence number of the command; negative if the entry opens a session"),
+    "sequence_num": Column(
+        COUNT, "the sequence number of the command; negative if the entry opens a session"
+    ),
     "proposed_at_ms": Column(TIME, "when the leader created it"),
     "appended_at_ms": Column(TIME, "when this server appended it"),
     "committed_at_ms": Column(TIME, "when this server's commit index first reached it"),
     "applied_at_ms": Column(TIME, "when this server's state machine first applied it"),
-    "removed_at_ms": Column(TIME, "when this server removed it; compaction does not count, because the server's snapshot contains it"),
-    "removed_by": category("the reason: conflict, crash or snapshot, as in run.removals", ("conflict", "crash", "snapshot")),
+    "removed_at_ms": Column(
+        TIME,
+        (
+            "when this server removed it; compaction does not count, "
+            "because the server's snapshot contains it"
+        ),
+    ),
+    "removed_by": category(
+        "the reason: conflict, crash or snapshot, as in run.removals",
+        ("conflict", "crash", "snapshot"),
+    ),
 }
 
 OPERATIONS: Columns = {
     "client": Column(TEXT, "the client"),
     "sequence_num": Column(COUNT, "the sequence number of the client's command"),
-    "operation": category("set, get, delete, append or cas", ("set", "get", "delete", "append", "cas")),
+    "operation": category(
+        "set, get, delete, append or cas", ("set", "get", "delete", "append", "cas")
+    ),
     "key": Column(TEXT, "the key"),
     "command": Column(TEXT, "the whole command, such as SET x 1"),
     "called_at_ms": Column(TIME, "when the client first sent it"),
     "returned_at_ms": Column(TIME, "when the client received the outcome, or gave up"),
     "outcome": category(
-        "ok, failed (refused by the state machine), unknown (no usable answer), or pending when the recording ends",
+        (
+            "ok, failed (refused by the state machine), unknown (no usable answer), "
+            "or pending when the recording ends"
+        ),
         ("ok", "failed", "unknown", "pending"),
     ),
     "value": Column(TEXT, "the value in the answer"),
-    "index": Column(COUNT, "the log index of the command; for a read without an entry, the last applied index that it saw"),
+    "index": Column(
+        COUNT,
+        (
+            "the log index of the command; for a read without an entry, "
+            "the last applied index that it saw"
+        ),
+    ),
     "attempts": Column(COUNT, "the number of requests sent"),
     "latency_ms": Column(TIME, "from call to return"),
 }
@@ -133,7 +187,13 @@ ELECTIONS: Columns = {
     "term": Column(COUNT, "the term of the election"),
     "started_at_ms": Column(TIME, "when the first candidate asked for votes"),
     "candidates": Column(TEXT, "the candidates, in order of time"),
-    "votes": Column(TEXT, "the number of votes of each candidate, in the same order; a candidate that restarts begins again"),
+    "votes": Column(
+        TEXT,
+        (
+            "the number of votes of each candidate, in the same order; "
+            "a candidate that restarts begins again"
+        ),
+    ),
     "winner": Column(TEXT, "the elected leader"),
     "won_at_ms": Column(TIME, "when it was elected"),
     "duration_ms": Column(TIME, "from the first candidate to the elected leader"),
@@ -141,14 +201,32 @@ ELECTIONS: Columns = {
 }
 
 CAUSES = (
-    "start", "leader crashed", "leader halted", "leader paused", "leader stepped down", "leader's disk stuck", "membership changed",
-    "majority down", "majority in a later term", "majority's disks stuck", "majority waits for a snapshot", "links cut", "links too slow",
-)  # fmt: skip
+    "start",
+    "leader crashed",
+    "leader halted",
+    "leader paused",
+    "leader stepped down",
+    "leader's disk stuck",
+    "membership changed",
+    "majority down",
+    "majority in a later term",
+    "majority's disks stuck",
+    "majority waits for a snapshot",
+    "links cut",
+    "links too slow",
+)
 
 PRE_VOTE_OUTCOMES = (
-    "stood for election", "asked again", "withdrew", "heard a leader", "won the previous election", "later term", "crashed", "halted",
+    "stood for election",
+    "asked again",
+    "withdrew",
+    "heard a leader",
+    "won the previous election",
+    "later term",
+    "crashed",
+    "halted",
     "running",
-)  # fmt: skip
+)
 
 PRE_VOTES: Columns = {
     "server": Column(TEXT, "the server that asked for pre-votes"),
@@ -157,7 +235,8 @@ PRE_VOTES: Columns = {
     "granted": Column(COUNT, "the number of pre-votes received, including its own"),
     "denied": Column(COUNT, "the number of servers that refused"),
     "outcome": category(
-        "stood for election, asked again, withdrew, heard a leader, won the previous election, later term, crashed, halted, "
+        "stood for election, asked again, withdrew, heard a leader, won the previous election, "
+        "later term, crashed, halted, "
         "or running when the recording ends",
         PRE_VOTE_OUTCOMES,
     ),
@@ -169,23 +248,31 @@ LEADERSHIPS: Columns = {
     "leader": Column(TEXT, "the leader"),
     "term": Column(COUNT, "its term"),
     "from_ms": Column(TIME, "when it was elected"),
-    "to_ms": Column(TIME, "when it stopped being leader; none if it still leads when the recording ends"),
+    "to_ms": Column(
+        TIME, "when it stopped being leader; none if it still leads when the recording ends"
+    ),
     "duration_ms": Column(TIME, "the duration"),
     "ended_by": category(
-        "later term, stepped down (within its term, as by check-quorum), crashed, halted, or leads when the recording ends",
+        (
+            "later term, stepped down (within its term, as by check-quorum), crashed, halted, "
+            "or leads when the recording ends"
+        ),
         ("later term", "stepped down", "crashed", "halted", "leads"),
     ),
     "commit_index": Column(COUNT, "its last commit index; none if it committed nothing"),
 }
 
 REMOVALS: Columns = {
-    "at_ms": Column(TIME, "when the entries were removed; after a crash, when the server restarted without them"),
+    "at_ms": Column(
+        TIME, "when the entries were removed; after a crash, when the server restarted without them"
+    ),
     "server": Column(TEXT, "the server that removed them"),
     "first_index": Column(COUNT, "the index of the first removed entry"),
     "last_index": Column(COUNT, "the index of the last removed entry"),
     "entries": Column(COUNT, "the number of removed entries"),
     "removed_by": category(
-        "conflict: the leader's log has others there (§5.3), crash: they were not synced, snapshot: a leader's snapshot replaced the log, "
+        "conflict: the leader's log has others there (§5.3), crash: they were not synced, "
+        "snapshot: a leader's snapshot replaced the log, "
         "compaction: the server's own snapshot has them (§7)",
         ("conflict", "crash", "snapshot", "compaction"),
     ),
@@ -194,12 +281,24 @@ REMOVALS: Columns = {
 }
 
 OUTAGES: Columns = {
-    "from_ms": Column(TIME, "from when no leader reached a majority whose syncs and messages take less than an election timeout"),
+    "from_ms": Column(
+        TIME,
+        (
+            "from when no leader reached a majority whose syncs and messages take less than an "
+            "election timeout"
+        ),
+    ),
     "to_ms": Column(TIME, "when it ended; none if it lasts when the recording ends"),
     "duration_ms": Column(TIME, "the duration"),
     "leader": Column(TEXT, "the leader before"),
     "next_leader": Column(TEXT, "the leader after"),
-    "cause": category("the start, the leader, a majority (down, in a later term, or receiving a snapshot), disks, or links", CAUSES),
+    "cause": category(
+        (
+            "the start, the leader, a majority (down, in a later term, or receiving a snapshot), "
+            "disks, or links"
+        ),
+        CAUSES,
+    ),
 }
 
 VIOLATIONS: Columns = {
@@ -207,7 +306,9 @@ VIOLATIONS: Columns = {
     "at_ms": Column(TIME, "when the violation was detected"),
     "sentence": Column(TEXT, "a description"),
     "servers": Column(TEXT, "the servers involved"),
-    "evidence": Column(TEXT, "the rows of run.events that prove it; the last one completed the violation"),
+    "evidence": Column(
+        TEXT, "the rows of run.events that prove it; the last one completed the violation"
+    ),
 }
 
 TABLES: Mapping[str, Columns] = {
@@ -227,7 +328,9 @@ TABLES: Mapping[str, Columns] = {
 
 def describe_columns(columns: Columns) -> str:
     """The columns with their meanings, one line each, for a docstring."""
-    return "\n".join(f"{name} ({column.dtype}): {column.meaning}" for name, column in columns.items())
+    return "\n".join(
+        f"{name} ({column.dtype}): {column.meaning}" for name, column in columns.items()
+    )
 
 
 # ---- creating tables
@@ -254,7 +357,9 @@ class NullableIntegers(NamedTuple):
 
 def to_frame(columns: Columns, data: Mapping[str, Any]) -> pd.DataFrame:
     """The table with these columns. The dtypes do not depend on the data."""
-    return pd.DataFrame({name: _series(data[name], column) for name, column in columns.items()}, copy=False)
+    return pd.DataFrame(
+        {name: _series(data[name], column) for name, column in columns.items()}, copy=False
+    )
 
 
 def rows_to_frame(columns: Columns, rows: Sequence[Mapping[str, Any]]) -> pd.DataFrame:
@@ -265,7 +370,10 @@ def rows_to_frame(columns: Columns, rows: Sequence[Mapping[str, Any]]) -> pd.Dat
 def _series(values: Any, column: Column) -> Any:
     dtype = column.dtype
     if dtype == CATEGORY:
-        return _category(values if isinstance(values, CategoryValues) else encode_categories(values), column.categories)
+        return _category(
+            values if isinstance(values, CategoryValues) else encode_categories(values),
+            column.categories,
+        )
     if isinstance(values, CategoryValues):
         return _text(values)
     if isinstance(values, NullableIntegers):
@@ -273,7 +381,8 @@ def _series(values: Any, column: Column) -> Any:
     if dtype == COUNT and isinstance(values, np.ndarray):
         return pd.arrays.IntegerArray(values, np.zeros(len(values), dtype=bool))
     if dtype == COUNT:
-        return pa.array(values, pa.int64()).to_pandas(types_mapper=lambda _: pd.Int64Dtype()).array  # four times as fast as pd.array
+        # four times as fast as pd.array
+        return pa.array(values, pa.int64()).to_pandas(types_mapper=lambda _: pd.Int64Dtype()).array
     if dtype == TIME:
         return np.asarray(values, dtype=np.float64)  # None is NaN
     return pd.array(values, dtype=dtype)
@@ -283,18 +392,26 @@ def encode_categories(values: Iterable[str | None]) -> CategoryValues:
     """A string column from its values."""
     numbers: dict[str | None, int] = {None: -1}
     codes = [numbers.setdefault(value, len(numbers) - 1) for value in values]
-    return CategoryValues(np.array(codes, dtype=np.int32), list(numbers)[1:])  # type: ignore[arg-type]  # the first is None
+    # the first is None
+    return CategoryValues(np.array(codes, dtype=np.int32), list(numbers)[1:])  # type: ignore[arg-type]
 
 
 def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
-    """A categorical column with these categories, and any other values from files of older versions."""
+    """A categorical column with these categories, and any other values from files of older
+    versions.
+    """
     categories = list(words)
     if not set(column.words) <= set(words):  # only then it matters which words the rows use
-        used = np.flatnonzero(np.bincount(column.codes[column.codes >= 0], minlength=len(column.words))).tolist()
+        used = np.flatnonzero(
+            np.bincount(column.codes[column.codes >= 0], minlength=len(column.words))
+        ).tolist()
         categories = list(dict.fromkeys([*words, *(column.words[number] for number in used)]))
     number_of = {category: number for number, category in enumerate(categories)}
-    places = np.array([*(number_of.get(name, -1) for name in column.words), -1], dtype=np.int32)  # -1 is the last, and stays
-    return pd.Categorical.from_codes(places.take(column.codes), categories=pd.Index(categories, dtype="str"))
+    # -1 is the last, and stays
+    places = np.array([*(number_of.get(name, -1) for name in column.words), -1], dtype=np.int32)
+    return pd.Categorical.from_codes(
+        places.take(column.codes), categories=pd.Index(categories, dtype="str")
+    )
 
 
 def _text(column: CategoryValues) -> Any:

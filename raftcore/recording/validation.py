@@ -1,4 +1,5 @@
-"""Validates the columns of a file: required values, names, ranges of numbers, and the order of time.
+"""Validates the columns of a file: required values, names, ranges of numbers, and the order of
+time.
 
 The fields in `rest` are validated when they are decoded.
 """
@@ -15,7 +16,13 @@ import pyarrow as pa
 import pyarrow.compute as pc
 from msgspec.structs import replace
 
-from raftcore.recording.event_columns import EVENT_TYPES, NUMERIC_COLUMNS, column_layout, dictionary_codes, slots
+from raftcore.recording.event_columns import (
+    EVENT_TYPES,
+    NUMERIC_COLUMNS,
+    column_layout,
+    dictionary_codes,
+    slots,
+)
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import EVENTS
 from raftcore.vocabulary import events as ev
@@ -46,7 +53,8 @@ _IS_VALID: Mapping[str, Callable[[str], bool]] = {
     "source": _is_address,
     "target": _is_address,
     "client": is_client_name,
-    "what": EVENTS["what"].categories.__contains__,  # also where an event does not use it: a long word would be copied for each row
+    # also where an event does not use it: a long word would be copied for each row
+    "what": EVENTS["what"].categories.__contains__,
 }
 
 
@@ -67,19 +75,30 @@ def damage_as_file_error(name: str) -> Iterator[None]:
     ) as error:
         if isinstance(error, RaftLabError):
             raise
-        raise FileError(f"{name} is damaged: its events are inconsistent ({shortened(repr(error))})") from None
+        raise FileError(
+            f"{name} is damaged: its events are inconsistent ({shortened(repr(error))})"
+        ) from None
 
 
 def check_columns(table: pa.Table, now_ms: float, name: str) -> None:
-    """Raise FileError if these columns are invalid. now_ms: the end of the run. name: of the file, for errors."""
+    """Raise FileError if these columns are invalid.
+
+    now_ms: the end of the run. name: of the file, for errors.
+    """
     for problem in _problems(table, now_ms):
         raise FileError(f"{name} is damaged: {problem}")
 
 
 def scenario_of_events(table: pa.Table, checked: Scenario, name: str) -> Scenario:
-    """The header's scenario with the actions among the events. Raises FileError if one is impossible. name: of the file, for errors."""
+    """The header's scenario with the actions among the events.
+
+    Raises FileError if one is impossible. name: of the file, for errors.
+    """
     with damage_as_file_error(name):
-        scenario = replace(checked, actions=tuple(action for part in _parts(table) for action in EventRows(part).actions()))
+        scenario = replace(
+            checked,
+            actions=tuple(action for part in _parts(table) for action in EventRows(part).actions()),
+        )
     if scenario.actions != checked.actions:
         try:
             check_scenario(scenario)
@@ -90,12 +109,16 @@ def scenario_of_events(table: pa.Table, checked: Scenario, name: str) -> Scenari
 
 def _parts(table: pa.Table) -> Iterator[pa.Table]:
     """The table in parts. Copies of whole columns would take as much memory as the table."""
-    return (pa.Table.from_batches([batch]) for batch in table.to_batches(_BATCH_EVENTS) if len(batch))
+    return (
+        pa.Table.from_batches([batch]) for batch in table.to_batches(_BATCH_EVENTS) if len(batch)
+    )
 
 
 def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
-    yield from _names(table)  # not for each batch: all batches share one dictionary, which may be long
-    before_ms, most_entries = 0.0, table.column("rest").nbytes  # a leader appended each entry, which takes at least one byte of `rest`
+    # not for each batch: all batches share one dictionary, which may be long
+    yield from _names(table)
+    # a leader appended each entry, which takes at least one byte of `rest`
+    before_ms, most_entries = 0.0, table.column("rest").nbytes
     created = 0
     for part in _parts(table):
         for field in table.schema:
@@ -122,15 +145,32 @@ def _times(at_ms: Any, before_ms: float, now_ms: float) -> Iterator[str]:
 def _names(table: pa.Table) -> Iterator[str]:
     for name, can_be in _IS_VALID.items():
         for chunk in table.column(name).chunks:
-            if not all(can_be(word.as_py()) for word in chunk.dictionary):  # only then it matters which words the rows use
+            # only then it matters which words the rows use
+            if not all(can_be(word.as_py()) for word in chunk.dictionary):
                 words = chunk.unique().drop_null().to_pylist()
-                yield from (f"the column {name} has the invalid value {short_repr(word)}" for word in words if not can_be(word))
+                yield from (
+                    f"the column {name} has the invalid value {short_repr(word)}"
+                    for word in words
+                    if not can_be(word)
+                )
 
 
 def _has_log_index(kinds: pa.ChunkedArray) -> pa.Array:
-    """Which events have an index that a log must reach. In the others a custom rule may put any index."""
+    """Which events have an index that a log must reach.
+
+    In the others a custom rule may put any index.
+    """
     codes, names = dictionary_codes(kinds)
-    return pa.array(np.isin(codes, [code for code, name in enumerate(names) if EVENT_TYPES.get(name) not in _WITH_ANY_INDEX]))
+    return pa.array(
+        np.isin(
+            codes,
+            [
+                code
+                for code, name in enumerate(names)
+                if EVENT_TYPES.get(name) not in _WITH_ANY_INDEX
+            ],
+        )
+    )
 
 
 def _numbers(table: pa.Table, most_entries: int) -> Iterator[str]:
@@ -140,10 +180,15 @@ def _numbers(table: pa.Table, most_entries: int) -> Iterator[str]:
             if pc.any(pc.is_nan(values)).as_py():
                 yield f"the column {name} has a value that is not a number"
             continue
-        in_memory = slots(values)  # skipping the missing values takes six times as long, and matters only if a slot is out of range
-        if in_memory.min() >= 0 and in_memory.max() <= (min(most_entries, MAX_COUNT) if name in _OF_LOGS else MAX_COUNT):
+        # skipping the missing values takes six times as long, and matters only if a slot is out of
+        # range
+        in_memory = slots(values)
+        if in_memory.min() >= 0 and in_memory.max() <= (
+            min(most_entries, MAX_COUNT) if name in _OF_LOGS else MAX_COUNT
+        ):
             continue
-        least, most = (number or 0 for number in pc.min_max(values).as_py().values())  # None if all are missing
+        # None if all are missing
+        least, most = (number or 0 for number in pc.min_max(values).as_py().values())
         if most > MAX_COUNT or least < (-MAX_COUNT if name in _MAY_BE_NEGATIVE else 0):
             yield f"the column {name} has impossible numbers, from {least:,} to {most:,}"
         if name in _OF_LOGS and most > most_entries:
@@ -153,7 +198,10 @@ def _numbers(table: pa.Table, most_entries: int) -> Iterator[str]:
 
 
 def _missing_values(table: pa.Table) -> Iterator[str]:
-    """Check the required columns of each event type. The masks stay bitmaps, which is several times faster than with NumPy's."""
+    """Check the required columns of each event type.
+
+    The masks stay bitmaps, which is several times faster than with NumPy's.
+    """
     kinds = table.column("kind").chunk(0)
     missing = {column: table.column(column).chunk(0).is_null() for column in table.schema.names}
     for code in kinds.indices.unique():
@@ -183,12 +231,21 @@ def _distinct(table: pa.Table) -> Iterator[tuple[Any, ...]]:
 def _needs(kind: type[Event]) -> frozenset[str]:
     """The required columns of this event type."""
     types, layout = get_type_hints(kind), column_layout(kind)
-    of_fields = (column for field, column in layout.columns.items() if NoneType not in get_args(types[field]))
+    of_fields = (
+        column for field, column in layout.columns.items() if NoneType not in get_args(types[field])
+    )
     others = ("rest", "what") if kind is ev.MessageSent else ("rest",) if layout.rest else ()
     return frozenset((*of_fields, *others))
 
 
 def _allowed_in_what(kind: type[Event]) -> frozenset[str]:
-    """The valid values in the column `what`: those of an Enum, or the types of messages. Empty if this event type does not use it."""
+    """The valid values in the column `what`: those of an Enum, or the types of messages.
+
+    Empty if this event type does not use it.
+    """
     enums = column_layout(kind).enums.values()
-    return _MESSAGES if kind is ev.MessageSent else frozenset(value.value for enum in enums for value in enum)
+    return (
+        _MESSAGES
+        if kind is ev.MessageSent
+        else frozenset(value.value for enum in enums for value in enum)
+    )

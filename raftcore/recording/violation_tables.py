@@ -16,4 +16,10 @@ def violations_frame(violations: Iterable[Violation]) -> pd.DataFrame:
 
 def _violation(it: Violation) -> dict[str, Any]:
     servers, evidence = " ".join(it.servers), " ".join(map(str, it.evidence))
-    return {"property": it.property, "at_ms": it.at_ms, "sentence": it.sentence, "servers": servers, "evidence": evidence}
+    return {
+        "property": it.property,
+        "at_ms": it.at_ms,
+        "sentence": it.sentence,
+        "servers": servers,
+        "evidence": evidence,
+    }

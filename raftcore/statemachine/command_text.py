@@ -1,6 +1,8 @@
-"""Parses and formats commands as text: SET x 1, GET x, DELETE x, APPEND x abc, CAS x 1 2; GET x STALE selects a read mode.
+"""Parses and formats commands as text: SET x 1, GET x, DELETE x, APPEND x abc, CAS x 1 2; GET x
+STALE selects a read mode.
 
-A word needs quotes only if it contains spaces, is empty or begins with a quote: "…" with escapes as in JSON, or '…' without escapes.
+A word needs quotes only if it contains spaces, is empty or begins with a quote: "…" with escapes as
+in JSON, or '…' without escapes.
 """
 
 import json
@@ -39,10 +41,16 @@ _SHORT = {"DEL": "DELETE"}
 _VERBS = {form.command: verb for verb, form in _FORMS.items()}
 _EXAMPLES = ", ".join(EXAMPLES.values())
 
-# An apostrophe opens a quotation only if another one closes it at the end of a word: 'tis is a word like any other.
-_JSON, _PLAIN, _BARE = r"""(?P<json> "(?:[^"\\]|\\.)*" )""", r"""'(?P<plain> .*? )'""", r"""(?P<bare> [^\s"]\S* )"""
+# An apostrophe opens a quotation only if another one closes it at the end of a word: 'tis is a word
+# like any other.
+_JSON, _PLAIN, _BARE = (
+    r"""(?P<json> "(?:[^"\\]|\\.)*" )""",
+    r"""'(?P<plain> .*? )'""",
+    r"""(?P<bare> [^\s"]\S* )""",
+)
 _WORD, _NOT_PLAIN = (
-    re.compile(rf"(?: {' | '.join(forms)} ) (?!\S) \s*", re.DOTALL | re.VERBOSE) for forms in ((_JSON, _PLAIN, _BARE), (_JSON, _BARE))
+    re.compile(rf"(?: {' | '.join(forms)} ) (?!\S) \s*", re.DOTALL | re.VERBOSE)
+    for forms in ((_JSON, _PLAIN, _BARE), (_JSON, _BARE))
 )
 _CLOSES = re.compile(r"'(?!\S)")
 _TO_JSON = json.JSONEncoder(ensure_ascii=False).encode
@@ -67,19 +75,27 @@ def parse_command(text: str) -> Command:
     if len(values) < least:
         raise CommandError(f"{verb} needs {form.needs}: {form}")
     if len(values) > most:
-        raise CommandError(f"{verb} needs {form.needs}: {form}; {len(values)} words follow; put quotes around a text with spaces")
+        raise CommandError(
+            f"{verb} needs {form.needs}: {form}; {len(values)} words follow; "
+            "put quotes around a text with spaces"
+        )
     if len(values) == least:
         return check_command(form.command(*values))
-    return check_command(Get(values[0], _read_mode(values[1])))  # no other command has a word that may be left out
+    # no other command has a word that may be left out
+    return check_command(Get(values[0], _read_mode(values[1])))
 
 
 def format_command(command: Command) -> str:
-    """The text from which `parse_command` reads this command. Raises CommandError if it is not a command.
+    """The text from which `parse_command` reads this command.
+
+    Raises CommandError if it is not a command.
 
     OpenSession also has a text, for display only.
     """
     if not isinstance(command, Command):
-        raise CommandError(f"{short_repr(command)} is not a command; give one, for example {Set('x', '1')!r}")
+        raise CommandError(
+            f"{short_repr(command)} is not a command; give one, for example {Set('x', '1')!r}"
+        )
     words = [_format_word(value) for value in astuple(command) if value is not None]
     return " ".join([_VERBS.get(type(command), "OPEN SESSION"), *words])
 
@@ -89,18 +105,25 @@ def _read_mode(word: str) -> ReadMode:
         return ReadMode[word.upper()]
     except KeyError:
         raise CommandError(
-            f"there is no read mode {short_repr(word)}; write {_FORMS['GET']}, and quotes around a key with spaces"
+            f"there is no read mode {short_repr(word)}; write {_FORMS['GET']}, "
+            "and quotes around a key with spaces"
         ) from None
 
 
 def _words(text: str) -> Iterator[str]:
-    """The words of the text, without quotes. Takes linear time: no closing apostrophe is searched after the last one."""
+    """The words of the text, without quotes.
+
+    Takes linear time: no closing apostrophe is searched after the last one.
+    """
     at = 0
     last_closing = max((found.start() for found in _CLOSES.finditer(text)), default=-1)
     while at < len(text):
         match = (_WORD if at < last_closing else _NOT_PLAIN).match(text, at)
         if match is None:
-            raise CommandError(f'the quotes must close at the end of a word: {text[at : at + 30]}; write \\" for a " between them')
+            raise CommandError(
+                f"the quotes must close at the end of a word: {text[at : at + 30]}; "
+                'write \\" for a " between them'
+            )
         word = match[match.lastgroup or 0]
         yield _read_json(word) if match.lastgroup == "json" else word
         at = match.end()
@@ -110,7 +133,10 @@ def _read_json(word: str) -> str:
     try:
         text: str = json.loads(word, strict=False)
     except json.JSONDecodeError:
-        raise CommandError(f"in {word[:40]} a backslash begins no escape that there is; write \\\\ for a backslash, or use '…'") from None
+        raise CommandError(
+            f"in {word[:40]} a backslash begins no escape that there is; "
+            "write \\\\ for a backslash, or use '…'"
+        ) from None
     return text
 
 

@@ -8,7 +8,16 @@ from typing import Any, TypeAlias
 
 from immutables import MapMutation
 
-from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Append, Cas, Delete, Get, Result, Set, size_bytes
+from raftcore.vocabulary.commands import (
+    MAX_VALUE_BYTES,
+    Append,
+    Cas,
+    Delete,
+    Get,
+    Result,
+    Set,
+    size_bytes,
+)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 
@@ -36,7 +45,10 @@ def _delete(store: _Store, command: Delete) -> Result:
 
 
 def _append(store: _Store, command: Append) -> Result:
-    """Append to a value. Its new length can only be checked here, with the same result on every server."""
+    """Append to a value.
+
+    Its new length can only be checked here, with the same result on every server.
+    """
     key = command.key
     value = store.get(key, "") + command.value
     if size_bytes(value) > MAX_VALUE_BYTES:
@@ -68,4 +80,7 @@ EFFECTS: Mapping[type, Callable[[_Store, Any], Result]] = {
     Configuration: _nothing,
     type(None): _nothing,
 }
-"""By the type of a command, the function that applies it to the store. A no-op (None) and a Configuration change nothing."""
+"""By the type of a command, the function that applies it to the store.
+
+A no-op (None) and a Configuration change nothing.
+"""

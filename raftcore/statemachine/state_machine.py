@@ -1,6 +1,8 @@
-"""The state machine: the key-value store and the client sessions, which prevent a retried command from being applied twice.
+"""The state machine: the key-value store and the client sessions, which prevent a retried command
+from being applied twice.
 
-Every server applies the same committed entries and gets the same state and results. Time comes only from the entries (thesis 6.3).
+Every server applies the same committed entries and gets the same state and results. Time comes only
+from the entries (thesis 6.3).
 """
 
 from collections import OrderedDict
@@ -26,27 +28,35 @@ _DECODER = msgspec.msgpack.Decoder(SnapshotData)
 class StateMachine:
     """The key-value store, and the sessions by id, the least recently active first.
 
-    session_timeout_ms: inactivity, in log time, after which a session expires. kv_store: an immutable map, so a reference to it is a copy
-    of the current state. answer_repeated: the rule that recognizes repeated commands.
+    session_timeout_ms: inactivity, in log time, after which a session expires. kv_store: an
+    immutable map, so a reference to it is a copy of the current state. answer_repeated: the rule
+    that recognizes repeated commands.
     """
 
     def __init__(self, session_timeout_ms: float) -> None:
         self.kv_store: Map[str, str] = Map()
         self.sessions: OrderedDict[Index, Session] = OrderedDict()
-        self.answer_repeated: Callable[[Session | None, Entry], Result | None] = answer_repeated_command
+        self.answer_repeated: Callable[[Session | None, Entry], Result | None] = (
+            answer_repeated_command
+        )
         self._session_timeout_ms = session_timeout_ms
         # No session expires before this time, so the sessions are not checked earlier.
         self._none_expires_before_ms = inf
-        # When a session was last active. A new leader's clock may be behind the old leader's. Then a session that is used gets this
-        # time, so that the sessions stay in order of time.
+        # When a session was last active. A new leader's clock may be behind the old leader's. Then
+        # a session that is used gets this time, so that the sessions stay in order of time.
         self._latest_ms = -inf
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
-        """Apply entries in order and return one result for each. The first one has index `first_index`."""
+        """Apply entries in order and return one result for each.
+
+        The first one has index `first_index`.
+        """
         # One mutation for all entries takes less than half the time of a new map for each.
         store, results = self.kv_store.mutate(), []
         for index, entry in enumerate(entries, first_index):
-            expired = self._expire(entry.at_ms) if entry.at_ms > self._none_expires_before_ms else ()
+            expired = (
+                self._expire(entry.at_ms) if entry.at_ms > self._none_expires_before_ms else ()
+            )
             if type(entry.command) is OpenSession:
                 result = self._open_session(index, entry)
             elif entry.session_id:
@@ -66,11 +76,16 @@ class StateMachine:
     def _open_session(self, index: Index, entry: Entry) -> Result:
         at_ms = self._latest_ms = max(entry.at_ms, self._latest_ms)
         self.sessions[index] = Session(entry.client_id, 0, True, None, at_ms)
-        self._none_expires_before_ms = min(self._none_expires_before_ms, at_ms + self._session_timeout_ms)
+        self._none_expires_before_ms = min(
+            self._none_expires_before_ms, at_ms + self._session_timeout_ms
+        )
         return Result(True)
 
     def _apply_once(self, store: MapMutation[str, str], entry: Entry) -> Result:
-        """Apply the command unless its session has seen it (thesis, Figure 6.1). Sequence numbers increase within a session."""
+        """Apply the command unless its session has seen it (thesis, Figure 6.1).
+
+        Sequence numbers increase within a session.
+        """
         number, sessions, answer_repeated = entry.session_id, self.sessions, self.answer_repeated
         session = sessions.get(number)
         result = answer_repeated(session, entry)
@@ -80,7 +95,9 @@ class StateMachine:
             self._latest_ms = entry.at_ms
         if result is None:
             result = EFFECTS[type(entry.command)](store, entry.command)
-            sessions[number] = Session(session.client_id, entry.sequence_num, result.ok, result.value, self._latest_ms)
+            sessions[number] = Session(
+                session.client_id, entry.sequence_num, result.ok, result.value, self._latest_ms
+            )
         else:
             if not result.ok and result.reason is None:
                 result = msgspec.structs.replace(result, reason=FAILURES.get(type(entry.command)))
@@ -98,24 +115,34 @@ class StateMachine:
                 return tuple(expired)
             del self.sessions[number]
             expired.append((session.client_id, number))
-        self._none_expires_before_ms, self._latest_ms = inf, -inf  # as on a server that restores this state
+        # as on a server that restores this state
+        self._none_expires_before_ms, self._latest_ms = inf, -inf
         return tuple(expired)
 
     # ---- snapshots
 
     def snapshot_data(self) -> bytes:
-        """The whole state as MessagePack of a SnapshotData. Equal states give equal bytes on every server and in every process."""
+        """The whole state as MessagePack of a SnapshotData.
+
+        Equal states give equal bytes on every server and in every process.
+        """
         # The order of an immutables.Map differs between processes, hence the sorting.
         kv_store = self.kv_store
-        return _ENCODER.encode(SnapshotData({key: kv_store[key] for key in sorted(kv_store)}, dict(self.sessions)))
+        return _ENCODER.encode(
+            SnapshotData({key: kv_store[key] for key in sorted(kv_store)}, dict(self.sessions))
+        )
 
     def restore(self, data: bytes) -> None:
-        """Replace the state by that in a snapshot. Raises CorruptSnapshotError, and changes nothing, if the data is invalid."""
+        """Replace the state by that in a snapshot.
+
+        Raises CorruptSnapshotError, and changes nothing, if the data is invalid.
+        """
         try:
             saved = _DECODER.decode(data)
         except UNREADABLE as error:
             raise CorruptSnapshotError(
-                f"a snapshot's data is not a store with its sessions ({shortened(error)}); take a new one from a healthy server"
+                f"a snapshot's data is not a store with its sessions ({shortened(error)}); "
+                "take a new one from a healthy server"
             ) from None
         self.kv_store = Map(saved.kv_store)
         self.sessions = OrderedDict(saved.sessions)

@@ -1,8 +1,9 @@
 """The interface between a server and its disk: append-only files and a sync.
 
-A process crash loses nothing that was written, since the operating system still has it. A power failure keeps for certain only what a sync
-has confirmed. Of the rest it may keep all, nothing, or any sectors of any file. Only directory changes survive in order, as with the
-journals of ext4, XFS and APFS.
+A process crash loses nothing that was written, since the operating system still has it. A power
+failure keeps for certain only what a sync has confirmed. Of the rest it may keep all, nothing, or
+any sectors of any file. Only directory changes survive in order, as with the journals of ext4, XFS
+and APFS.
 """
 
 from collections.abc import Callable
@@ -10,7 +11,10 @@ from typing import Protocol
 
 
 class Disk(Protocol):
-    """Append-only files by name. A file that was never appended to does not exist, and reads as empty."""
+    """Append-only files by name.
+
+    A file that was never appended to does not exist, and reads as empty.
+    """
 
     def names(self) -> list[str]:
         """All existing files, in no particular order."""
@@ -21,18 +25,21 @@ class Disk(Protocol):
     def append(self, name: str, data: bytes) -> None:
         """Append the bytes to the file, and create it if necessary.
 
-        Until a sync, a power failure may lose the bytes, some of their sectors or the file itself. Raises DiskFullError if they do not fit;
-        then none of them is written.
+        Until a sync, a power failure may lose the bytes, some of their sectors or the file itself.
+        Raises DiskFullError if they do not fit; then none of them is written.
         """
 
     def remove(self, name: str) -> None:
         """Remove the file, if it exists. Until a sync, a power failure may bring it back."""
 
     def sync(self, done: Callable[[bool], None]) -> None:
-        """Call `done(True)` once everything so far is on the disk, in every file and in the directory; possibly before this returns.
+        """Call `done(True)` once everything so far is on the disk, in every file and in the
+        directory; possibly before this returns.
 
-        On a file system this means fsync for each written file and for the directory. `done(False)` means that some data is lost, even if
-        it can still be read: the operating system considers the pages clean, so a later sync reports success without writing them (Rebello
-        et al., "Can Applications Recover from fsync Failures?", ATC 2020). It must be written again. Syncs may overlap, and a failed one
-        fails all others in progress. After a crash `done` is never called.
+        On a file system this means fsync for each written file and for the directory. `done(False)`
+        means that some data is lost, even if it can still be read: the operating system considers
+        the pages clean, so a later sync reports success without writing them (Rebello et al., "Can
+        Applications Recover from fsync Failures?", ATC 2020). It must be written again. Syncs may
+        overlap, and a failed one fails all others in progress. After a crash `done` is never
+        called.
         """

@@ -1,8 +1,9 @@
 """A simulated disk with the faults of real ones.
 
-A process crash loses nothing that was written. A power failure keeps everything that a sync has confirmed. Of the rest, a random part
-survives, sector by sector; directory changes survive in order. Data that a failed or lying sync has lost can be read until the next power
-failure, as from the page cache.
+A process crash loses nothing that was written. A power failure keeps everything that a sync has
+confirmed. Of the rest, a random part survives, sector by sector; directory changes survive in
+order. Data that a failed or lying sync has lost can be read until the next power failure, as from
+the page cache.
 """
 
 from collections import deque
@@ -14,11 +15,17 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ControlError, DiskFullError, DiskReadError
 
 SECTOR_BYTES = 512
-"""The unit in which this disk writes. The write-ahead log has its own constant, since it must not depend on this disk."""
+"""The unit in which this disk writes.
+
+The write-ahead log has its own constant, since it must not depend on this disk.
+"""
 
 
 MOST_UNSYNCED_NAMES = 8
-"""Directory changes that may be unsynced. Older ones are kept, as a file system writes its journal after some time."""
+"""Directory changes that may be unsynced.
+
+Older ones are kept, as a file system writes its journal after some time.
+"""
 
 
 class _File:
@@ -60,8 +67,12 @@ class _File:
         self.unsynced.clear()
 
     def _survivors(self, random: Random) -> int:
-        """Draw the new length of the file and which of its unsynced sectors were written; others become zeros. Returns the length."""
-        end = random.choice([self.synced_end, len(self.content), random.randint(self.synced_end, len(self.content))])
+        """Draw the new length of the file and which of its unsynced sectors were written; others
+        become zeros. Returns the length.
+        """
+        end = random.choice(
+            [self.synced_end, len(self.content), random.randint(self.synced_end, len(self.content))]
+        )
         if random.random() < 0.5:  # written in order
             return end
         survived = self.synced_end
@@ -93,19 +104,25 @@ class SimDisk:
 
     call_after(delay_ms, function): calls the function after that simulated time.
 
-    The faults that the disk has at the end of a sync decide its result. After a power failure, a lost write in the middle of a file becomes
-    zeros, and the server can notice it. One at the end shortens the file, which looks like a power failure before the sync: no server can
-    notice that, since any record of the sync on this disk would be lost too. A disk that loses writes keeps file names and loses contents.
+    The faults that the disk has at the end of a sync decide its result. After a power failure, a
+    lost write in the middle of a file becomes zeros, and the server can notice it. One at the end
+    shortens the file, which looks like a power failure before the sync: no server can notice that,
+    since any record of the sync on this disk would be lost too. A disk that loses writes keeps file
+    names and loses contents.
     """
 
-    def __init__(self, call_after: Callable[[float, Callable[[], None]], None], state: DiskState) -> None:
+    def __init__(
+        self, call_after: Callable[[float, Callable[[], None]], None], state: DiskState
+    ) -> None:
         self.call_after = call_after
         self.state = state
         self.files: dict[str, _File] = {}
-        # Directory changes since the last sync: number of the change, name, and the file that had this name before, if any.
+        # Directory changes since the last sync: number of the change, name, and the file that had
+        # this name before, if any.
         self.unsynced_names: list[tuple[int, str, _File | None]] = []
         self.changes = 0  # appends and removals so far
-        # Syncs in progress by their number: the changes and the failures before each, and whom it reports to.
+        # Syncs in progress by their number: the changes and the failures before each, and whom it
+        # reports to.
         self._syncs: dict[int, tuple[int, int, Callable[[bool], None]]] = {}
         self._sync_count = 0
         self.failures = 0
@@ -113,7 +130,8 @@ class SimDisk:
     def set_state(self, state: DiskState) -> None:
         """Change the disk's behaviour. Files keep their size even above a new capacity.
 
-        A sync in progress takes no longer than one that begins now: a disk that is repaired does not stall for the rest of the old time.
+        A sync in progress takes no longer than one that begins now: a disk that is repaired does
+        not stall for the rest of the old time.
         """
         is_faster = state.sync_ms < self.state.sync_ms
         self.state = state
@@ -123,7 +141,8 @@ class SimDisk:
     @property
     def keeps_all(self) -> bool:
         """Whether a power failure now would lose nothing."""
-        for file in self.files.values():  # noqa: SIM110  called after each step, and a generator is slower
+        # called after each step, and a generator is slower
+        for file in self.files.values():  # noqa: SIM110
             if file.unsynced or file.lost:
                 return False
         return True
@@ -140,7 +159,10 @@ class SimDisk:
         return bytes(file.content) if file else b""
 
     def append(self, name: str, data: bytes) -> None:
-        """Append the bytes to the file. Raises DiskFullError, and writes nothing, if `capacity_bytes` would be exceeded."""
+        """Append the bytes to the file.
+
+        Raises DiskFullError, and writes nothing, if `capacity_bytes` would be exceeded.
+        """
         if not data:
             return
         if self.state.capacity_bytes is not None:
@@ -157,7 +179,8 @@ class SimDisk:
         used_bytes = sum(len(file.content) for file in self.files.values())
         if used_bytes + more_bytes > capacity_bytes:
             raise DiskFullError(
-                f"the disk is full: {used_bytes} of its {capacity_bytes} bytes are used, and {more_bytes} more for {name} do not fit"
+                f"the disk is full: {used_bytes} of its {capacity_bytes} bytes are used, "
+                f"and {more_bytes} more for {name} do not fit"
             )
 
     def remove(self, name: str) -> None:
@@ -192,7 +215,9 @@ class SimDisk:
         for file in self.files.values():
             file.mark_synced(last_change, kept)
         if succeeds and self.unsynced_names:
-            self.unsynced_names = [change for change in self.unsynced_names if change[0] > last_change]
+            self.unsynced_names = [
+                change for change in self.unsynced_names if change[0] > last_change
+            ]
         done(succeeds)
 
     def process_crash(self) -> None:
@@ -200,7 +225,9 @@ class SimDisk:
         self._syncs.clear()
 
     def crash(self, random: Random) -> None:
-        """Lose power: a random part of the unsynced data survives, and syncs in progress are not reported."""
+        """Lose power: a random part of the unsynced data survives, and syncs in progress are not
+        reported.
+        """
         self._syncs.clear()
         if self.unsynced_names:
             self._undo_names(random.randint(0, len(self.unsynced_names)))
@@ -218,8 +245,13 @@ class SimDisk:
         self.unsynced_names.clear()
 
     def flip_bit(self, random: Random) -> str:
-        """Flip one random bit of the synced data and describe which. Raises ControlError if there is none."""
-        kept = [(name, place) for name, file in self.files.items() for place in file.kept() if place]
+        """Flip one random bit of the synced data and describe which.
+
+        Raises ControlError if there is none.
+        """
+        kept = [
+            (name, place) for name, file in self.files.items() for place in file.kept() if place
+        ]
         if not kept:
             raise ControlError("the disk keeps nothing yet: there is no bit to flip")
         name, place = random.choices(kept, [len(place) for _, place in kept])[0]

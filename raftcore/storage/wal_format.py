@@ -1,7 +1,8 @@
 """The file format of the write-ahead log.
 
-A file is a header followed by records. Records are split into fragments that never cross a sector boundary, and every sector begins with
-the header of the file or of a fragment (like LevelDB's log, with blocks of one sector):
+A file is a header followed by records. Records are split into fragments that never cross a sector
+boundary, and every sector begins with the header of the file or of a fragment (like LevelDB's log,
+with blocks of one sector):
 
     file header         bytes  what
                         8      "raft-wal"
@@ -9,41 +10,49 @@ the header of the file or of a fragment (like LevelDB's log, with blocks of one 
                         4      checksum of the above
 
     fragment            4      tag, always the same
-                        4      checksum of the next three fields and of the fragment's place: file and offset
-                        8      how many bytes of this file were synced when the fragment was written
-                        2      length of the payload
-                        2      whether the fragment is the first one of its record (1), the last one (2), both (3), or neither (0)
+                        4      checksum of the next three fields and of the fragment's place: file
+                               and offset 8      how many bytes of this file were synced when the
+                               fragment was written 2      length of the payload
+                        2      whether the fragment is the first one of its record (1), the last one
+                               (2), both (3), or neither (0)
                         4      checksum of the payload and the padding, continued from the other one
-                        length payload: a part of a Record, as MessagePack
-                        …      zeros up to the end of the sector where no further fragment would fit there
+                               length payload: a part of a Record, as MessagePack
+                        …      zeros up to the end of the sector where no further fragment would fit
+                               there
 
-Numbers are little-endian, checksums are CRC-32. A fragment is valid only at its own place, so missing, repeated, displaced and foreign
-fragments are found, as well as flipped bits. `wal.1` may begin with any record. Every later file begins with a Checkpoint, and has no
-other.
+Numbers are little-endian, checksums are CRC-32. A fragment is valid only at its own place, so
+missing, repeated, displaced and foreign fragments are found, as well as flipped bits. `wal.1` may
+begin with any record. Every later file begins with a Checkpoint, and has no other.
 
-A power failure may leave any subset of the sectors that were not synced. A fragment that can't be read is *torn* if both conditions hold;
-otherwise the file is *damaged*:
+A power failure may leave any subset of the sectors that were not synced. A fragment that can't be
+read is *torn* if both conditions hold; otherwise the file is *damaged*:
 
-1. It was not written: the file ends within it, or the bytes at its place are not the tag, give or take MOST_FLIPPED_BITS bits.
+1. It was not written: the file ends within it, or the bytes at its place are not the tag, give or
+   take MOST_FLIPPED_BITS bits.
 2. No later fragment proves, by its third field, that a sync had covered it.
 
-No acknowledged record is dropped as torn: a record is acknowledged after a sync that covers it and everything before it, and that sync
-keeps its sectors, unless the disk lies.
+No acknowledged record is dropped as torn: a record is acknowledged after a sync that covers it and
+everything before it, and that sync keeps its sectors, unless the disk lies.
 
-No legal result of a power failure is refused, with two exceptions. Disks write whole sectors, so a sector that was not written holds zeros,
-the end of the file, or in a new sector the contents of another file: no tag, and no later fragment that a sync had covered it. One
-exception is a new sector with a fragment of an older log file. ext4 can produce it with data=writeback only; its default, XFS and APFS
-can't. The other is a file that ends within a value in which a client has forged a fragment for exactly that place. Skipping such a value
-by its length would let a forged length hide real proofs.
+No legal result of a power failure is refused, with two exceptions. Disks write whole sectors, so a
+sector that was not written holds zeros, the end of the file, or in a new sector the contents of
+another file: no tag, and no later fragment that a sync had covered it. One exception is a new
+sector with a fragment of an older log file. ext4 can produce it with data=writeback only; its
+default, XFS and APFS can't. The other is a file that ends within a value in which a client has
+forged a fragment for exactly that place. Skipping such a value by its length would let a forged
+length hide real proofs.
 
-Flipped bits leave the tag recognisable, and are refused. So are wrong bytes from the middle of a fragment on. One fault can't be noticed:
-a tag and all later proofs of its sync are gone, because the disk reported a sync that it had not done, or lost or overwrote them later.
-This looks exactly like a legal power failure, as in every log on a single disk. A separate record of the synced length, as in
-"Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018, 3.3.2), helps if one of two places on a disk fails, but a lying disk loses
-that record too. Here each later record serves that purpose.
+Flipped bits leave the tag recognisable, and are refused. So are wrong bytes from the middle of a
+fragment on. One fault can't be noticed:
+a tag and all later proofs of its sync are gone, because the disk reported a sync that it had not
+done, or lost or overwrote them later. This looks exactly like a legal power failure, as in every
+log on a single disk. A separate record of the synced length, as in "Protocol-Aware Recovery for
+Consensus-Based Storage" (FAST 2018, 3.3.2), helps if one of two places on a disk fails, but a lying
+disk loses that record too. Here each later record serves that purpose.
 
-A proof counts only at its own place. So if a program inserts or removes bytes, which no disk does, and the first place that can't be read
-is left without a tag, the rest of the file counts as torn too.
+A proof counts only at its own place. So if a program inserts or removes bytes, which no disk does,
+and the first place that can't be read is left without a tag, the rest of the file counts as torn
+too.
 """
 
 import struct
@@ -65,8 +74,8 @@ SECTOR_BYTES = 512
 """The unit in which a disk writes."""
 
 MOST_FLIPPED_BITS = 4
-"""A tag with at most this many wrong bits was written and has changed since. Half of the tag's 32 bits are set, so zeros differ from it
-in 16.
+"""A tag with at most this many wrong bits was written and has changed since. Half of the tag's 32
+bits are set, so zeros differ from it in 16.
 """
 
 TAG = 0x5AA5C33C
@@ -84,7 +93,10 @@ _DECODER: msgspec.msgpack.Decoder[Record] = msgspec.msgpack.Decoder(Record)
 
 
 class Recovered(Struct):
-    """The persistent state read from a log. entries: those after the snapshot, or from index 1 on without one."""
+    """The persistent state read from a log.
+
+    entries: those after the snapshot, or from index 1 on without one.
+    """
 
     hard_state: HardState
     snapshot: Snapshot | None
@@ -92,7 +104,10 @@ class Recovered(Struct):
 
 
 class Damage(Struct, frozen=True):
-    """Where and why a file can't be read any further. torn: a power failure interrupted a write that no sync had covered."""
+    """Where and why a file can't be read any further.
+
+    torn: a power failure interrupted a write that no sync had covered.
+    """
 
     offset: int
     record_number: int
@@ -101,7 +116,9 @@ class Damage(Struct, frozen=True):
 
 
 class FileContents(Struct):
-    """The state that a file describes, as far as it can be read, and the damage that ended it early."""
+    """The state that a file describes, as far as it can be read, and the damage that ended it
+    early.
+    """
 
     recovered: Recovered
     damage: Damage | None = None
@@ -113,7 +130,10 @@ class FileContents(Struct):
 
 
 class _Flaw(Struct):
-    """Why the bytes at `offset` can't be read. was_written: whether they were written by this log and have changed since."""
+    """Why the bytes at `offset` can't be read.
+
+    was_written: whether they were written by this log and have changed since.
+    """
 
     offset: int
     was_written: bool
@@ -149,11 +169,20 @@ def _file_header(version: int = VERSION) -> bytes:
 
 
 def encode_record(record: Record, generation: int, offset: int = 0, synced_bytes: int = 0) -> bytes:
-    """The bytes of the record at `offset` of this file, with the file header if that is 0. synced_bytes: how much of the file is synced."""
+    """The bytes of the record at `offset` of this file, with the file header if that is 0.
+
+    synced_bytes: how much of the file is synced.
+    """
     payload, seed = _ENCODER.encode(record), _seed(generation)
-    if offset and len(payload) < SECTOR_BYTES - offset % SECTOR_BYTES - 2 * _FRAGMENT_BYTES:  # as most records: one fragment, no padding
+    # as most records: one fragment, no padding
+    if offset and len(payload) < SECTOR_BYTES - offset % SECTOR_BYTES - 2 * _FRAGMENT_BYTES:
         place_crc = crc32(_PLACE.pack(offset, synced_bytes, len(payload), _WHOLE), seed)
-        return _FRAGMENT.pack(TAG, place_crc, synced_bytes, len(payload), _WHOLE, crc32(payload, place_crc)) + payload
+        return (
+            _FRAGMENT.pack(
+                TAG, place_crc, synced_bytes, len(payload), _WHOLE, crc32(payload, place_crc)
+            )
+            + payload
+        )
     parts = [] if offset else [_file_header()]
     offset = offset or _FILE_HEADER.size
     begin, end = 0, len(payload)
@@ -165,7 +194,10 @@ def encode_record(record: Record, generation: int, offset: int = 0, synced_bytes
         place_crc = crc32(_PLACE.pack(offset, synced_bytes, length, kind), seed)
         if room <= length + _FRAGMENT_BYTES:  # what is left is too little for another fragment
             body = body.ljust(room, b"\0")
-        parts += [_FRAGMENT.pack(TAG, place_crc, synced_bytes, length, kind, crc32(body, place_crc)), body]
+        parts += [
+            _FRAGMENT.pack(TAG, place_crc, synced_bytes, length, kind, crc32(body, place_crc)),
+            body,
+        ]
         begin += length
         offset += _FRAGMENT_BYTES + len(body)
     return b"".join(parts)
@@ -177,18 +209,23 @@ def _room(offset: int) -> int:
 
 
 def _padded_bytes(length: int, room: int) -> int:
-    """The length of a payload with its padding, which fills a sector in which no further fragment fits."""
+    """The length of a payload with its padding, which fills a sector in which no further fragment
+    fits.
+    """
     return room if room - length <= _FRAGMENT.size else length
 
 
 # ---- reading
 
 
-def newest_complete_file(generations: Sequence[int], content: Callable[[int], bytes]) -> tuple[int, FileContents]:
+def newest_complete_file(
+    generations: Sequence[int], content: Callable[[int], bytes]
+) -> tuple[int, FileContents]:
     """The generation and the contents of the newest file whose first record is complete.
 
-    A file without a complete first record was not synced when the power failed, so the previous one counts. If the previous file is
-    missing, it was removed after the newer one was confirmed, so the newer one is damaged.
+    A file without a complete first record was not synced when the power failed, so the previous one
+    counts. If the previous file is missing, it was removed after the newer one was confirmed, so
+    the newer one is damaged.
     """
     generation = max(generations)
     while True:
@@ -207,7 +244,9 @@ def read_records(data: bytes, generation: int) -> FileContents:
     reading = FileContents(Recovered(HardState(), None, []))
     if not data:
         if generation > 1:
-            reading.damage = Damage(0, 1, torn=True, reason="it should begin with a checkpoint, and is empty")
+            reading.damage = Damage(
+                0, 1, torn=True, reason="it should begin with a checkpoint, and is empty"
+            )
         return reading
     seed, number, flaw = _seed(generation), 1, _header_flaw(data)
     offset = _FILE_HEADER.size
@@ -226,7 +265,9 @@ def read_records(data: bytes, generation: int) -> FileContents:
         torn = not flaw.was_written and not _is_proven(data, flaw.offset, seed)
         reading.damage = Damage(flaw.offset, number, torn, flaw.reason)
     elif number == 1 and generation > 1:
-        reading.damage = Damage(offset, 1, torn=True, reason="it should begin with a checkpoint, and ends before it")
+        reading.damage = Damage(
+            offset, 1, torn=True, reason="it should begin with a checkpoint, and ends before it"
+        )
     return reading
 
 
@@ -236,12 +277,25 @@ def _header_flaw(data: bytes) -> _Flaw | None:
     if header == _file_header():
         return None
     if len(header) < _FILE_HEADER.size:
-        return _Flaw(0, False, f"a file's header takes {_FILE_HEADER.size} bytes, and there are {len(header)}")
+        return _Flaw(
+            0,
+            False,
+            f"a file's header takes {_FILE_HEADER.size} bytes, and there are {len(header)}",
+        )
     name, version, _ = _FILE_HEADER.unpack(header)
     if header == _file_header(version):
-        return _Flaw(0, True, f"it is in version {version} of the format, and this program reads version {VERSION}")
-    is_ours = _flipped_bits(int.from_bytes(name, "little"), int.from_bytes(_NAME, "little")) <= MOST_FLIPPED_BITS
-    return _Flaw(0, is_ours, f"the file's header should be {_file_header().hex()}, and is {header.hex()}")
+        return _Flaw(
+            0,
+            True,
+            f"it is in version {version} of the format, and this program reads version {VERSION}",
+        )
+    is_ours = (
+        _flipped_bits(int.from_bytes(name, "little"), int.from_bytes(_NAME, "little"))
+        <= MOST_FLIPPED_BITS
+    )
+    return _Flaw(
+        0, is_ours, f"the file's header should be {_file_header().hex()}, and is {header.hex()}"
+    )
 
 
 def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int] | _Flaw:
@@ -262,21 +316,40 @@ def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int] | _Flaw:
 def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
     begin = offset + _FRAGMENT.size
     if begin > len(data):
-        return _Flaw(offset, False, f"the head of a record takes {_FRAGMENT.size} bytes, and {len(data) - offset} are left")
+        return _Flaw(
+            offset,
+            False,
+            f"the head of a record takes {_FRAGMENT.size} bytes, and {len(data) - offset} are left",
+        )
     tag, place_crc, synced_bytes, length, kind, payload_crc = _FRAGMENT.unpack_from(data, offset)
     if tag != TAG:
         was_written = _flipped_bits(tag, TAG) <= MOST_FLIPPED_BITS
-        return _Flaw(offset, was_written, f"a record should begin with {TAG:#010x}, and begins with {tag:#010x}")
+        return _Flaw(
+            offset,
+            was_written,
+            f"a record should begin with {TAG:#010x}, and begins with {tag:#010x}",
+        )
     found_crc = crc32(_PLACE.pack(offset, synced_bytes, length, kind), seed)
     if found_crc != place_crc:
-        flaw = f"the head of the record should have the checksum {place_crc:#010x}, and has {found_crc:#010x}"
+        flaw = (
+            f"the head of the record should have the checksum {place_crc:#010x}, "
+            f"and has {found_crc:#010x}"
+        )
         return _Flaw(offset, True, f"{flaw}, or it does not belong to this place in the file")
     end = begin + _padded_bytes(length, _room(offset))
     if end > len(data):
-        return _Flaw(offset, False, f"the payload takes {end - begin} bytes, and {len(data) - begin} are left")
+        return _Flaw(
+            offset,
+            False,
+            f"the payload takes {end - begin} bytes, and {len(data) - begin} are left",
+        )
     found_crc = crc32(memoryview(data)[begin:end], place_crc)
     if found_crc != payload_crc:
-        return _Flaw(offset, True, f"the payload should have the checksum {payload_crc:#010x}, and has {found_crc:#010x}")
+        return _Flaw(
+            offset,
+            True,
+            f"the payload should have the checksum {payload_crc:#010x}, and has {found_crc:#010x}",
+        )
     return _Fragment(data[begin : begin + length], end, synced_bytes, kind)
 
 
@@ -290,7 +363,10 @@ def _is_proven(data: bytes, offset: int, seed: int) -> bool:
 
 
 def _fragments_behind(data: bytes, offset: int, seed: int) -> Iterator[_Fragment]:
-    """All intact fragments from `offset` on. Their payloads are skipped, since a client may have put a fragment into a value."""
+    """All intact fragments from `offset` on.
+
+    Their payloads are skipped, since a client may have put a fragment into a value.
+    """
     while (offset := data.find(_TAG_BYTES, offset)) >= 0:
         fragment = _fragment(data, offset, seed)
         if isinstance(fragment, _Fragment):
@@ -311,7 +387,10 @@ def _apply_record(recovered: Recovered, payload: bytes, number: int, generation:
     if is_checkpoint and number > 1:
         return "a checkpoint should begin a file, and follows other records"
     if not is_checkpoint and number == 1 and generation > 1:
-        return f"{file_name(generation)} should begin with a checkpoint, and begins with another record"
+        return (
+            f"{file_name(generation)} should begin with a checkpoint, "
+            "and begins with another record"
+        )
 
     if isinstance(record, Checkpoint):
         recovered.hard_state, recovered.snapshot = record.hard_state, record.snapshot
@@ -323,6 +402,9 @@ def _apply_record(recovered: Recovered, payload: bytes, number: int, generation:
     before_index = recovered.snapshot.last_included_index if recovered.snapshot else 0
     last_index = before_index + len(recovered.entries)
     if not before_index < record.first_index <= last_index + 1:
-        return f"its entries should begin at an index from {before_index + 1} to {last_index + 1}, and begin at {record.first_index}"
+        return (
+            f"its entries should begin at an index from {before_index + 1} to {last_index + 1}, "
+            f"and begin at {record.first_index}"
+        )
     recovered.entries[record.first_index - before_index - 1 :] = record.entries
     return ""

@@ -1,7 +1,8 @@
 """Studies: the measures of thousands of runs as one table.
 
-`campaign(run, measure=…)` runs a cluster for each seed, on all cores or on any `concurrent.futures.Executor`, and returns a pandas
-DataFrame with one row for each run. `grid` and `draws` vary its parameters.
+`campaign(run, measure=…)` runs a cluster for each seed, on all cores or on any
+`concurrent.futures.Executor`, and returns a pandas DataFrame with one row for each run. `grid` and
+`draws` vary its parameters.
 
 The other names are ready-made runs, measures and networks, and the experiments of labs/studies.
 """
@@ -26,7 +27,16 @@ from raftcore.study.measures import (
     throughput,
     traffic,
 )
-from raftcore.study.networks import MIT_NETWORK, empirical, late_replies, lognormal, normal, pareto, replies, spread_over_regions
+from raftcore.study.networks import (
+    MIT_NETWORK,
+    empirical,
+    late_replies,
+    lognormal,
+    normal,
+    pareto,
+    replies,
+    spread_over_regions,
+)
 from raftcore.study.parameters import draws, grid
 from raftcore.study.partial_connectivity import FAILURES, lose_links
 from raftcore.study.published import FIGURE_16, REFLOATED, compare

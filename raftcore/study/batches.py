@@ -18,7 +18,10 @@ from raftcore.workers import LocalProcesses
 BATCH_S = 0.25
 MAX_BATCH = 1_024
 BATCHES_AHEAD = 256
-"""Batches that wait at the executor, however many workers it has. Before their speed is known, a batch is one job."""
+"""Batches that wait at the executor, however many workers it has.
+
+Before their speed is known, a batch is one job.
+"""
 
 ATTEMPTS = 2
 """How often a job is tried whose worker process ends."""
@@ -35,27 +38,39 @@ class JobQueue:
     def __init__(self, executor: Executor, packed: bytes) -> None:
         self._executor = executor
         self._packed = packed
-        self._work = run_batch if isinstance(executor, LocalProcesses) else partial(_run_in_child, _this_process())
+        self._work = (
+            run_batch
+            if isinstance(executor, LocalProcesses)
+            else partial(_run_in_child, _this_process())
+        )
         self._running: dict[Future[BatchResult], _Batch] = {}
         self._size = 1
 
     def results(self, jobs: Iterable[Job]) -> Iterator[Row]:
-        """Yield the row of each job as soon as it is there. Raises ConfigError and BrokenExecutor."""
+        """Yield the row of each job as soon as it is there.
+
+        Raises ConfigError and BrokenExecutor.
+        """
         rest = iter(jobs)
         try:
             while True:
-                while len(self._running) < BATCHES_AHEAD and (batch := tuple(islice(rest, self._size))):
+                while len(self._running) < BATCHES_AHEAD and (
+                    batch := tuple(islice(rest, self._size))
+                ):
                     self._submit(_Batch(batch))
                 if not self._running:
                     return
                 for future in wait(self._running, return_when=FIRST_COMPLETED).done:
                     yield from self._finish(future)
         finally:
-            for future in reversed(self._running):  # Dask prints a traceback for each batch that ends while it is cancelled
+            # Dask prints a traceback for each batch that ends while it is cancelled
+            for future in reversed(self._running):
                 future.cancel()
 
     def _submit(self, batch: _Batch) -> None:
-        self._running[self._executor.submit(self._work, self._packed, batch.jobs, token_hex(8))] = batch
+        self._running[self._executor.submit(self._work, self._packed, batch.jobs, token_hex(8))] = (
+            batch
+        )
 
     def _finish(self, future: Future[BatchResult]) -> Iterable[Row]:
         batch = self._running.pop(future)
@@ -65,7 +80,9 @@ class JobQueue:
             raise
         except Exception as error:  # noqa: BLE001  executors report a lost worker in different ways
             return self._retry(batch, error)
-        self._size = max(1, min(int(BATCH_S * len(batch.jobs) / max(result.seconds, 1e-6)), MAX_BATCH))
+        self._size = max(
+            1, min(int(BATCH_S * len(batch.jobs) / max(result.seconds, 1e-6)), MAX_BATCH)
+        )
         return result.rows
 
     def _retry(self, batch: _Batch, error: Exception) -> Iterable[Row]:
@@ -77,11 +94,15 @@ class JobQueue:
         return []
 
 
-def _run_in_child(campaign_process: tuple[str, int], packed: bytes, jobs: tuple[Job, ...], unique: str) -> BatchResult:
-    """Run a batch in a child of the executor's worker process, so that a run can't kill that worker.
+def _run_in_child(
+    campaign_process: tuple[str, int], packed: bytes, jobs: tuple[Job, ...], unique: str
+) -> BatchResult:
+    """Run a batch in a child of the executor's worker process, so that a run can't kill that
+    worker.
 
-    A ProcessPoolExecutor does not survive a dead worker. Dask tries the batch on three more workers, blames the batches that wait there
-    too, and in the end gives up its workers. An executor of threads has no worker process to protect.
+    A ProcessPoolExecutor does not survive a dead worker. Dask tries the batch on three more
+    workers, blames the batches that wait there too, and in the end gives up its workers. An
+    executor of threads has no worker process to protect.
     """
     if _this_process() == campaign_process:
         return run_batch(packed, jobs, unique)
@@ -96,5 +117,6 @@ def _this_process() -> tuple[str, int]:
 @cache
 def _children() -> LocalProcesses:
     """The child processes of this worker. They end with it."""
-    current_process().daemon = False  # Dask's workers are daemons, for which multiprocessing refuses to start children
+    # Dask's workers are daemons, for which multiprocessing refuses to start children
+    current_process().daemon = False
     return LocalProcesses()

@@ -1,4 +1,6 @@
-"""Runs one cluster for each seed and each point of the parameters, and collects their measures in one table."""
+"""Runs one cluster for each seed and each point of the parameters, and collects their measures in
+one table.
+"""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
@@ -26,7 +28,10 @@ if TYPE_CHECKING:
 NO_PARAMETERS: Sequence[Point] = ({},)
 
 FIRST_RUNS = 20
-"""If so many runs at the beginning all raise an exception, the campaign ends. With more points than that, each point gets one run."""
+"""If so many runs at the beginning all raise an exception, the campaign ends.
+
+With more points than that, each point gets one run.
+"""
 
 
 @checks_keywords
@@ -44,28 +49,46 @@ def campaign(
 ) -> "pd.DataFrame":
     """Run a cluster for each seed, and return their measures, one row for each run.
 
-    run: `run(seed)` returns a cluster that has run. It and `measure` may be functions of a notebook cell. seeds: a number, or an iterable.
-    measure: `measure(cluster)` returns a dictionary of numbers, texts and booleans, with the same names for each run.
-    parameters: points from `grid` or `draws`. Then `run(seed, **point)` is called, and the table has a column for each parameter.
-    executor: any `concurrent.futures.Executor`, such as `dask.distributed.Client(…).get_executor()`. By default, processes on all cores.
-    path: a folder for a Parquet dataset. Rows are written as they arrive, and the same campaign continues there after an interrupt.
-    tables: names of tables of a Recording, such as ["elections"], to write there too. `run_tables.read_table` reads them.
-    limit_s: processor time after which a run is ended. on_progress: receives progress messages instead of a progress bar.
+    run: `run(seed)` returns a cluster that has run. It and `measure` may be functions of a notebook
+        cell. seeds: a number, or an iterable.
+    measure: `measure(cluster)` returns a dictionary of numbers, texts and booleans, with the same
+        names for each run.
+    parameters: points from `grid` or `draws`. Then `run(seed, **point)` is called, and the table
+        has a column for each parameter.
+    executor: any `concurrent.futures.Executor`, such as
+        `dask.distributed.Client(…).get_executor()`. By default, processes on all cores.
+    path: a folder for a Parquet dataset. Rows are written as they arrive, and the same campaign
+        continues there after an interrupt.
+    tables: names of tables of a Recording, such as ["elections"], to write there too.
+        `run_tables.read_table` reads them.
+    limit_s: processor time after which a run is ended. on_progress: receives progress messages
+        instead of a progress bar.
 
-    The table is ordered by parameters and seed, and does not depend on the number of workers. Its column `failure` has the exception or the
-    first violation of a run, and `scenario` what reproduces it: `Cluster.from_scenario(Scenario.from_json(text))`.
-    Raises ConfigError, FileError and OSError, and RuntimeError if an exception ends each of the first runs.
+    The table is ordered by parameters and seed, and does not depend on the number of workers. Its
+    column `failure` has the exception or the first violation of a run, and `scenario` what
+    reproduces it: `Cluster.from_scenario(Scenario.from_json(text))`.
+    Raises ConfigError, FileError and OSError, and RuntimeError if an exception ends each of the
+    first runs.
     """
     cells, numbers = check_points(parameters), check_numbers(seeds)
     names = check_tables(tables, cells[0], path is not None)
     packed = pack_trial(run, measure, parameters, limit_s, names)
-    table = open_table(cells, path, {} if path is None else hash_sources(run, measure, parameters, names))
+    table = open_table(
+        cells, path, {} if path is None else hash_sources(run, measure, parameters, names)
+    )
     jobs, count = table.missing_jobs(numbers)
     if not count:
         table.finish()
         return table.frame(numbers)
-    measured, first = len(cells) * len(numbers) - count, list(islice(jobs, max(FIRST_RUNS, len(cells))))
-    with given_or_local(executor) as workers, Progress(count, measured, first, on_progress) as progress, table:
+    measured, first = (
+        len(cells) * len(numbers) - count,
+        list(islice(jobs, max(FIRST_RUNS, len(cells)))),
+    )
+    with (
+        given_or_local(executor) as workers,
+        Progress(count, measured, first, on_progress) as progress,
+        table,
+    ):
         for row in JobQueue(workers, packed).results(chain(first, jobs)):
             table.add(row)
             progress.add(row)
@@ -76,14 +99,19 @@ def check_numbers(seeds: int | Iterable[int]) -> Collection[int]:
     """The seeds, each once. Raises ConfigError."""
     count = as_int(seeds)
     given = seeds if count is None else range(count)
-    numbers = given if isinstance(given, range) and given else dict.fromkeys(check_seeds(seeds)).keys()  # a range needs no memory
+    # a range needs no memory
+    numbers = (
+        given if isinstance(given, range) and given else dict.fromkeys(check_seeds(seeds)).keys()
+    )
     ends = (numbers[0], numbers[-1]) if isinstance(numbers, range) else numbers
     if max(ends) >= 1 << 63 or min(ends) < -1 << 63:
         raise ConfigError("a table holds no seeds of more than 64 bits; give smaller ones")
     return numbers
 
 
-def pack_trial(run: Run, measure: Measure, parameters: Sequence[Point], limit_s: float, tables: tuple[str, ...]) -> bytes:
+def pack_trial(
+    run: Run, measure: Measure, parameters: Sequence[Point], limit_s: float, tables: tuple[str, ...]
+) -> bytes:
     """What a worker process does. Raises ConfigError if it can't be sent there."""
     for name, function in (("run", run), ("measure", measure)):
         if not callable(function):
@@ -93,7 +121,10 @@ def pack_trial(run: Run, measure: Measure, parameters: Sequence[Point], limit_s:
         raise ConfigError(f"limit_s={short_repr(limit_s)} must be a number of seconds, more than 0")
     packed = pack(Trial(run, measure, tuple(parameters), limit, tables))
     if packed is None:
-        raise ConfigError("run or measure uses an object that can't be sent to another process, such as a file, a thread or a cluster")
+        raise ConfigError(
+            "run or measure uses an object that can't be sent to another process, such as a file, "
+            "a thread or a cluster"
+        )
     return packed
 
 
@@ -101,7 +132,10 @@ def pack_trial(run: Run, measure: Measure, parameters: Sequence[Point], limit_s:
 def given_or_local(executor: Executor | None) -> Iterator[Executor]:
     """The given executor, or processes on all cores that end with the block. Raises ConfigError."""
     if not isinstance(executor, Executor | None):
-        raise ConfigError(f"executor={short_repr(executor)} must be an Executor; for so many processes, raftcore.study.LocalProcesses(4)")
+        raise ConfigError(
+            f"executor={short_repr(executor)} must be an Executor; for so many processes, "
+            "raftcore.study.LocalProcesses(4)"
+        )
     if executor is not None:
         yield executor
         return
@@ -113,34 +147,65 @@ def given_or_local(executor: Executor | None) -> Iterator[Executor]:
 
 
 def check_points(parameters: object) -> list[dict[str, Value]]:
-    """The cells of each point. Raises ConfigError unless all points have the same names, and differ."""
-    if not isinstance(parameters, Sequence) or not parameters or not all(isinstance(point, Mapping) for point in parameters):
-        raise ConfigError(f"parameters={short_repr(parameters)} must be a list of dictionaries, as grid(size=[3, 5]) returns")
+    """The cells of each point.
+
+    Raises ConfigError unless all points have the same names, and differ.
+    """
+    if (
+        not isinstance(parameters, Sequence)
+        or not parameters
+        or not all(isinstance(point, Mapping) for point in parameters)
+    ):
+        raise ConfigError(
+            f"parameters={short_repr(parameters)} must be a list of dictionaries, as grid(size=[3, "
+            "5]) returns"
+        )
     cells = [labels(point) for point in parameters]
-    if any(point.keys() != cells[0].keys() for point in cells) or not cells[0].keys().isdisjoint(OWN_COLUMNS):
-        raise ConfigError(f"parameters must have the same names in each point, and none of {', '.join(OWN_COLUMNS)}")
+    if any(point.keys() != cells[0].keys() for point in cells) or not cells[0].keys().isdisjoint(
+        OWN_COLUMNS
+    ):
+        raise ConfigError(
+            "parameters must have the same names in each point, "
+            f"and none of {', '.join(OWN_COLUMNS)}"
+        )
     if len({tuple(point.values()) for point in cells}) < len(cells):
-        raise ConfigError("parameters has the same point twice; more seeds repeat a run with other random numbers")
+        raise ConfigError(
+            "parameters has the same point twice; more seeds repeat a run with other random numbers"
+        )
     return cells
 
 
 def check_tables(names: object, parameters: Iterable[str], has_path: bool) -> tuple[str, ...]:
-    """The names of tables, each once. Raises ConfigError, also if a parameter has the name of one of their columns."""
+    """The names of tables, each once.
+
+    Raises ConfigError, also if a parameter has the name of one of their columns.
+    """
     from raftcore.recording.table_schemas import TABLES  # noqa: PLC0415  # imports pandas
 
     given = as_list(names)
     if given is None or not all(isinstance(name, str) and name in TABLES for name in given):
-        raise ConfigError(f"tables={short_repr(names)} must be a list of some of these: {', '.join(TABLES)}")
+        raise ConfigError(
+            f"tables={short_repr(names)} must be a list of some of these: {', '.join(TABLES)}"
+        )
     if given and not has_path:
         raise ConfigError("tables are written to files, so the campaign needs a path too")
     for name in given:
         if taken := TABLES[name].keys() & set(parameters):
-            raise ConfigError(f"the table {name} has a column {min(taken)} of its own; give that parameter another name")
+            raise ConfigError(
+                f"the table {name} has a column {min(taken)} of its own; "
+                "give that parameter another name"
+            )
     return tuple(sorted(set(given)))
 
 
-def open_table(cells: list[dict[str, Value]], path: str | Path | None, sources: Mapping[str, str]) -> "ResultTable":
-    """The table with the rows that are in this folder already. Raises ConfigError, FileError and OSError."""
-    from raftcore.study.result_table import ResultTable  # noqa: PLC0415  # imports pandas, which worker processes do not need
+def open_table(
+    cells: list[dict[str, Value]], path: str | Path | None, sources: Mapping[str, str]
+) -> "ResultTable":
+    """The table with the rows that are in this folder already.
+
+    Raises ConfigError, FileError and OSError.
+    """
+    # imports pandas, which worker processes do not need
+    from raftcore.study.result_table import ResultTable  # noqa: PLC0415
 
     return ResultTable(cells, None if path is None else check_path(path), sources)

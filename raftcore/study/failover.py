@@ -1,4 +1,6 @@
-"""The experiment of the Raft paper's Figure 16: how long a cluster has no leader after the leader has crashed (§9.3)."""
+"""The experiment of the Raft paper's Figure 16: how long a cluster has no leader after the leader
+has crashed (§9.3).
+"""
 
 from collections.abc import Mapping
 from random import Random
@@ -19,12 +21,21 @@ from raftcore.vocabulary.scalars import check_range
 from raftcore.vocabulary.validation import as_list
 
 PAPER_NETWORK = replace(FIGURE_2, delay_ms=(1.0, 5.0), sync_ms=0.0)
-"""The paper gives no one-way latency. With 1 to 5 ms, the results are closest to those of Figure 16."""
+"""The paper gives no one-way latency.
+
+With 1 to 5 ms, the results are closest to those of Figure 16.
+"""
 
 SHORTEST_TIMEOUT_MS = 2.0
 """The heartbeat interval is half of it, and at least 1 ms."""
 
-TWO_CANNOT_WIN: Mapping[ServerId, str] = {"S1": "1 1", "S2": "1 1", "S3": "1 1", "S4": "1", "S5": "1"}
+TWO_CANNOT_WIN: Mapping[ServerId, str] = {
+    "S1": "1 1",
+    "S2": "1 1",
+    "S3": "1 1",
+    "S4": "1",
+    "S5": "1",
+}
 """The logs of Figure 16: two of the four servers that remain are not eligible."""
 
 ALL_CAN_WIN: Mapping[ServerId, str] = dict.fromkeys(TWO_CANNOT_WIN, "1")
@@ -38,24 +49,34 @@ def crash_leader(
     rules: Rules | None = None,
     limit_ms: float = 1e7,
 ) -> Cluster:
-    """A cluster in which a majority has just heard from a new leader, for `campaign(crash_leader, measure=downtime)`.
+    """A cluster in which a majority has just heard from a new leader, for
+    `campaign(crash_leader, measure=downtime)`.
 
-    The run begins when the leader, S1, sends heartbeats to all others. It crashes at a random time before the next ones. A follower's timer
-    starts again when the heartbeat arrives. The heartbeat interval is half of the shortest timeout. The run ends when a majority, with
-    the new leader, has heard from it. Raises ConfigError, and ConditionNotReached if nobody wins within `limit_ms`.
+    The run begins when the leader, S1, sends heartbeats to all others. It crashes at a random time
+    before the next ones. A follower's timer starts again when the heartbeat arrives. The heartbeat
+    interval is half of the shortest timeout. The run ends when a majority, with the new leader, has
+    heard from it. Raises ConfigError, and ConditionNotReached if nobody wins within `limit_ms`.
     """
     shortest, longest = check_range("timeout_ms", timeout_ms, minimum=SHORTEST_TIMEOUT_MS)
     if not isinstance(config, Config):
         raise ConfigError(f"config={short_repr(config)} must be a Config")
     if len(as_list(logs) or ()) < 3:
-        raise ConfigError(f"logs={short_repr(logs)} must have 3 servers or more: without the leader, no majority is left")
+        raise ConfigError(
+            f"logs={short_repr(logs)} must have 3 servers or more: without the leader, "
+            "no majority is left"
+        )
     config = replace(config, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
     cluster = Cluster(size=len(logs), seed=seed, config=config, rules=rules, trace=False, logs=logs)
     random = Random(f"{seed} crash")
     cluster.act(Crash(random.uniform(0, shortest / 2), "S1"))
     heard = {server: _draw_delay_ms(config, random) for server in cluster.server_ids[1:]}
     cluster.run_to(max(heard.values()))
-    cluster.set_timers({server: at_ms + random.uniform(shortest, longest) - cluster.now_ms for server, at_ms in heard.items()})
+    cluster.set_timers(
+        {
+            server: at_ms + random.uniform(shortest, longest) - cluster.now_ms
+            for server, at_ms in heard.items()
+        }
+    )
     cluster.run_until_elected(limit_ms)
     while cluster.leader is None:  # until a majority follows it
         cluster.step()
@@ -64,14 +85,17 @@ def crash_leader(
 
 def _draw_delay_ms(config: Config, random: Random) -> float:
     shortest, longest = config.delay_ms
-    return shortest + (longest - shortest) * quantile_at(config.delay_quantiles or (0.0, 1.0), random.random())
+    return shortest + (longest - shortest) * quantile_at(
+        config.delay_quantiles or (0.0, 1.0), random.random()
+    )
 
 
 def downtime(run: Run) -> dict[str, Value]:
     """The time from the latest crash until now, in simulated milliseconds.
 
-    After `crash_leader`, that is the paper's definition of an election's duration (§9.3): until other servers have received the new
-    leader's first heartbeats. Raises ControlError if nothing has crashed.
+    After `crash_leader`, that is the paper's definition of an election's duration (§9.3): until
+    other servers have received the new leader's first heartbeats. Raises ControlError if nothing
+    has crashed.
     """
     require_run(run)
     crashes_ms = [action.at_ms for action in run.scenario.actions if isinstance(action, Crash)]

@@ -1,6 +1,7 @@
 """The formulas of Ongaro's thesis for elections (chapter 9).
 
-Timeouts are uniform between 1 and 2, so all times are in units of the shortest timeout, and a latency of 0.1 is a tenth of the range.
+Timeouts are uniform between 1 and 2, so all times are in units of the shortest timeout, and a
+latency of 0.1 is a tenth of the range.
 """
 
 from math import comb, inf
@@ -11,7 +12,9 @@ from raftcore.vocabulary.scalars import as_float, check_count
 
 
 def earliest_timeout(servers: int) -> float:
-    """The mean of the first of so many timeouts, beyond the shortest possible one (thesis 9.2). Raises ConfigError.
+    """The mean of the first of so many timeouts, beyond the shortest possible one (thesis 9.2).
+
+    Raises ConfigError.
 
     >>> earliest_timeout(4)
     0.2
@@ -20,28 +23,42 @@ def earliest_timeout(servers: int) -> float:
 
 
 def split_vote_rate(size: int, alive: int, latency: float) -> float:
-    """The probability that nobody wins an election, for a fixed one-way latency between 0 and 1 (thesis 9.3).
+    """The probability that nobody wins an election, for a fixed one-way latency between 0 and 1
+    (thesis 9.3).
 
-    Too many other servers become candidates before the request of the first one arrives. Raises ConfigError for another latency, as in
-    milliseconds, and unless a majority is alive.
+    Too many other servers become candidates before the request of the first one arrives. Raises
+    ConfigError for another latency, as in milliseconds, and unless a majority is alive.
 
     >>> [round(split_vote_rate(5, 4, latency), 3) for latency in (0.01, 0.1, 0.2)]
     [0.001, 0.052, 0.181]
     """
-    servers, running, one_way = check_count("size", size), check_count("alive", alive), as_float(latency)
+    servers, running, one_way = (
+        check_count("size", size),
+        check_count("alive", alive),
+        as_float(latency),
+    )
     if one_way is None or not 0 <= one_way <= 1:
-        raise ConfigError(f"latency={short_repr(latency)} must be a share of the range of timeouts, from 0 to 1")
+        raise ConfigError(
+            f"latency={short_repr(latency)} must be a share of the range of timeouts, from 0 to 1"
+        )
     if not servers // 2 < running <= servers:
         raise ConfigError(f"alive={running} must be a majority of the {servers} servers, or all")
-    too_many = running - servers // 2  # candidates besides the first, which then finds too few voters
-    return sum(comb(running, others) * one_way**others * (1 - one_way) ** (running - others) for others in range(too_many, running + 1))
+    # candidates besides the first, which then finds too few voters
+    too_many = running - servers // 2
+    return sum(
+        comb(running, others) * one_way**others * (1 - one_way) ** (running - others)
+        for others in range(too_many, running + 1)
+    )
 
 
 def expected_downtime(size: int, alive: int, latency: float, write: float = 0.0) -> float:
-    """The mean time from a leader's crash to the next leader (thesis 9.5). write: the duration of a write to the disk.
+    """The mean time from a leader's crash to the next leader (thesis 9.5).
 
-    It leaves out two latencies that `failover.downtime` has: of the old leader's last heartbeat, and of the new leader's first one.
-    Infinite with a latency of 1, since all votes are split. Raises ConfigError as `split_vote_rate` does.
+    write: the duration of a write to the disk.
+
+    It leaves out two latencies that `failover.downtime` has: of the old leader's last heartbeat,
+    and of the new leader's first one. Infinite with a latency of 1, since all votes are split.
+    Raises ConfigError as `split_vote_rate` does.
 
     >>> round(expected_downtime(5, 4, 0.02), 3)
     0.993
@@ -50,4 +67,6 @@ def expected_downtime(size: int, alive: int, latency: float, write: float = 0.0)
     if write_time is None or not 0 <= write_time < inf:
         raise ConfigError(f"write={short_repr(write)} must be a finite number, 0 or more")
     one_election = 1 + earliest_timeout(alive) + latency
-    return one_election / (1 - split_votes) + latency + write_time - 1 / 4 if split_votes < 1 else inf
+    return (
+        one_election / (1 - split_votes) + latency + write_time - 1 / 4 if split_votes < 1 else inf
+    )

@@ -1,10 +1,12 @@
-"""The rules of LeaseGuard (Davis, Demirbas and Deng, SIGMOD 2026, https://arxiv.org/abs/2512.15659).
+"""The rules of LeaseGuard (Davis, Demirbas and Deng, SIGMOD 2026,
+https://arxiv.org/abs/2512.15659).
 
-A committed entry gives its leader a lease for LEASE_MS after it was appended. Elections do not wait for the lease. Instead, a new leader
-commits nothing until the lease of its predecessor has ended. Until then it answers reads of all keys that the predecessor can't have
-changed.
+A committed entry gives its leader a lease for LEASE_MS after it was appended. Elections do not wait
+for the lease. Instead, a new leader commits nothing until the lease of its predecessor has ended.
+Until then it answers reads of all keys that the predecessor can't have changed.
 
-Servers compare the times of entries that others have appended, so real ones need synchronized clocks. Here all read the simulated time.
+Servers compare the times of entries that others have appended, so real ones need synchronized
+clocks. Here all read the simulated time.
 """
 
 from collections.abc import Mapping
@@ -32,7 +34,10 @@ def hears_leader(_me: NodeState, _request: RequestVote | PreVote) -> bool:
 
 
 def advance_commit_index(me: NodeState) -> None:
-    """Deferred commit: wait until no predecessor can answer reads any more. After the first commit, that is so."""
+    """Deferred commit: wait until no predecessor can answer reads any more.
+
+    After the first commit, that is so.
+    """
     if reads.has_committed_in_its_term(me) or me.now_ms - predecessor_ms(me) > LEASE_MS:
         replication.advance_commit_index(me)
 
@@ -40,33 +45,47 @@ def advance_commit_index(me: NodeState) -> None:
 def predecessor_ms(me: NodeState) -> float:
     """When the latest lease of a predecessor began: with its last entry in this leader's log.
 
-    If the log does not have that entry, because a snapshot covers it or there was no predecessor, the leader's own first entry counts.
+    If the log does not have that entry, because a snapshot covers it or there was no predecessor,
+    the leader's own first entry counts.
     """
     return me.log.entries[max(own_first_index(me) - me.log.base_index - 2, 0)].at_ms
 
 
 def own_first_index(me: NodeState) -> Index:
-    """The index of the first entry that this leader has appended and not compacted. Its log always ends with one of its own."""
+    """The index of the first entry that this leader has appended and not compacted.
+
+    Its log always ends with one of its own.
+    """
     _, first_of_term = me.log.conflict_at(me.log.last_index)
     return first_of_term
 
 
 def answer_read(me: NodeState, request: ClientRequest) -> ClientReply | None:
     """Answer at once while the lease holds, and otherwise as with ReadIndex."""
-    if me.leader_state and isinstance(request.command, Get) and has_lease(me) and not may_have_changed(me, request.command.key):
+    if (
+        me.leader_state
+        and isinstance(request.command, Get)
+        and has_lease(me)
+        and not may_have_changed(me, request.command.key)
+    ):
         me.reads.append(request)
         return None
     return reads.answer_read(me, request)
 
 
 def has_lease(me: NodeState) -> bool:
-    """Whether an entry that this leader knows to be committed is not older than a lease. A predecessor may have appended it."""
+    """Whether an entry that this leader knows to be committed is not older than a lease.
+
+    A predecessor may have appended it.
+    """
     place = me.commit_index - me.log.base_index - 1
     return place >= 0 and me.now_ms - me.log.entries[place].at_ms <= LEASE_MS
 
 
 def may_have_changed(me: NodeState, key: str) -> bool:
-    """Whether a predecessor has appended a change of this key that this leader does not know to be committed."""
+    """Whether a predecessor has appended a change of this key that this leader does not know to be
+    committed.
+    """
     unknown = me.log.after(me.commit_index, own_first_index(me) - 1 - me.commit_index)
     return any(getattr(entry.command, "key", None) == key for entry in unknown)
 
@@ -78,21 +97,28 @@ LEASE_GUARD = Rules(
 )
 
 LONG_TIMEOUTS = Config(election_timeout_ms=(1.1 * LEASE_MS, 1.2 * LEASE_MS), reads=ReadMode.LEASE)
-"""The lease of thesis 6.4.1 lasts as long as the shortest election timeout, less the drift of the clocks."""
+"""The lease of thesis 6.4.1 lasts as long as the shortest election timeout, less the drift of the
+clocks.
+"""
 
 METHODS: Mapping[str, tuple[Config, Rules]] = {
     "ReadIndex": (Config(reads=ReadMode.READ_INDEX), Rules()),
     "lease": (LONG_TIMEOUTS, Rules()),
     "LeaseGuard": (Config(reads=ReadMode.LEASE), LEASE_GUARD),
 }
-"""Ways to answer reads, as the configuration and the rules of a cluster. Both leases last for LEASE_MS."""
+"""Ways to answer reads, as the configuration and the rules of a cluster.
+
+Both leases last for LEASE_MS.
+"""
 
 
 def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
-    """A cluster of five whose leader has crashed while clients read and write, for `campaign(lose_leader, measure=answered)`.
+    """A cluster of five whose leader has crashed while clients read and write, for
+    `campaign(lose_leader, measure=answered)`.
 
-    method: a value of METHODS. The run ends LEASE_MS after the crash. It is not checked: a read of LeaseGuard may be answered from a store
-    that lacks committed changes of other keys, which the invariant Client Integrity forbids.
+    method: a value of METHODS. The run ends LEASE_MS after the crash. It is not checked: a read of
+    LeaseGuard may be answered from a store that lacks committed changes of other keys, which the
+    invariant Client Integrity forbids.
     """
     config, rules = method
     cluster = Cluster(5, seed, config, rules, checks=False)
@@ -110,8 +136,15 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
 
 
 def answered(cluster: Cluster) -> dict[str, Value]:
-    """The shares of reads and of writes that have been answered since the crash. Those sent in the last tenth of that time do not count."""
+    """The shares of reads and of writes that have been answered since the crash.
+
+    Those sent in the last tenth of that time do not count.
+    """
     operations = cluster.recording.operations
-    sent = operations[operations["called_at_ms"].between(cluster.now_ms - LEASE_MS, cluster.now_ms - LEASE_MS / 10)]
+    sent = operations[
+        operations["called_at_ms"].between(
+            cluster.now_ms - LEASE_MS, cluster.now_ms - LEASE_MS / 10
+        )
+    ]
     shares = (sent["outcome"] == "ok").groupby(sent["operation"] == "get").mean()
     return {"reads": float(shares[True]), "writes": float(shares[False])}

@@ -1,4 +1,6 @@
-"""The logs of the paper's Figure 7: how many messages a new leader needs until each follower has its log (§5.3)."""
+"""The logs of the paper's Figure 7: how many messages a new leader needs until each follower has
+its log (§5.3).
+"""
 
 from msgspec.structs import replace
 
@@ -18,16 +20,28 @@ CALM = replace(FIGURE_2, election_timeout_ms=(5_000.0, 10_000.0), heartbeat_ms=4
 
 
 def step_back_one_entry(me: NodeState, reply: AppendEntriesReply) -> None:
-    """Decrement nextIndex by one after a refusal, as in Figure 2, whatever the follower says about its log."""
-    handle_append_entries_reply(me, replace(reply, conflict_term=0, conflict_index=reply.prev_log_index))
+    """Decrement nextIndex by one after a refusal, as in Figure 2, whatever the follower says about
+    its log.
+    """
+    handle_append_entries_reply(
+        me, replace(reply, conflict_term=0, conflict_index=reply.prev_log_index)
+    )
 
 
-BACKTRACKING = {"one entry": Rules(handle_append_entries_reply=step_back_one_entry), "one term": Rules()}
-"""How far the leader goes back after each refusal, for `grid(rules=BACKTRACKING)`: as in Figure 2, or as at the end of §5.3."""
+BACKTRACKING = {
+    "one entry": Rules(handle_append_entries_reply=step_back_one_entry),
+    "one term": Rules(),
+}
+"""How far the leader goes back after each refusal, for `grid(rules=BACKTRACKING)`: as in Figure 2,
+or as at the end of §5.3.
+"""
 
 
 def repair_logs(seed: int = 1, rules: Rules | None = None) -> Cluster:
-    """A cluster with the logs of Figure 7, one simulated second after S1 became a candidate. By then, all logs are equal."""
+    """A cluster with the logs of Figure 7, one simulated second after S1 became a candidate.
+
+    By then, all logs are equal.
+    """
     cluster = Cluster(len(FIGURE_7), seed, CALM, rules, logs=FIGURE_7)
     cluster.time_out("S1")
     cluster.run_for(1_000)
@@ -35,7 +49,12 @@ def repair_logs(seed: int = 1, rules: Rules | None = None) -> Cluster:
 
 
 def messages_to_repair(run: Run) -> dict[str, Value]:
-    """After `repair_logs`: how many AppendEntries the leader sent to each of the followers "a" to "f", with the final one."""
+    """After `repair_logs`: how many AppendEntries the leader sent to each of the followers "a" to
+    "f", with the final one.
+    """
     messages = recording_of(run).messages
     sent = messages.loc[messages["kind"] == "AppendEntries", "target"].value_counts()
-    return {letter: int(sent.get(follower, 0)) for letter, follower in zip("abcdef", run.server_ids[1:], strict=False)}
+    return {
+        letter: int(sent.get(follower, 0))
+        for letter, follower in zip("abcdef", run.server_ids[1:], strict=False)
+    }

@@ -1,8 +1,11 @@
-"""Measures of one run, such as `campaign(under_load, measure=availability)`. All but `throughput` need a trace, and accept recordings too.
+"""Measures of one run, such as `campaign(under_load, measure=availability)`.
 
-Times are simulated milliseconds. A value is None where a run has nothing to measure, such as the age of reads in a run without reads.
-Several measures make one: `lambda cluster: {**availability(cluster), **commit_latency(cluster)}`. The time without a leader after a crash
-is in `raftcore.study.failover`, and needs no trace.
+All but `throughput` need a trace, and accept recordings too.
+
+Times are simulated milliseconds. A value is None where a run has nothing to measure, such as the
+age of reads in a run without reads. Several measures make one: `lambda cluster:
+{**availability(cluster), **commit_latency(cluster)}`. The time without a leader after a crash is in
+`raftcore.study.failover`, and needs no trace.
 """
 
 from typing import TYPE_CHECKING, cast
@@ -37,9 +40,11 @@ def recording_of(run: Run) -> "Recording":
 
 
 def availability(run: Run) -> Measures:
-    """How much of the time a leader could commit entries, from the first such moment on (run.outages).
+    """How much of the time a leader could commit entries, from the first such moment on
+    (run.outages).
 
-    availability: that share, from 0 to 1. outages: how often it ended. longest_outage_ms: 0 without any outage.
+    availability: that share, from 0 to 1. outages: how often it ended. longest_outage_ms: 0 without
+    any outage.
     """
     outages, now_ms = recording_of(run).outages, run.now_ms
     outages["to_ms"] = outages["to_ms"].fillna(now_ms)
@@ -47,26 +52,35 @@ def availability(run: Run) -> Measures:
     began_ms = float(outages.loc[at_start, "to_ms"].sum())
     lengths_ms = (outages["to_ms"] - outages["from_ms"])[~at_start]
     share = 1 - float(lengths_ms.sum()) / (now_ms - began_ms) if began_ms < now_ms else 0.0
-    return {"availability": share, "outages": len(lengths_ms), "longest_outage_ms": float(lengths_ms.max()) if len(lengths_ms) else 0.0}
+    return {
+        "availability": share,
+        "outages": len(lengths_ms),
+        "longest_outage_ms": float(lengths_ms.max()) if len(lengths_ms) else 0.0,
+    }
 
 
 def elections(run: Run) -> Measures:
     """The elections of a run (run.elections).
 
-    elections: the number of terms with a candidate. split_votes: those with several candidates and no leader (§5.2), also if the
-    run ends before the election does.
-    election_p50_ms …: from the first candidate of a term to its leader. The paper's time begins with the crash (§9.3): see
-    `failovers`.
+    elections: the number of terms with a candidate. split_votes: those with several candidates and
+    no leader (§5.2), also if the run ends before the election does.
+    election_p50_ms …: from the first candidate of a term to its leader. The paper's time begins
+    with the crash (§9.3): see `failovers`.
     """
     table = recording_of(run).elections
-    return {"elections": len(table), "split_votes": int(table["split"].sum()), **_percentiles("election", table["duration_ms"])}
+    return {
+        "elections": len(table),
+        "split_votes": int(table["split"].sum()),
+        **_percentiles("election", table["duration_ms"]),
+    }
 
 
 def failovers(run: Run) -> Measures:
     """The elections after crashes of leaders, by the paper's definition (§9.3; run.leaderships).
 
-    failovers: their number. failover_p50_ms …: from the crash until the next leader sends its first heartbeats. Left out are a leader
-    that had been replaced before it crashed, and one that has no successor when the run ends.
+    failovers: their number. failover_p50_ms …: from the crash until the next leader sends its first
+    heartbeats. Left out are a leader that had been replaced before it crashed, and one that has no
+    successor when the run ends.
     """
     leaders = recording_of(run).leaderships
     gaps_ms = leaders["from_ms"].shift(-1) - leaders["to_ms"]
@@ -75,21 +89,25 @@ def failovers(run: Run) -> Measures:
 
 
 def commit_latency(run: Run) -> Measures:
-    """commit_p50_ms …: from a client's command reaching the leader to the first server that knows it is committed (run.log; §5.3).
+    """commit_p50_ms …: from a client's command reaching the leader to the first server that knows
+    it is committed (run.log; §5.3).
 
     Entries that were never committed are left out, and so are those that open a client's session.
     """
     log = recording_of(run).log
     entries = log[log["client"].notna() & (log["sequence_num"] > 0)].groupby(["index", "term"])
-    return _percentiles("commit", entries["committed_at_ms"].min() - entries["proposed_at_ms"].min())
+    return _percentiles(
+        "commit", entries["committed_at_ms"].min() - entries["proposed_at_ms"].min()
+    )
 
 
 def client_latency(run: Run) -> Measures:
     """What clients see (run.operations).
 
-    answered_per_s: commands with an answer, for each simulated second of the run. unanswered: the share of the others, of all commands.
-    latency_p50_ms …: from sending a command for the first time to its answer. Before that, a command may wait at its client for the ones
-        before it. That time does not count, so give a heavy load to many clients.
+    answered_per_s: commands with an answer, for each simulated second of the run. unanswered: the
+        share of the others, of all commands. latency_p50_ms …: from sending a command for the first
+        time to its answer. Before that, a command may wait at its client for the ones before it.
+        That time does not count, so give a heavy load to many clients.
     """
     table = recording_of(run).operations
     answered = table[table["outcome"].isin(["ok", "failed"])]
@@ -103,8 +121,8 @@ def client_latency(run: Run) -> Measures:
 def throughput(cluster: Cluster) -> Measures:
     """How much a cluster commits, and for how many messages (Cluster.totals). It needs no trace.
 
-    committed_per_s, messages_per_s: log entries, also those that open sessions, and messages between servers, for each simulated second of
-    the run. terms: the latest term.
+    committed_per_s, messages_per_s: log entries, also those that open sessions, and messages
+    between servers, for each simulated second of the run. terms: the latest term.
     """
     require_cluster(cluster)
     totals, seconds = cluster.totals, cluster.now_ms / 1_000
@@ -118,7 +136,8 @@ def throughput(cluster: Cluster) -> Measures:
 def traffic(run: Run) -> Measures:
     """Messages between servers, also lost ones and the copies that the network made (run.messages).
 
-    messages, bytes: their number and size, as MessagePack. messages_per_commit: for each log index that was committed.
+    messages, bytes: their number and size, as MessagePack. messages_per_commit: for each log index
+    that was committed.
     """
     recording = recording_of(run)
     messages, servers = recording.messages, recording.server_ids
@@ -132,26 +151,38 @@ def traffic(run: Run) -> Measures:
 
 
 def overwritten_entries(run: Run) -> Measures:
-    """overwritten: the entries that servers removed because the leader's log had others in their place (§5.3; run.removals)."""
+    """overwritten: the entries that servers removed because the leader's log had others in their
+    place (§5.3; run.removals).
+    """
     removals = recording_of(run).removals
     return {"overwritten": int(removals.loc[removals["removed_by"] == "conflict", "entries"].sum())}
 
 
 def age_of_reads(run: Run) -> Measures:
-    """How old the state is that reads return. Linearizable reads have the age 0 (thesis 6.4); `ReadMode.STALE` allows others.
+    """How old the state is that reads return.
 
-    read_age_p50_ms …: how long before the read was sent the first entry had been committed that it did not see.
+    Linearizable reads have the age 0 (thesis 6.4); `ReadMode.STALE` allows others.
+
+    read_age_p50_ms …: how long before the read was sent the first entry had been committed that it
+    did not see.
     stale_reads: the share of reads that are older than 0.
     """
     recording = recording_of(run)
     operations = recording.operations
     reads = operations[(operations["operation"] == "get") & (operations["outcome"] == "ok")]
     committed_ms = recording.log.groupby("index")["committed_at_ms"].min()
-    missed_ms = (reads["index"].fillna(0) + 1).map(committed_ms)  # a server that has applied nothing has missed the first entry
+    # a server that has applied nothing has missed the first entry
+    missed_ms = (reads["index"].fillna(0) + 1).map(committed_ms)
     age_ms = (reads["called_at_ms"] - missed_ms).clip(lower=0).fillna(0.0)
-    return {"stale_reads": float((age_ms > 0).mean()) if len(reads) else None, **_percentiles("read_age", age_ms)}
+    return {
+        "stale_reads": float((age_ms > 0).mean()) if len(reads) else None,
+        **_percentiles("read_age", age_ms),
+    }
 
 
 def _percentiles(name: str, times_ms: "pd.Series[float]") -> Measures:
     times = times_ms.dropna().astype(float)
-    return {f"{name}_p{percent}_ms": float(times.quantile(percent / 100)) if len(times) else None for percent in PERCENTILES}
+    return {
+        f"{name}_p{percent}_ms": float(times.quantile(percent / 100)) if len(times) else None
+        for percent in PERCENTILES
+    }

@@ -1,6 +1,7 @@
 """Distributions of message delays, and networks that are often used in studies.
 
-A distribution is returned as fields of Config: `Config(**normal(5, 3))`. It has STEPS quantiles, so its rarest delays are left out.
+A distribution is returned as fields of Config: `Config(**normal(5, 3))`. It has STEPS quantiles, so
+its rarest delays are left out.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -30,14 +31,17 @@ FIVE_REGIONS: Mapping[tuple[str, str], float] = {
     ("Tokyo", "São Paulo"): 284.0,
     ("Sydney", "São Paulo"): 328.0,
 }
-"""Mean round trips between regions, in milliseconds (IBM Cloud, "Network latency dashboards", 27 July to 25 August 2024)."""
+"""Mean round trips between regions, in milliseconds (IBM Cloud, "Network latency dashboards", 27
+July to 25 August 2024).
+"""
 
 Delays = dict[str, Any]
 """The fields `delay_ms` and `delay_quantiles` of a Config."""
 
 
 def normal(mean_ms: float, deviation_ms: float) -> Delays:
-    """Normally distributed delays, of which negative ones are drawn again (Raft Refloated: 5 and 3 ms).
+    """Normally distributed delays, of which negative ones are drawn again (Raft Refloated: 5 and
+    3 ms).
 
     >>> normal(5, 3)["delay_ms"]
     (0.1, 13.5)
@@ -49,9 +53,14 @@ def normal(mean_ms: float, deviation_ms: float) -> Delays:
 
 
 def lognormal(median_ms: float, sigma: float) -> Delays:
-    """Delays whose logarithm is normally distributed. sigma: of that logarithm; 0.5 is usual between data centres."""
+    """Delays whose logarithm is normally distributed.
+
+    sigma: of that logarithm; 0.5 is usual between data centres.
+    """
     check_positive(median_ms=median_ms, sigma=sigma)
-    return _from_quantiles(lambda share: float(median_ms) * exp(float(sigma) * NormalDist().inv_cdf(share)))
+    return _from_quantiles(
+        lambda share: float(median_ms) * exp(float(sigma) * NormalDist().inv_cdf(share))
+    )
 
 
 def pareto(shortest_ms: float, alpha: float) -> Delays:
@@ -68,12 +77,15 @@ def empirical(delays_ms: Iterable[float]) -> Delays:
         given = []
     measured = sorted(delay for delay in given if delay is not None and 0 <= delay < inf)
     if len(measured) < max(2, len(given)):
-        raise ConfigError(f"delays_ms={short_repr(delays_ms)} must be two or more delays in milliseconds")
+        raise ConfigError(
+            f"delays_ms={short_repr(delays_ms)} must be two or more delays in milliseconds"
+        )
     return _from_quantiles(lambda share: measured[int(share * len(measured))])
 
 
 def replies(delays: Delays) -> Delays:
-    """These delays for replies, instead of those of requests: `Config(**normal(20, 5), **replies(lognormal(2, 0.5)))`.
+    """These delays for replies, instead of those of requests: `Config(**normal(20, 5),
+    **replies(lognormal(2, 0.5)))`.
 
     They hold on all links whose own delay was not changed. Raises ConfigError.
     """
@@ -81,9 +93,11 @@ def replies(delays: Delays) -> Delays:
 
 
 def late_replies(delays: Delays) -> Delays:
-    """These delays for replies alone, beyond those of requests: `Config(**normal(20, 5), **late_replies(lognormal(50, 0.5)))`.
+    """These delays for replies alone, beyond those of requests: `Config(**normal(20, 5),
+    **late_replies(lognormal(50, 0.5)))`.
 
-    A reply takes as long as a request, and so much longer. Later messages overtake it. Raises ConfigError.
+    A reply takes as long as a request, and so much longer. Later messages overtake it. Raises
+    ConfigError.
 
     >>> late_replies(empirical([5, 5, 30]))["late_replies_ms"][::50]
     (5.0, 5.0, 5.0, 30.0)
@@ -95,10 +109,14 @@ def _quantiles_ms(delays: Delays) -> tuple[float, ...]:
     """Raises ConfigError if this is no distribution."""
     given: object = delays
     if not isinstance(given, Mapping) or given.keys() != {"delay_ms", "delay_quantiles"}:
-        raise ConfigError(f"delays={short_repr(delays)} must be a distribution, such as normal(20, 5)")
+        raise ConfigError(
+            f"delays={short_repr(delays)} must be a distribution, such as normal(20, 5)"
+        )
     config = Config(**delays)
     shortest, longest = config.delay_ms
-    return tuple(shortest + (longest - shortest) * share for share in config.delay_quantiles or (0.0, 1.0))
+    return tuple(
+        shortest + (longest - shortest) * share for share in config.delay_quantiles or (0.0, 1.0)
+    )
 
 
 def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
@@ -109,52 +127,73 @@ def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
         delays = [inf]
     shortest, longest = delays[0], delays[-1]
     if longest > LONGEST_MS:
-        raise ConfigError(f"one delay in {STEPS} would be longer than {LONGEST_MS:g} ms, where every run ends; choose a lighter tail")
+        raise ConfigError(
+            f"one delay in {STEPS} would be longer than {LONGEST_MS:g} ms, where every run ends; "
+            "choose a lighter tail"
+        )
     if shortest == longest:
         return {"delay_ms": (shortest, longest), "delay_quantiles": ()}
     shares = ((delay - shortest) / (longest - shortest) for delay in delays)
     digits = max(1, 2 - floor(log10(longest)))
     rounded = round(shortest, digits)
-    is_close = abs(rounded - shortest) <= delays[STEPS // 2] / 100  # all short delays move with the shortest
+    # all short delays move with the shortest
+    is_close = abs(rounded - shortest) <= delays[STEPS // 2] / 100
     return {
         "delay_ms": (rounded if is_close else shortest, round(longest, digits)),
         "delay_quantiles": tuple(float(f"{share:.5g}") for share in shares),
     }
 
 
-_LATE_MS = [200 + 2_000 * one * other / 30**2 for one in range(30) for other in range(30)]  # uniform up to a limit that is uniform too
+# uniform up to a limit that is uniform too
+_LATE_MS = [200 + 2_000 * one * other / 30**2 for one in range(30) for other in range(30)]
 
 MIT_NETWORK: Mapping[str, Any] = {
     "delay_ms": (0.0, 26.0),
     "loss": 0.1,
     **late_replies(empirical([0.0] * (len(_LATE_MS) // 2) + _LATE_MS)),
 }
-"""The unreliable network of the labs of MIT's course 6.5840, with long reordering (labrpc.go): `Config(**MIT_NETWORK)`.
+"""The unreliable network of the labs of MIT's course 6.5840, with long reordering (labrpc.go):
+`Config(**MIT_NETWORK)`.
 
-A message takes up to 26 ms, a tenth is lost in each direction, and two thirds of the replies are 200 to 2,200 ms late, most of them less
-than a second. At MIT, the other replies take no time at all.
+A message takes up to 26 ms, a tenth is lost in each direction, and two thirds of the replies are
+200 to 2,200 ms late, most of them less than a second. At MIT, the other replies take no time at
+all.
 """
 
 
-def spread_over_regions(cluster: Cluster, round_trips_ms: Mapping[tuple[str, str], float] = FIVE_REGIONS, jitter: float = 0.1) -> list[str]:
-    """Put each server of a cluster into a region of its own, and return the regions in the order of the servers.
+def spread_over_regions(
+    cluster: Cluster,
+    round_trips_ms: Mapping[tuple[str, str], float] = FIVE_REGIONS,
+    jitter: float = 0.1,
+) -> list[str]:
+    """Put each server of a cluster into a region of its own, and return the regions in the order of
+    the servers.
 
-    A message takes half a round trip, and up to `jitter` of that longer. Election timeouts should be longer than the longest round trip;
-    those of the default Config are not. round_trips_ms: for each pair of regions, in either order or in both.
+    A message takes half a round trip, and up to `jitter` of that longer. Election timeouts should
+    be longer than the longest round trip; those of the default Config are not. round_trips_ms: for
+    each pair of regions, in either order or in both.
     Raises ConfigError if there are fewer regions than servers, or if a pair is missing.
     """
     require_cluster(cluster)
     known, longer = _both_ways(round_trips_ms), as_float(jitter)
     if longer is None or not 0 <= longer < inf:
-        raise ConfigError(f"jitter={short_repr(jitter)} must be a number, 0 or more; 0.1 is a tenth")
+        raise ConfigError(
+            f"jitter={short_repr(jitter)} must be a number, 0 or more; 0.1 is a tenth"
+        )
     regions = list(dict.fromkeys(region for pair in known for region in pair))
     if len(regions) < len(cluster.server_ids):
-        raise ConfigError(f"{len(cluster.server_ids)} servers need as many regions, and there are {len(regions)}: {', '.join(regions)}")
+        raise ConfigError(
+            f"{len(cluster.server_ids)} servers need as many regions, "
+            f"and there are {len(regions)}: {', '.join(regions)}"
+        )
     at = dict(zip(regions, cluster.server_ids, strict=False))
     pairs = list(permutations(at, 2))
     for one, other in pairs:
         if (one, other) not in known:
-            raise ConfigError(f"round_trips_ms must have a time for each pair of regions, and has none for {one} and {other}")
+            raise ConfigError(
+                "round_trips_ms must have a time for each pair of regions, "
+                f"and has none for {one} and {other}"
+            )
     for one, other in pairs:
         half_ms = known[one, other] / 2
         cluster.set_link(at[one], at[other], delay_ms=(half_ms, half_ms * (1 + longer)))
@@ -165,7 +204,14 @@ def _both_ways(round_trips_ms: object) -> dict[tuple[str, str], float]:
     """The round trips by pairs of regions in both orders. Raises ConfigError."""
     given = dict(round_trips_ms) if isinstance(round_trips_ms, Mapping) else {}
     if not given or not all(isinstance(pair, tuple) and len(pair) == 2 for pair in given):
-        raise ConfigError(f"round_trips_ms={short_repr(round_trips_ms)} must be times by pairs of regions: {{('Oslo', 'Rome'): 40}}")
+        raise ConfigError(
+            f"round_trips_ms={short_repr(round_trips_ms)} must be times by pairs of regions: "
+            f"{{('Oslo', 'Rome'): 40}}"
+        )
     for pair, trip_ms in given.items():
         check_positive(**{f"round_trips_ms[{pair}]": trip_ms})
-    return given | {(other, one): trip_ms for (one, other), trip_ms in given.items() if (other, one) not in given}
+    return given | {
+        (other, one): trip_ms
+        for (one, other), trip_ms in given.items()
+        if (other, one) not in given
+    }

@@ -16,7 +16,10 @@ Value: TypeAlias = bool | int | float | str | None
 """What one cell of a campaign's table can hold."""
 
 MISSING = {"NAType", "NaTType"}
-"""The types of pandas' values for missing ones, such as the maximum of an empty column. Worker processes do not import pandas."""
+"""The types of pandas' values for missing ones, such as the maximum of an empty column.
+
+Worker processes do not import pandas.
+"""
 
 Point: TypeAlias = Mapping[str, Any]
 """The keyword arguments of a run. A `Named` argument has a name for the table."""
@@ -43,18 +46,25 @@ def grid(**values: Iterable[Any] | Mapping[str, Any]) -> list[Point]:
 
 
 def _choices(name: str, some: object) -> list[Any]:
-    """The values of a list, or those of a mapping with their names. Raises ConfigError for a set too: its order may vary."""
+    """The values of a list, or those of a mapping with their names.
+
+    Raises ConfigError for a set too: its order may vary.
+    """
     values = None if isinstance(some, set | frozenset) else as_list(some)
     if values is None:
-        raise ConfigError(f"{name}={short_repr(some)} must be a list of values, or a mapping of names to values")
+        raise ConfigError(
+            f"{name}={short_repr(some)} must be a list of values, or a mapping of names to values"
+        )
     if not values:
         raise ConfigError(f"{name}={short_repr(some)} must have at least one value")
     return [Named(str(key), some[key]) for key in values] if isinstance(some, Mapping) else values
 
 
-def draws(count: int, seed: int = 1, **values: Iterable[Any] | Mapping[str, Any] | Callable[[Random], Any]) -> list[Point]:
-    """So many random points, or fewer if some are equal. Each value is drawn from those that `grid` would take, or
-    returned by a function of a random generator.
+def draws(
+    count: int, seed: int = 1, **values: Iterable[Any] | Mapping[str, Any] | Callable[[Random], Any]
+) -> list[Point]:
+    """So many random points, or fewer if some are equal. Each value is drawn from those that `grid`
+    would take, or returned by a function of a random generator.
 
     >>> draws(2, loss=lambda random: round(random.uniform(0, 0.5), 2), size=[3, 5])
     [{'loss': 0.07, 'size': 3}, {'loss': 0.13, 'size': 5}]
@@ -65,18 +75,31 @@ def draws(count: int, seed: int = 1, **values: Iterable[Any] | Mapping[str, Any]
     if start is None:
         raise ConfigError(f"seed={short_repr(seed)} must be a whole number")
     random = Random(start)
-    choices = {name: some if callable(some) else _choices(name, some) for name, some in values.items()}
-    points = [{name: some(random) if callable(some) else random.choice(some) for name, some in choices.items()} for _ in range(number)]
+    choices = {
+        name: some if callable(some) else _choices(name, some) for name, some in values.items()
+    }
+    points = [
+        {
+            name: some(random) if callable(some) else random.choice(some)
+            for name, some in choices.items()
+        }
+        for _ in range(number)
+    ]
     return [*{tuple(labels(point).values()): point for point in points}.values()]
 
 
 def arguments(point: Point) -> dict[str, Any]:
     """The keyword arguments of a run."""
-    return {name: value.value if isinstance(value, Named) else value for name, value in point.items()}
+    return {
+        name: value.value if isinstance(value, Named) else value for name, value in point.items()
+    }
 
 
 def labels(point: Point) -> dict[str, Value]:
-    """A point's parameters as cells of the table. A range such as (150, 300) is written "150–300"."""
+    """A point's parameters as cells of the table.
+
+    A range such as (150, 300) is written "150–300".
+    """
     return {name: _label(name, value) for name, value in point.items()}
 
 
@@ -85,15 +108,21 @@ def _label(name: str, value: object) -> Value:
         return value.name
     if isinstance(value, tuple) and all(as_float(one) is not None for one in value):
         return "–".join(f"{as_float(one):.15g}" for one in value)
-    if isinstance(value, float) and isnan(value):  # it equals nothing, so no row would be found again
+    # it equals nothing, so no row would be found again
+    if isinstance(value, float) and isnan(value):
         return None
-    return check_value(f"the parameter {name}", value, f"give such values names: grid({name}={{'mine': …}})")
+    return check_value(
+        f"the parameter {name}", value, f"give such values names: grid({name}={{'mine': …}})"
+    )
 
 
 def check_value(what: str, value: object, advice: str) -> Value:
-    """The value as one of Python's own scalars, and an enum as its name. Raises ConfigError if no cell of a table can hold it.
+    """The value as one of Python's own scalars, and an enum as its name.
 
-    Parquet has no whole numbers of more than 64 bits, and no text with half of a surrogate pair: they become a float, and an escape.
+    Raises ConfigError if no cell of a table can hold it.
+
+    Parquet has no whole numbers of more than 64 bits, and no text with half of a surrogate pair:
+    they become a float, and an escape.
     """
     if value is None or type(value).__name__ in MISSING:
         return None
@@ -105,4 +134,7 @@ def check_value(what: str, value: object, advice: str) -> Value:
         scalar = convert(value)
         if scalar is not None and (isinstance(scalar, float) or abs(scalar) < 1 << 63):
             return scalar
-    raise ConfigError(f"{what} is {short_repr(value)}, and a table holds numbers, text, True, False and None; {advice}")
+    raise ConfigError(
+        f"{what} is {short_repr(value)}, and a table holds numbers, text, True, False and None; "
+        f"{advice}"
+    )

@@ -1,6 +1,7 @@
 """Clusters in which some links fail, and Raft may keep no leader although a majority is connected.
 
-The two examples are those of Howard and Abraham, "Raft does not Guarantee Liveness in the face of Network Faults" (2020).
+The two examples are those of Howard and Abraham, "Raft does not Guarantee Liveness in the face of
+Network Faults" (2020).
 """
 
 from collections.abc import Mapping
@@ -23,28 +24,48 @@ class Failure(Struct, frozen=True):
     servers: tuple[ServerId, ...] = ()
 
 
-NOT_HEARD_BY_ALL = Failure("S3", (("S1", "S4"), ("S1", "S5"), ("S2", "S5"), ("S3", "S4"), ("S4", "S5")))
+NOT_HEARD_BY_ALL = Failure(
+    "S3", (("S1", "S4"), ("S1", "S5"), ("S2", "S5"), ("S3", "S4"), ("S4", "S5"))
+)
 """S1, S2 and S3 are still connected. S4 reaches only S2, and S5 only the leader."""
 
 NO_MAJORITY = Failure("S4", (("S1", "S4"), ("S3", "S4")), ("S5",))
 """S1, S2 and S3 are still connected. The leader reaches only S2, and S5 has crashed."""
 
-FAILURES: Mapping[str, Failure] = {"leader not heard by all": NOT_HEARD_BY_ALL, "leader without a majority": NO_MAJORITY}
+FAILURES: Mapping[str, Failure] = {
+    "leader not heard by all": NOT_HEARD_BY_ALL,
+    "leader without a majority": NO_MAJORITY,
+}
 """Both examples, for `grid(what=FAILURES)`."""
 
 
 def lose_links(
-    seed: int, what: Failure = NOT_HEARD_BY_ALL, pre_vote: bool = False, check_quorum: bool = False, run_ms: float = 10_000.0
+    seed: int,
+    what: Failure = NOT_HEARD_BY_ALL,
+    pre_vote: bool = False,
+    check_quorum: bool = False,
+    run_ms: float = 10_000.0,
 ) -> Cluster:
-    """A cluster of five servers, `run_ms` after some of its links have failed, for `campaign(lose_links, measure=availability)`.
+    """A cluster of five servers, `run_ms` after some of its links have failed, for
+    `campaign(lose_links, measure=availability)`.
 
-    pre_vote: as in the thesis (9.6), where a server that hears a leader refuses; so leader_guard is switched on too. Raises ConfigError.
+    pre_vote: as in the thesis (9.6), where a server that hears a leader refuses; so leader_guard is
+    switched on too. Raises ConfigError.
     """
     if not isinstance(what, Failure):
         raise ConfigError(f"what={short_repr(what)} must be a Failure, such as NO_MAJORITY")
-    cluster = Cluster(5, seed, replace(FIGURE_2, pre_vote=pre_vote, leader_guard=pre_vote, check_quorum=check_quorum))
+    cluster = Cluster(
+        5,
+        seed,
+        replace(FIGURE_2, pre_vote=pre_vote, leader_guard=pre_vote, check_quorum=check_quorum),
+    )
     shortest, longest = cluster.config.election_timeout_ms
-    cluster.set_timers({server: shortest + 10 if server == what.leader else longest for server in cluster.server_ids})
+    cluster.set_timers(
+        {
+            server: shortest + 10 if server == what.leader else longest
+            for server in cluster.server_ids
+        }
+    )
     cluster.run_until_elected()
     for one, other in what.links:
         cluster.cut(one, other)

@@ -15,14 +15,21 @@ if TYPE_CHECKING:
 
 
 class Line(Struct, frozen=True):
-    """One line of a figure: the time in milliseconds within which so many percent of the runs had a leader."""
+    """One line of a figure: the time in milliseconds within which so many percent of the runs had a
+    leader.
+    """
 
     within_ms: Mapping[int, float]
 
     def distance(self, times_ms: "pd.Series[float]") -> float:
-        """The largest difference between the two distributions at the published percentiles (Kolmogorov–Smirnov), from 0 to 1."""
+        """The largest difference between the two distributions at the published percentiles
+        (Kolmogorov–Smirnov), from 0 to 1.
+        """
         times = sorted(times_ms)
-        return max(abs(bisect_right(times, at_ms) / len(times) - percent / 100) for percent, at_ms in self.within_ms.items())
+        return max(
+            abs(bisect_right(times, at_ms) / len(times) - percent / 100)
+            for percent, at_ms in self.within_ms.items()
+        )
 
 
 Lines: TypeAlias = Mapping[Any, Line]
@@ -48,7 +55,10 @@ FIGURE_16 = _lines(
         "12–24": (17, 18, 20, 24, 30, 42, 52, 66, 87),
     },
 )
-"""Raft paper, Figure 16: percentiles of the raw data, by `timeout_ms`. Each line has 1,000 elections, but 150–150 has 100."""
+"""Raft paper, Figure 16: percentiles of the raw data, by `timeout_ms`.
+
+Each line has 1,000 elections, but 150–150 has 100.
+"""
 
 REFLOATED = _lines(
     (5, 25, 50, 75, 95, 99),
@@ -67,33 +77,51 @@ REFLOATED = _lines(
         ("both", "150–155"): (115, 143, 175, 214, 303, 337),
     },
 )
-"""Raft Refloated (Howard et al., 2015): 1,000 simulated elections for each line, by `rules` and `timeout_ms`, from the raw data."""
+"""Raft Refloated (Howard et al., 2015): 1,000 simulated elections for each line, by `rules` and
+`timeout_ms`, from the raw data.
+"""
 
 
 def check_columns(table: "pd.DataFrame", *names: object) -> None:
     """Raise ConfigError if this is no table, or if it has no such columns."""
     if not hasattr(table, "groupby") or not hasattr(table, "columns"):
-        raise ConfigError(f"{short_repr(table)} is not a table; give one that a campaign has returned")
+        raise ConfigError(
+            f"{short_repr(table)} is not a table; give one that a campaign has returned"
+        )
     for name in names:
         if not isinstance(name, str) or name not in table:
-            raise ConfigError(f"the table has no column {short_repr(name)}; it has {', '.join(map(str, table))}")
+            raise ConfigError(
+                f"the table has no column {short_repr(name)}; it has {', '.join(map(str, table))}"
+            )
 
 
-def compare(table: "pd.DataFrame", published: Lines, by: str | list[str] = "timeout_ms", measure: str = "downtime_ms") -> "pd.DataFrame":
+def compare(
+    table: "pd.DataFrame",
+    published: Lines,
+    by: str | list[str] = "timeout_ms",
+    measure: str = "downtime_ms",
+) -> "pd.DataFrame":
     """How far a campaign is from published lines, one row for each line.
 
-    median_ms, published_ms, ratio: the medians. distance: see Line.distance. Runs without a value are left out.
-    Raises ConfigError for a line that was not published, and for columns that the table does not have.
+    median_ms, published_ms, ratio: the medians. distance: see Line.distance. Runs without a value
+    are left out.
+    Raises ConfigError for a line that was not published, and for columns that the table does not
+    have.
     """
     import pandas as pd  # noqa: PLC0415  # takes long, and worker processes import this module too
 
     check_columns(table, measure, *(as_list(by) or [by]))
     if not isinstance(published, Mapping):
-        raise ConfigError(f"published={short_repr(published)} must be published lines, such as FIGURE_16")
+        raise ConfigError(
+            f"published={short_repr(published)} must be published lines, such as FIGURE_16"
+        )
     rows = []
     for name, runs in table.dropna(subset=[measure]).groupby(by, sort=False):
         if name not in published:
-            raise ConfigError(f"there is no published line {short_repr(name)}; there are {', '.join(map(str, published))}")
+            raise ConfigError(
+                f"there is no published line {short_repr(name)}; "
+                f"there are {', '.join(map(str, published))}"
+            )
         line, times = published[name], runs[measure]
         median, theirs = times.median(), line.within_ms[50]
         rows.append((name, len(times), median, theirs, median / theirs, line.distance(times)))

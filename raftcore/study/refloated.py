@@ -1,4 +1,6 @@
-"""The experiment of "Raft Refloated" (Howard et al., 2015), and the timers of candidates that it compares."""
+"""The experiment of "Raft Refloated" (Howard et al., 2015), and the timers of candidates that it
+compares.
+"""
 
 from random import Random
 
@@ -21,14 +23,20 @@ NETWORK = replace(FIGURE_2, sync_ms=0.0, **normal(5, 3))
 """Delays are normally distributed, with 5 and 3 ms, and disks are free."""
 
 SHORT_MS = 23.0
-"""The shortest timeout of a candidate in the variants "fixed" and "both". The longest is twice that."""
+"""The shortest timeout of a candidate in the variants "fixed" and "both".
+
+The longest is twice that.
+"""
 
 
-def elect_leader(seed: int, timeout_ms: tuple[float, float] = (150.0, 300.0), rules: Rules | None = None) -> Cluster:
-    """A cluster that has just elected a leader, for `campaign(elect_leader, measure=election_time)`.
+def elect_leader(
+    seed: int, timeout_ms: tuple[float, float] = (150.0, 300.0), rules: Rules | None = None
+) -> Cluster:
+    """A cluster that has just elected a leader, for
+    `campaign(elect_leader, measure=election_time)`.
 
-    The timers of all five servers start together. The published results fit if all five take part: with four, more votes would be split.
-    Raises ConfigError.
+    The timers of all five servers start together. The published results fit if all five take part:
+    with four, more votes would be split. Raises ConfigError.
     """
     shortest, _ = check_range("timeout_ms", timeout_ms, minimum=SHORTEST_TIMEOUT_MS)
     config = replace(NETWORK, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
@@ -40,7 +48,8 @@ def elect_leader(seed: int, timeout_ms: tuple[float, float] = (150.0, 300.0), ru
 def election_time(run: Run) -> dict[str, Value]:
     """The time without a leader, in simulated milliseconds.
 
-    As in the paper, a random part of a heartbeat interval is subtracted: the leader crashed so long after its last heartbeats.
+    As in the paper, a random part of a heartbeat interval is subtracted: the leader crashed so long
+    after its last heartbeats.
     """
     require_run(run)
     crashed_ms = Random(f"{run.scenario.seed} crash").uniform(0, run.config.heartbeat_ms)
@@ -53,7 +62,9 @@ def election_time(run: Run) -> dict[str, Value]:
 def start_with_longer_range(me: NodeState) -> None:
     """Double the range of timeouts for each election that was lost since the last leader."""
     election.start_election(me)
-    me.deadline_ms = me.now_ms + me.min_timeout_ms + me.timeout_range_ms * 2 ** lost_elections(me) * me.draw()
+    me.deadline_ms = (
+        me.now_ms + me.min_timeout_ms + me.timeout_range_ms * 2 ** lost_elections(me) * me.draw()
+    )
 
 
 def start_with_short_timer(me: NodeState) -> None:
@@ -86,16 +97,25 @@ TIMERS = {
 
 
 def refuse_as_candidate(me: NodeState, request: RequestVote | PreVote) -> bool:
-    """Let a candidate that is asked for its vote in a later term refuse, and wait as long as a follower. In Figure 2, it votes.
+    """Let a candidate that is asked for its vote in a later term refuse, and wait as long as a
+    follower. In Figure 2, it votes.
 
     It replaces `hears_leader`, the only rule that is called before a server enters the later term.
     """
-    if me.role is not CANDIDATE or not isinstance(request, RequestVote) or request.term <= me.current_term:
+    if (
+        me.role is not CANDIDATE
+        or not isinstance(request, RequestVote)
+        or request.term <= me.current_term
+    ):
         return False
     me.become_follower(request.term)
     me.reset_election_timer()
     return True
 
 
-AUTHORS_TIMERS = {name: replace(rules, hears_leader=refuse_as_candidate) for name, rules in TIMERS.items()}
-"""The four variants with candidates as in the authors' simulator (github.com/heidihoward/ocaml-raft, lib/simulator.ml)."""
+AUTHORS_TIMERS = {
+    name: replace(rules, hears_leader=refuse_as_candidate) for name, rules in TIMERS.items()
+}
+"""The four variants with candidates as in the authors' simulator
+(github.com/heidihoward/ocaml-raft, lib/simulator.ml).
+"""

@@ -1,4 +1,6 @@
-"""The rows of a campaign, as compact columns in memory and, where there is a path, as Parquet files that a later campaign continues."""
+"""The rows of a campaign, as compact columns in memory and, where there is a path, as Parquet files
+that a later campaign continues.
+"""
 
 import json
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
@@ -35,12 +37,17 @@ DTYPES = {pa.int64(): pd.Int64Dtype(), pa.bool_(): pd.BooleanDtype(), pa.string(
 
 
 class ResultTable:
-    """Collects rows. labels: the cells of each point's parameters. sources: what `hash_sources` returned.
+    """Collects rows.
 
-    Raises ConfigError if a parameter has values of several kinds, and FileError if the path holds something else.
+    labels: the cells of each point's parameters. sources: what `hash_sources` returned.
+
+    Raises ConfigError if a parameter has values of several kinds, and FileError if the path holds
+    something else.
     """
 
-    def __init__(self, labels: Sequence[Mapping[str, Value]], path: Path | None, sources: Mapping[str, str]) -> None:
+    def __init__(
+        self, labels: Sequence[Mapping[str, Value]], path: Path | None, sources: Mapping[str, str]
+    ) -> None:
         self._labels = labels
         self._path = path
         self._sources = sources
@@ -59,15 +66,21 @@ class ResultTable:
     def _read(self, file: Path) -> pa.Table:
         part = read_parquet(file)
         sources = _sources_in(part)
-        if not sources or any(text != self._sources.get(name, text) for name, text in sources.items()):
+        if not sources or any(
+            text != self._sources.get(name, text) for name, text in sources.items()
+        ):
             raise FileError(
-                f"{file} has runs of other functions, parameters or tables; give this campaign a new path, or delete the folder"
+                f"{file} has runs of other functions, parameters or tables; "
+                "give this campaign a new path, or delete the folder"
             )
         others = {*OWN_COLUMNS, *self._parameters}
         if self._measures is None:
             self._measures = [name for name in part.column_names if name not in others]
         if missing := {*others, *self._measures} - {*part.column_names}:
-            raise FileError(f"{file} is damaged: it has no column {min(missing)}; delete it, and its runs are repeated")
+            raise FileError(
+                f"{file} is damaged: it has no column {min(missing)}; delete it, "
+                "and its runs are repeated"
+            )
         for name in self._measures:
             for value in part.column(name).drop_null()[:1].to_pylist():
                 self._check_kinds("measure", {name: value})
@@ -78,28 +91,42 @@ class ResultTable:
         if not self._parameters:
             return [0] * len(part)
         point_of = {tuple(cells.values()): number for number, cells in enumerate(self._labels)}
-        return [point_of.get(cells, -1) for cells in zip(*(part.column(name).to_pylist() for name in self._parameters), strict=True)]
+        return [
+            point_of.get(cells, -1)
+            for cells in zip(
+                *(part.column(name).to_pylist() for name in self._parameters), strict=True
+            )
+        ]
 
     def _check_kinds(self, what: str, cells: Mapping[str, Value]) -> None:
-        """Raise ConfigError if a value is of another kind than those before: no column could hold both."""
+        """Raise ConfigError if a value is of another kind than those before: no column could hold
+        both.
+        """
         for name, value in cells.items():
             if value is not None:
                 kind = float if type(value) is int else type(value)
                 before = self._kinds.setdefault(name, kind)
                 if kind is not before:
                     kinds = " and ".join(sorted(_KINDS[one] for one in (kind, before)))
-                    raise ConfigError(f"the {what} {name} must have the same type in each run, and it has {kinds}")
+                    raise ConfigError(
+                        f"the {what} {name} must have the same type in each run, and it has {kinds}"
+                    )
 
     @property
     def _parameters(self) -> list[str]:
         return list(self._labels[0])
 
     def missing_jobs(self, seeds: Collection[int]) -> tuple[Iterator[Job], int]:
-        """The jobs that are not in the table yet, and their number. All points of a seed come before the next seed."""
+        """The jobs that are not in the table yet, and their number.
+
+        All points of a seed come before the next seed.
+        """
         here = {Job(*job) for part in self._parts for job in _jobs_of(part)}
         points = range(len(self._labels))
         count = len(points) * len(seeds) - sum(job.point >= 0 and job.seed in seeds for job in here)
-        return (job for seed in seeds for point in points if (job := Job(point, seed)) not in here), count
+        return (
+            job for seed in seeds for point in points if (job := Job(point, seed)) not in here
+        ), count
 
     def __enter__(self) -> Self:
         return self
@@ -108,7 +135,9 @@ class ResultTable:
         self.finish()
 
     def finish(self) -> None:
-        """Write the latest rows, and give all files the same types of columns, also those of a campaign that was killed."""
+        """Write the latest rows, and give all files the same types of columns, also those of a
+        campaign that was killed.
+        """
         with Uninterrupted():
             self.flush()  # also after an interrupt
             if self._path is not None:
@@ -116,27 +145,43 @@ class ResultTable:
                     _unify_types(sorted(folder.glob("*.parquet")))
 
     def add(self, row: Row) -> None:
-        """Add a row. Raises ConfigError if it has other measures than the rows before, or other kinds of values."""
+        """Add a row.
+
+        Raises ConfigError if it has other measures than the rows before, or other kinds of values.
+        """
         if row.measures is not None:
             self._measures = list(row.measures) if self._measures is None else self._measures
             if row.measures.keys() != set(self._measures):
-                theirs, others = ", ".join(row.measures) or "none", ", ".join(self._measures) or "none"
-                raise ConfigError(f"measure must return the same names for each run; seed {row.job.seed} has {theirs}, and others {others}")
+                theirs, others = (
+                    ", ".join(row.measures) or "none",
+                    ", ".join(self._measures) or "none",
+                )
+                raise ConfigError(
+                    "measure must return the same names for each run; "
+                    f"seed {row.job.seed} has {theirs}, and others {others}"
+                )
             self._check_kinds("measure", row.measures)
         self._rows.append(row)
-        is_due = len(self._rows) >= ROWS_PER_PART or (self._path is not None and self._watch.seconds >= PART_S)
+        is_due = len(self._rows) >= ROWS_PER_PART or (
+            self._path is not None and self._watch.seconds >= PART_S
+        )
         if is_due and self._measures is not None:
             self.flush()
 
     def flush(self) -> None:
-        """Turn the latest rows into columns, and write them, unless no run could be measured yet: a later campaign tries those again."""
+        """Turn the latest rows into columns, and write them, unless no run could be measured yet: a
+        later campaign tries those again.
+        """
         if not self._rows:
             return
         with Uninterrupted():  # else rows that are in a file already would be written again
             part = self._to_columns(self._rows)
             if self._path is not None and self._measures is not None:
-                file = self._path / f"part-{len(self._parts):06}-{token_hex(4)}.parquet"  # another campaign may write there too
-                save_tables(self._path, file.name, part.select([SEED, *self._parameters]), self._rows)
+                # another campaign may write there too
+                file = self._path / f"part-{len(self._parts):06}-{token_hex(4)}.parquet"
+                save_tables(
+                    self._path, file.name, part.select([SEED, *self._parameters]), self._rows
+                )
                 write_parquet(file, part.drop_columns(_POINT))
             self._parts.append(part)
             self._rows, self._watch = [], Stopwatch()
@@ -158,20 +203,25 @@ class ResultTable:
         table = concatenated(self._parts).replace_schema_metadata()
         rows: pd.DataFrame = table.to_pandas(types_mapper=DTYPES.get)
         if self._was_resumed:
-            rows = rows[rows[SEED].isin(seeds) & (rows[_POINT] >= 0)].drop_duplicates([_POINT, SEED], keep="last")
+            rows = rows[rows[SEED].isin(seeds) & (rows[_POINT] >= 0)].drop_duplicates(
+                [_POINT, SEED], keep="last"
+            )
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
 
 
 def _sources_in(part: pa.Table) -> dict[str, str]:
     """What the rows of a file were made with; empty if its metadata does not say that."""
     try:
-        return msgspec.json.decode((part.schema.metadata or {}).get(SOURCES, b"{}"), type=dict[str, str])
+        return msgspec.json.decode(
+            (part.schema.metadata or {}).get(SOURCES, b"{}"), type=dict[str, str]
+        )
     except ValueError:
         return {}
 
 
 def _unify_types(files: Sequence[Path]) -> None:
-    """Give these files the same types of columns, without which nothing else reads them as one dataset.
+    """Give these files the same types of columns, without which nothing else reads them as one
+    dataset.
 
     They differ if a measure has only whole numbers, or none at all, in some of them.
     """
@@ -179,12 +229,16 @@ def _unify_types(files: Sequence[Path]) -> None:
     common = pa.unify_schemas(schemas, promote_options="permissive") if schemas else pa.schema([])
     for file, schema in zip(files, schemas, strict=True):
         if schema != common:
-            rows = pq.read_table(file, partitioning=None).select(common.names).cast(common, safe=False)
+            rows = (
+                pq.read_table(file, partitioning=None).select(common.names).cast(common, safe=False)
+            )
             write_parquet(file, rows)
 
 
 def _jobs_of(part: pa.Table) -> Iterator[tuple[int, int]]:
-    """The point and the seed of each run, except for those that were lost with their worker: another attempt may succeed."""
+    """The point and the seed of each run, except for those that were lost with their worker:
+    another attempt may succeed.
+    """
     kept = part.filter(pc.or_(pc.is_null(part[FAILURE]), pc.is_valid(part[SCENARIO])))
     return zip(kept[_POINT].to_pylist(), kept[SEED].to_pylist(), strict=True)
 

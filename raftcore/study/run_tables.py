@@ -17,18 +17,30 @@ from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.validation import check_path
 
 FOLDER = "_tables"
-"""Inside the campaign's folder. Because of the underscore, pandas and others ignore it when they read the rows."""
+"""Inside the campaign's folder.
+
+Because of the underscore, pandas and others ignore it when they read the rows.
+"""
 
 _FILE = "(file)"
 
 
 def save_tables(folder: Path, file: str, runs: pa.Table, rows: Sequence[Row]) -> None:
-    """Write the tables of these rows, one file for each. runs: their seeds and parameters, which become the first columns."""
+    """Write the tables of these rows, one file for each.
+
+    runs: their seeds and parameters, which become the first columns.
+    """
     for name in {name: None for row in rows for name in row.tables}:
         tables = [row.tables.get(name) for row in rows]  # none of a run that an exception ended
-        run_of_row = pd.RangeIndex(len(rows)).repeat([0 if table is None else len(table) for table in tables])
+        run_of_row = pd.RangeIndex(len(rows)).repeat(
+            [0 if table is None else len(table) for table in tables]
+        )
         all_rows = pa.concat_tables(table for table in tables if table is not None)
-        columns = {column: part[column] for part in (runs.take(pa.array(run_of_row)), all_rows) for column in part.column_names}
+        columns = {
+            column: part[column]
+            for part in (runs.take(pa.array(run_of_row)), all_rows)
+            for column in part.column_names
+        }
         with_dtypes = pa.table(columns).replace_schema_metadata(all_rows.schema.metadata)
         (folder / FOLDER / name).mkdir(parents=True, exist_ok=True)
         write_parquet(folder / FOLDER / name / file, with_dtypes)
@@ -45,32 +57,54 @@ def read_parquet(file: Path) -> pa.Table:
     try:
         return pq.read_table(file, partitioning=None)
     except (pa.ArrowException, ValueError) as error:
-        raise FileError(f"{file} is no Parquet file, or it is damaged: {shortened(error)}") from None
+        raise FileError(
+            f"{file} is no Parquet file, or it is damaged: {shortened(error)}"
+        ) from None
 
 
 def concatenated(parts: Sequence[pa.Table]) -> pa.Table:
-    """The rows of all parts. Whole numbers beside fractions become fractions, also those that are too large to stay exact."""
+    """The rows of all parts.
+
+    Whole numbers beside fractions become fractions, also those that are too large to stay exact.
+    """
     common = pa.unify_schemas([part.schema for part in parts], promote_options="permissive")
-    typed = (part.cast(pa.schema(map(common.field, part.column_names)), safe=False) for part in parts)
-    return pa.concat_tables(typed, promote_options="default").replace_schema_metadata(common.metadata)
+    typed = (
+        part.cast(pa.schema(map(common.field, part.column_names)), safe=False) for part in parts
+    )
+    return pa.concat_tables(typed, promote_options="default").replace_schema_metadata(
+        common.metadata
+    )
 
 
 def read_table(path: str | Path, name: str) -> pd.DataFrame:
-    """One table of all runs that `campaign(…, tables=[name], path=path)` has written, such as "elections".
+    """One table of all runs that `campaign(…, tables=[name], path=path)` has written, such as
+    "elections".
 
-    It has the columns of that table of a Recording, after those of the seed and the parameters, by which it is ordered. Runs that an
-    exception ended have no rows. Raises ConfigError, FileError if there is no such table, and OSError.
+    It has the columns of that table of a Recording, after those of the seed and the parameters, by
+    which it is ordered. Runs that an exception ended have no rows. Raises ConfigError, FileError if
+    there is no such table, and OSError.
     """
     if name not in [*TABLES]:
-        raise ConfigError(f"there is no table {short_repr(name)}; a recording has {', '.join(TABLES)}")
+        raise ConfigError(
+            f"there is no table {short_repr(name)}; a recording has {', '.join(TABLES)}"
+        )
     files = sorted((check_path(path) / FOLDER / name).glob("*.parquet"))
     if not files:
-        raise FileError(f"{path} has no table {name}; campaign(…, tables=[{name!r}], path=…) writes it")
+        raise FileError(
+            f"{path} has no table {name}; campaign(…, tables=[{name!r}], path=…) writes it"
+        )
     parts = [read_parquet(file) for file in files]
-    parts = [part.append_column(_FILE, pa.repeat(number, len(part))) for number, part in enumerate(parts)]
+    parts = [
+        part.append_column(_FILE, pa.repeat(number, len(part))) for number, part in enumerate(parts)
+    ]
     rows: pd.DataFrame = concatenated(parts).to_pandas()
     if rows.empty:  # Parquet keeps no categories without rows
         rows = rows.astype(rows_to_frame(TABLES[name], []).dtypes.to_dict())
-    keys = [column for column in rows.columns.astype(str) if column not in TABLES[name] and column != _FILE]
-    is_first = rows[_FILE] == rows.groupby(keys, dropna=False)[_FILE].transform("first")  # a run may have been repeated after a crash
+    keys = [
+        column
+        for column in rows.columns.astype(str)
+        if column not in TABLES[name] and column != _FILE
+    ]
+    # a run may have been repeated after a crash
+    is_first = rows[_FILE] == rows.groupby(keys, dropna=False)[_FILE].transform("first")
     return rows[is_first].drop(columns=_FILE).sort_values([*keys[1:], SEED], ignore_index=True)

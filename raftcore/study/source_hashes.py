@@ -16,13 +16,18 @@ from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.source_lines import code_of, is_user_code
 
 
-def hash_sources(run: object, measure: object, parameters: Sequence[Point], tables: Iterable[str]) -> dict[str, str]:
+def hash_sources(
+    run: object, measure: object, parameters: Sequence[Point], tables: Iterable[str]
+) -> dict[str, str]:
     """A hash for each part of a campaign. A dataset fits if no part that both have differs.
 
     Of the parameters, these are the names, and each named value, since its column does not show it.
     """
     texts = {
-        f"{name}={value.name}": _describe(value.value) for point in parameters for name, value in point.items() if isinstance(value, Named)
+        f"{name}={value.name}": _describe(value.value)
+        for point in parameters
+        for name, value in point.items()
+        if isinstance(value, Named)
     }
     texts |= {
         "run": _describe(run),
@@ -53,10 +58,17 @@ def _source_text(code: CodeType) -> str:
         text = getsource(code)
     except OSError:
         return code.co_name
-    places = [(line, column or 0, end_line, end) for line, end_line, column, end in code.co_positions() if line and end_line and end]
+    places = [
+        (line, column or 0, end_line, end)
+        for line, end_line, column, end in code.co_positions()
+        if line and end_line and end
+    ]
     if code.co_name != "<lambda>" or not places:
         return text
-    (first, begin), (last, end) = min(place[:2] for place in places), max(place[2:] for place in places)
+    (first, begin), (last, end) = (
+        min(place[:2] for place in places),
+        max(place[2:] for place in places),
+    )
     lines = [getline(code.co_filename, line).encode() for line in range(first, last + 1)]
     lines[-1] = lines[-1][:end]  # first, since it may be the same line
     return b"".join([lines[0][begin:], *lines[1:]]).decode()

@@ -1,4 +1,7 @@
-"""One run of a campaign, in a worker process. A run that fails becomes a row with the scenario that reproduces it."""
+"""One run of a campaign, in a worker process.
+
+A run that fails becomes a row with the scenario that reproduces it.
+"""
 
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
@@ -34,7 +37,10 @@ class Job(Struct, frozen=True):
 
 
 class Row(Struct, frozen=True):
-    """The result of a job. measures: None where an exception left none. failure: an exception or a violation."""
+    """The result of a job.
+
+    measures: None where an exception left none. failure: an exception or a violation.
+    """
 
     job: Job
     measures: dict[str, Value] | None = None
@@ -44,7 +50,10 @@ class Row(Struct, frozen=True):
 
 
 class Trial(Struct, frozen=True):
-    """What a campaign does for each job. limit_s: processor time after which a run fails. tables: those of its recording to keep."""
+    """What a campaign does for each job.
+
+    limit_s: processor time after which a run fails. tables: those of its recording to keep.
+    """
 
     run: Run
     measure: Measure
@@ -53,28 +62,51 @@ class Trial(Struct, frozen=True):
     tables: tuple[str, ...]
 
     def __call__(self, job: Job) -> Row:
-        """Run a cluster and measure it. Raises ConfigError where `run` or `measure` returns something else than it should."""
+        """Run a cluster and measure it.
+
+        Raises ConfigError where `run` or `measure` returns something else than it should.
+        """
         point = arguments(self.points[job.point])
         cluster: Cluster | None = None
         try:
             cluster = limited(partial(self.run, **point), self.limit_s, "the run")(job.seed)
-            measured = limited(self.measure, self.limit_s, "the measure")(cluster) if isinstance(cluster, Cluster) else {}
+            measured = (
+                limited(self.measure, self.limit_s, "the measure")(cluster)
+                if isinstance(cluster, Cluster)
+                else {}
+            )
             violation = _first_violation(cluster) if isinstance(cluster, Cluster) else None
             tables = _tables_of(cluster, self.tables) if isinstance(cluster, Cluster) else {}
         except Exception as error:  # noqa: BLE001  it becomes a row
-            return Row(job, failure=_describe(error), scenario=_scenario(cluster or _cluster_in(error)))
+            return Row(
+                job, failure=_describe(error), scenario=_scenario(cluster or _cluster_in(error))
+            )
         if not isinstance(cluster, Cluster):
-            raise ConfigError(f"run({job.seed}) must return the cluster that has run, and it returned {short_repr(cluster)}")
-        return Row(job, _check_measures(measured, (*OWN_COLUMNS, *point)), violation, _scenario(cluster) if violation else None, tables)
+            raise ConfigError(
+                f"run({job.seed}) must return the cluster that has run, "
+                f"and it returned {short_repr(cluster)}"
+            )
+        return Row(
+            job,
+            _check_measures(measured, (*OWN_COLUMNS, *point)),
+            violation,
+            _scenario(cluster) if violation else None,
+            tables,
+        )
 
 
 def _check_measures(measured: object, others: Collection[str]) -> dict[str, Value]:
     """The measures as cells. others: the names of all other columns. Raises ConfigError."""
-    if not isinstance(measured, Mapping) or not all(isinstance(name, str) and name not in others for name in measured):
+    if not isinstance(measured, Mapping) or not all(
+        isinstance(name, str) and name not in others for name in measured
+    ):
         names = ", ".join(others)
         right = f'a dictionary such as {{"downtime_ms": 170.5}}, with other names than {names}'
         raise ConfigError(f"measure must return {right}, and it returned {short_repr(measured)}")
-    return {name: check_value(f"the measure {name}", value, "return several columns instead") for name, value in measured.items()}
+    return {
+        name: check_value(f"the measure {name}", value, "return several columns instead")
+        for name, value in measured.items()
+    }
 
 
 def _tables_of(cluster: Cluster, names: Collection[str]) -> "dict[str, pa.Table]":
@@ -83,7 +115,10 @@ def _tables_of(cluster: Cluster, names: Collection[str]) -> "dict[str, pa.Table]
         return {}
     import pyarrow as pa  # noqa: PLC0415  # takes long, and other campaigns do not need it here
 
-    return {name: pa.Table.from_pandas(getattr(cluster.recording, name), preserve_index=False) for name in names}
+    return {
+        name: pa.Table.from_pandas(getattr(cluster.recording, name), preserve_index=False)
+        for name in names
+    }
 
 
 def _first_violation(cluster: Cluster) -> str | None:
@@ -107,8 +142,11 @@ def _describe(error: Exception) -> str:
 
 def _cluster_in(error: Exception) -> Cluster | None:
     """The cluster that a run was using when it failed: the innermost one in a variable."""
-    values = (value for frame, _ in walk_tb(error.__traceback__) for value in frame.f_locals.values())
-    found = [value for value in values if isinstance(value, Cluster) and hasattr(value, "now_ms")]  # none that its arguments prevented
+    values = (
+        value for frame, _ in walk_tb(error.__traceback__) for value in frame.f_locals.values()
+    )
+    # none that its arguments prevented
+    found = [value for value in values if isinstance(value, Cluster) and hasattr(value, "now_ms")]
     return found[-1] if found else None
 
 
@@ -131,7 +169,8 @@ class BatchResult(Struct, frozen=True):
 def run_batch(packed: bytes, jobs: tuple[Job, ...], _unique: str) -> BatchResult:
     """Run these jobs with a packed Trial.
 
-    _unique: differs in each call. Dask answers a call that equals an earlier one with that one's result, also if it was lost or cancelled.
+    _unique: differs in each call. Dask answers a call that equals an earlier one with that one's
+    result, also if it was lost or cancelled.
     """
     trial, watch = unpack(packed), Stopwatch()
     return BatchResult([trial(job) for job in jobs], watch.seconds)

@@ -1,4 +1,6 @@
-"""A run in which clients send commands, for sweeps over any option of the cluster, its links, its clients and its rules."""
+"""A run in which clients send commands, for sweeps over any option of the cluster, its links, its
+clients and its rules.
+"""
 
 from itertools import permutations
 from math import inf
@@ -29,15 +31,17 @@ def under_load(
     trace: bool = True,
     **config: Any,
 ) -> Cluster:
-    """A cluster that has served clients, for `campaign(under_load, measure=…, parameters=grid(loss=[0, 0.1], clients=[1, 10]))`.
+    """A cluster that has served clients, for `campaign(under_load, measure=…,
+    parameters=grid(loss=[0, 0.1], clients=[1, 10]))`.
 
     run_ms: simulated time after the first election.
-    clients, commands_per_s: the commands of all clients together come at random times (a Poisson process). A client sends one command at a
-        time, and the next ones wait.
+    clients, commands_per_s: the commands of all clients together come at random times (a Poisson
+        process). A client sends one command at a time, and the next ones wait.
     read_share: how many of the commands are reads, from 0 to 1.
     crash_every_ms: how often the leader crashes. It restarts after half of this time.
     duplication, reordering: of all links between servers, as in Link.
-    trace: False is faster, and enough for the measure `throughput`. config: any options of Config. Raises ConfigError.
+    trace: False is faster, and enough for the measure `throughput`. config: any options of Config.
+        Raises ConfigError.
     """
     cluster = Cluster(size, seed, Config(**config), rules, trace)
     check_count("clients", clients)
@@ -49,7 +53,13 @@ def under_load(
             cluster.set_link(source, target, duplication=duplication, reordering=reordering)
     cluster.run_until_elected()
     end_ms = cluster.now_ms + run_ms
-    _schedule_commands(cluster, end_ms, clients, commands_per_s / 1_000, check_probability("read_share", read_share))
+    _schedule_commands(
+        cluster,
+        end_ms,
+        clients,
+        commands_per_s / 1_000,
+        check_probability("read_share", read_share),
+    )
     while cluster.now_ms + crash_every_ms < end_ms:
         _crash_leader_for_half(cluster, crash_every_ms)
     cluster.run_to(end_ms)
@@ -67,7 +77,9 @@ def _crash_leader_for_half(cluster: Cluster, period_ms: float) -> None:
         cluster.restart(leader)
 
 
-def _schedule_commands(cluster: Cluster, end_ms: float, clients: int, commands_per_ms: float, read_share: float) -> None:
+def _schedule_commands(
+    cluster: Cluster, end_ms: float, clients: int, commands_per_ms: float, read_share: float
+) -> None:
     random = Random(f"{cluster.scenario.seed} workload")
     at_ms = cluster.now_ms + random.expovariate(commands_per_ms)
     while at_ms < end_ms:

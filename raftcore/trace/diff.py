@@ -14,7 +14,9 @@ PORTION = 4_096
 
 
 class Difference(Struct, frozen=True):
-    """The first event in which two runs differ, at `position` of each trace. An event is None if that run has ended.
+    """The first event in which two runs differ, at `position` of each trace.
+
+    An event is None if that run has ended.
 
     at_ms: the time of the earlier of the two events, in simulated milliseconds.
     """
@@ -26,7 +28,9 @@ class Difference(Struct, frozen=True):
 
 
 def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
-    """Find the first difference between two runs; None if all their events are equal. since: number of events known to be equal.
+    """Find the first difference between two runs; None if all their events are equal.
+
+    since: number of events known to be equal.
 
     Raises ConfigError for invalid arguments.
     """
@@ -34,7 +38,9 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
     require_run(run_b)
     first = as_int(since)
     if first is None or first < 0:
-        raise ConfigError(f"since={short_repr(since)} is not a number of events; give a whole number, 0 or more")
+        raise ConfigError(
+            f"since={short_repr(since)} is not a number of events; give a whole number, 0 or more"
+        )
     a, b = run_a.trace, run_b.trace
     for start in range(first, max(len(a), len(b)), PORTION):
         ours, theirs = a[start : start + PORTION], b[start : start + PORTION]
@@ -44,7 +50,19 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
 
 
 def _difference(start: int, ours: Sequence[Event], theirs: Sequence[Event]) -> Difference:
-    same = next((count for count, (one, other) in enumerate(zip(ours, theirs, strict=False)) if one != other), min(len(ours), len(theirs)))
+    same = next(
+        (
+            count
+            for count, (one, other) in enumerate(zip(ours, theirs, strict=False))
+            if one != other
+        ),
+        min(len(ours), len(theirs)),
+    )
     event_a = ours[same] if same < len(ours) else None
     event_b = theirs[same] if same < len(theirs) else None
-    return Difference(start + same, min(event.at_ms for event in (event_a, event_b) if event is not None), event_a, event_b)
+    return Difference(
+        start + same,
+        min(event.at_ms for event in (event_a, event_b) if event is not None),
+        event_a,
+        event_b,
+    )

@@ -1,6 +1,9 @@
-"""Computes views from events, with one pure function for each event type: (view, event) -> view. server_fold.py has those of one server.
+"""Computes views from events, with one pure function for each event type: (view, event) -> view.
 
-A view shares everything that did not change with the previous one, so keeping many of them is cheap.
+server_fold.py has those of one server.
+
+A view shares everything that did not change with the previous one, so keeping many of them is
+cheap.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -19,7 +22,12 @@ from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest, InstallSnapshotReply
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    InstallSnapshotReply,
+)
 from raftcore.vocabulary.reasons import STALE_TERM
 
 COMPLETED_KEPT = 8
@@ -28,7 +36,9 @@ DEFAULTS = Config()
 
 def empty_view(server_ids: Iterable[ServerId], config: Config = DEFAULTS) -> ClusterView:
     """The cluster before the first event."""
-    return ClusterView(at_ms=0.0, servers={name: ServerView(id=name) for name in server_ids}, config=config)
+    return ClusterView(
+        at_ms=0.0, servers={name: ServerView(id=name) for name in server_ids}, config=config
+    )
 
 
 def apply_event(view: ClusterView, event: Event) -> ClusterView:
@@ -36,7 +46,9 @@ def apply_event(view: ClusterView, event: Event) -> ClusterView:
     return FOLDS[type(event)](view, event)
 
 
-def _of_server(fold: Callable[[ServerView, Any], ServerView]) -> Callable[[ClusterView, Any], ClusterView]:
+def _of_server(
+    fold: Callable[[ServerView, Any], ServerView],
+) -> Callable[[ClusterView, Any], ClusterView]:
     def fold_cluster(view: ClusterView, event: ev.ServerEvent) -> ClusterView:
         servers = {**view.servers, event.server: fold(view.servers[event.server], event)}
         return replace(view, at_ms=event.at_ms, servers=servers)
@@ -53,7 +65,9 @@ def _snapshot_taken(view: ClusterView, event: ev.SnapshotTaken) -> ClusterView:
 
 
 def _created(view: ClusterView, event: ev.Created) -> ClusterView:
-    return replace(view, at_ms=event.at_ms, servers={**view.servers, event.server: ServerView(id=event.server)})
+    return replace(
+        view, at_ms=event.at_ms, servers={**view.servers, event.server: ServerView(id=event.server)}
+    )
 
 
 def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
@@ -61,7 +75,11 @@ def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
     candidate = view.servers.get(event.candidate)
     if candidate is None:  # a custom rule invented it
         return replace(view, at_ms=event.at_ms)
-    asked = (candidate.current_term + 1, True) if candidate.pre_votes else (candidate.current_term, False)
+    asked = (
+        (candidate.current_term + 1, True)
+        if candidate.pre_votes
+        else (candidate.current_term, False)
+    )
     if (event.term, event.pre_vote) != asked:
         return replace(view, at_ms=event.at_ms)
     candidate = replace(candidate, denied=candidate.denied.set(event.server, event.reason))
@@ -76,7 +94,9 @@ def _message_rescheduled(view: ClusterView, event: ev.MessageRescheduled) -> Clu
     if event.deliver_at_ms == inf:
         return replace(view, at_ms=event.at_ms, held_ms=view.held_ms.set(event.id, event.at_ms))
     sent = replace(view.messages[event.id], deliver_at_ms=event.deliver_at_ms)
-    return replace(_without_hold(view, event.id), at_ms=event.at_ms, messages=view.messages.set(event.id, sent))
+    return replace(
+        _without_hold(view, event.id), at_ms=event.at_ms, messages=view.messages.set(event.id, sent)
+    )
 
 
 def _without_hold(view: ClusterView, message: int) -> ClusterView:
@@ -86,29 +106,46 @@ def _without_hold(view: ClusterView, message: int) -> ClusterView:
 def _message_gone(view: ClusterView, event: ev.MessageDelivered | ev.MessageDropped) -> ClusterView:
     view, messages = _without_hold(view, event.id), view.messages.delete(event.id)
     if type(event.message) is ClientRequest or type(event.message) is ClientReply:
-        return replace(view, at_ms=event.at_ms, messages=messages, pending=_pending_after(view, event, event.message))
+        return replace(
+            view,
+            at_ms=event.at_ms,
+            messages=messages,
+            pending=_pending_after(view, event, event.message),
+        )
     return replace(view, at_ms=event.at_ms, messages=messages)
 
 
 def _pending_after(
-    view: ClusterView, event: ev.MessageDelivered | ev.MessageDropped, message: ClientRequest | ClientReply
+    view: ClusterView,
+    event: ev.MessageDelivered | ev.MessageDropped,
+    message: ClientRequest | ClientReply,
 ) -> Map[ClientId, OperationView]:
     """Record the message as the latest news of the command that its client waits for."""
     operation = view.pending.get(message.client_id)
     if operation is None or not operation.needs(message.sequence_num):
         return view.pending
-    read = message.command if type(message) is ClientRequest and type(message.command) is Get else None
+    read = (
+        message.command if type(message) is ClientRequest and type(message.command) is Get else None
+    )
     operation = replace(operation, latest=event, mode=read.mode if read else operation.mode)
     return view.pending.set(message.client_id, operation)
 
 
 def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> ClusterView:
-    """Remove the message from the network. While reads wait at a leader, also record which round the follower answered (thesis 6.4)."""
+    """Remove the message from the network.
+
+    While reads wait at a leader, also record which round the follower answered (thesis 6.4).
+    """
     view, message = _message_gone(view, event), event.message
     if type(message) is not AppendEntriesReply and type(message) is not InstallSnapshotReply:
         return view
     leader = view.servers.get(event.target)
-    if leader is None or not leader.reads or message.term != leader.current_term or message.reason is STALE_TERM:
+    if (
+        leader is None
+        or not leader.reads
+        or message.term != leader.current_term
+        or message.reason is STALE_TERM
+    ):
         return view
     latest = max(message.round, leader.answered.get(message.follower_id, 0))
     leader = replace(leader, answered=leader.answered.set(message.follower_id, latest))
@@ -124,11 +161,18 @@ def _link_changed(view: ClusterView, event: ev.LinkChanged) -> ClusterView:
 
 
 def _config_changed(view: ClusterView, event: ev.ConfigChanged) -> ClusterView:
-    """Links that were healthy still are. A leadership transfer gets a new deadline, as all timers do."""
-    links: Map[tuple[Address, Address], Link] = Map({ends: link for ends, link in view.links.items() if link != view.config.healthy_link})
+    """Links that were healthy still are.
+
+    A leadership transfer gets a new deadline, as all timers do.
+    """
+    links: Map[tuple[Address, Address], Link] = Map(
+        {ends: link for ends, link in view.links.items() if link != view.config.healthy_link}
+    )
     servers = view.servers
     if event.config.election_timeout_ms != view.config.election_timeout_ms:
-        servers = {name: _with_new_transfer_deadline(server, event) for name, server in servers.items()}
+        servers = {
+            name: _with_new_transfer_deadline(server, event) for name, server in servers.items()
+        }
     return replace(view, at_ms=event.at_ms, servers=servers, config=event.config, links=links)
 
 
@@ -141,11 +185,19 @@ def _with_new_transfer_deadline(server: ServerView, event: ev.ConfigChanged) -> 
 
 def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
     """A membership change goes to the leader of the highest term that is not paused."""
-    leaders = [it for it in view.leaders if not it.paused] if type(event.action) is ChangeMembership else []
+    leaders = (
+        [it for it in view.leaders if not it.paused]
+        if type(event.action) is ChangeMembership
+        else []
+    )
     if not leaders:
         return replace(view, at_ms=event.at_ms)
     leader = max(leaders, key=lambda server: server.current_term)
-    return replace(view, at_ms=event.at_ms, servers={**view.servers, leader.id: replace(leader, changes_membership=True)})
+    return replace(
+        view,
+        at_ms=event.at_ms,
+        servers={**view.servers, leader.id: replace(leader, changes_membership=True)},
+    )
 
 
 def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
@@ -155,7 +207,12 @@ def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
 
 def _completed(view: ClusterView, event: ev.Completed) -> ClusterView:
     pending = view.pending.delete(event.client) if event.client in view.pending else view.pending
-    return replace(view, at_ms=event.at_ms, pending=pending, completed=(*view.completed, event)[-COMPLETED_KEPT:])
+    return replace(
+        view,
+        at_ms=event.at_ms,
+        pending=pending,
+        completed=(*view.completed, event)[-COMPLETED_KEPT:],
+    )
 
 
 FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {

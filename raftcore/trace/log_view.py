@@ -1,8 +1,8 @@
 """An immutable view of a log, cheap to create and to keep.
 
-Entries are stored in chunks that views share. Appending extends the last chunk, which earlier views do not read beyond their end. If that
-place is taken, by a truncated tail that an earlier view still shows, the chunk is copied first. So the cost of a view does not depend on
-the length of the log.
+Entries are stored in chunks that views share. Appending extends the last chunk, which earlier views
+do not read beyond their end. If that place is taken, by a truncated tail that an earlier view still
+shows, the chunk is copied first. So the cost of a view does not depend on the length of the log.
 """
 
 from collections.abc import Iterator
@@ -35,10 +35,21 @@ class LogView(Struct, frozen=True):
         """Whether both hold the same entries. The chunks may differ beyond their ends."""
         if not isinstance(other, LogView):
             return NotImplemented
-        if (self.base_index, self.base_term, self.last_index) != (other.base_index, other.base_term, other.last_index):
+        if (self.base_index, self.base_term, self.last_index) != (
+            other.base_index,
+            other.base_term,
+            other.last_index,
+        ):
             return False
-        differing = (number * CHUNK for number, chunk in self.chunks.items() if chunk is not other.chunks.get(number))
-        return all(self.window(start + 1, start + CHUNK) == other.window(start + 1, start + CHUNK) for start in differing)
+        differing = (
+            number * CHUNK
+            for number, chunk in self.chunks.items()
+            if chunk is not other.chunks.get(number)
+        )
+        return all(
+            self.window(start + 1, start + CHUNK) == other.window(start + 1, start + CHUNK)
+            for start in differing
+        )
 
     def __ne__(self, other: object) -> bool:
         return not self == other
@@ -50,9 +61,15 @@ class LogView(Struct, frozen=True):
         return iter(self.window(1, self.last_index))
 
     def __getitem__(self, index: Index) -> Entry:
-        """The entry at a log index, counted from 1 as in the paper. IndexError if the log does not hold it."""
+        """The entry at a log index, counted from 1 as in the paper.
+
+        IndexError if the log does not hold it.
+        """
         if not self.base_index < index <= self.last_index:
-            raise IndexError(f"no entry at index {index}; this log holds {self.base_index + 1} … {self.last_index}")
+            raise IndexError(
+                f"no entry at index {index}; this log holds {self.base_index + 1} … "
+                f"{self.last_index}"
+            )
         chunk, offset = divmod(index - 1, CHUNK)
         return self.chunks[chunk][offset]
 
@@ -62,7 +79,10 @@ class LogView(Struct, frozen=True):
 
     @property
     def end(self) -> tuple[Term, Index]:
-        """The term and index of the last entry. The log with the greater end is more up-to-date (§5.4.1)."""
+        """The term and index of the last entry.
+
+        The log with the greater end is more up-to-date (§5.4.1).
+        """
         return self.term_at(self.last_index), self.last_index
 
     def window(self, first: Index, last: Index) -> tuple[Entry, ...]:

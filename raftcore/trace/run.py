@@ -14,8 +14,8 @@ from raftcore.vocabulary.scenario import Scenario
 class Run(Protocol):
     """A cluster or a recording.
 
-    config: the latest one; `scenario` has the initial one. now_ms: simulated milliseconds since the start. server_ids: all servers that
-    ever existed.
+    config: the latest one; `scenario` has the initial one. now_ms: simulated milliseconds since the
+    start. server_ids: all servers that ever existed.
     """
 
     @property
@@ -36,6 +36,9 @@ _ASKED = [name for name in vars(Run) if not name.startswith("_")]
 
 
 def require_run(value: object) -> None:
-    """Raise ConfigError if the value is not a run, for example a view, a table or the class Cluster itself."""
-    if not all(hasattr(type(value), name) for name in _ASKED):  # on the type, so that no view is computed
+    """Raise ConfigError if the value is not a run, for example a view, a table or the class Cluster
+    itself.
+    """
+    # on the type, so that no view is computed
+    if not all(hasattr(type(value), name) for name in _ASKED):
         raise ConfigError(f"{short_repr(value)} is not a run; give a cluster or a recording")

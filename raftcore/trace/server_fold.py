@@ -1,4 +1,6 @@
-"""Computes the view of one server from its events, with one pure function for each event type: (server, event) -> server."""
+"""Computes the view of one server from its events, with one pure function for each event type:
+(server, event) -> server.
+"""
 
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -24,11 +26,25 @@ def _started(server: ServerView, event: ev.Started) -> ServerView:
 def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
     voted_for = server.voted_for if event.term == server.current_term else None
     begun = replace(
-        server, role=event.role, current_term=event.term, voted_for=voted_for, leader=None, votes=(), pre_votes=(), denied=Map()
+        server,
+        role=event.role,
+        current_term=event.term,
+        voted_for=voted_for,
+        leader=None,
+        votes=(),
+        pre_votes=(),
+        denied=Map(),
     )
     if server.role is not Role.LEADER:
         return begun
-    begun = replace(begun, progress=Map(), quorum_heard_ms=None, lease_until_ms=None, reads=Map(), answered=Map())
+    begun = replace(
+        begun,
+        progress=Map(),
+        quorum_heard_ms=None,
+        lease_until_ms=None,
+        reads=Map(),
+        answered=Map(),
+    )
     return replace(begun, transfer=None, changes_membership=False)
 
 
@@ -46,7 +62,9 @@ def _vote_counted(server: ServerView, event: ev.VoteCounted) -> ServerView:
     return replace(server, votes=(*server.votes, event.voter))
 
 
-def _pre_vote_changed(server: ServerView, event: ev.PreVoteStarted | ev.PreVoteWithdrawn) -> ServerView:
+def _pre_vote_changed(
+    server: ServerView, event: ev.PreVoteStarted | ev.PreVoteWithdrawn
+) -> ServerView:
     return replace(server, leader=None, pre_votes=(), denied=Map())
 
 
@@ -55,11 +73,16 @@ def _entries_appended(server: ServerView, event: ev.EntriesAppended) -> ServerVi
 
 
 def _log_truncated(server: ServerView, event: ev.LogTruncated) -> ServerView:
-    return replace(server, log=server.log.truncate(event.last_index), synced_index=min(server.synced_index, event.last_index))
+    return replace(
+        server,
+        log=server.log.truncate(event.last_index),
+        synced_index=min(server.synced_index, event.last_index),
+    )
 
 
 def _progress_changed(server: ServerView, event: ev.ProgressChanged) -> ServerView:
-    if event.follower not in server.configuration.members:  # a removed server that receives its last message
+    # a removed server that receives its last message
+    if event.follower not in server.configuration.members:
         return server
     known = ProgressView(event.next_index, event.match_index, event.state)
     return replace(server, progress=server.progress.set(event.follower, known))
@@ -87,7 +110,9 @@ def _applied(server: ServerView, event: ev.Applied) -> ServerView:
         kv_store = kv_store.set(event.changed_key, event.new_value)
     elif event.changed_key is not None and event.changed_key in kv_store:
         kv_store = kv_store.delete(event.changed_key)
-    return replace(server, last_applied=event.index, kv_store=kv_store, sessions=_sessions_after(server, event))
+    return replace(
+        server, last_applied=event.index, kv_store=kv_store, sessions=_sessions_after(server, event)
+    )
 
 
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:
@@ -102,7 +127,8 @@ def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionVi
 
 
 def _session_expired(server: ServerView, event: ev.SessionExpired) -> ServerView:
-    if event.session_id not in server.sessions:  # a live server was killed before it could record the snapshot that has it
+    # a live server was killed before it could record the snapshot that has it
+    if event.session_id not in server.sessions:
         return server
     return replace(server, sessions=server.sessions.delete(event.session_id))
 
@@ -111,23 +137,54 @@ def _snapshot_taken(server: ServerView, event: ev.SnapshotTaken) -> ServerView:
     index, term = event.last_included_index, event.last_included_term
     snapshot = SnapshotView(index, term, event.size_bytes, server.kv_store, server.sessions)
     # The snapshot starts a new file, and the damaged one is removed.
-    return replace(server, log=server.log.compact(index, term), snapshots=(*server.snapshots, snapshot), damage="")
+    return replace(
+        server,
+        log=server.log.compact(index, term),
+        snapshots=(*server.snapshots, snapshot),
+        damage="",
+    )
 
 
 def _snapshot_view(saved: ev.SnapshotInstalled | Snapshot) -> SnapshotView:
     """What a snapshot contains."""
     data = _SNAPSHOTS.decode(saved.data)
-    sessions = Map({number: SessionView(it.client_id, it.sequence_num, it.active_at_ms) for number, it in data.sessions.items()})
-    return SnapshotView(saved.last_included_index, saved.last_included_term, len(saved.data), Map(data.kv_store), sessions)
+    sessions = Map(
+        {
+            number: SessionView(it.client_id, it.sequence_num, it.active_at_ms)
+            for number, it in data.sessions.items()
+        }
+    )
+    return SnapshotView(
+        saved.last_included_index,
+        saved.last_included_term,
+        len(saved.data),
+        Map(data.kv_store),
+        sessions,
+    )
 
 
 def _snapshot_installed(server: ServerView, event: ev.SnapshotInstalled) -> ServerView:
-    index, term, snapshot = event.last_included_index, event.last_included_term, _snapshot_view(event)
-    log = server.log.compact(index, term) if event.kept else LogView(index, base_index=index, base_term=term)
+    index, term, snapshot = (
+        event.last_included_index,
+        event.last_included_term,
+        _snapshot_view(event),
+    )
+    log = (
+        server.log.compact(index, term)
+        if event.kept
+        else LogView(index, base_index=index, base_term=term)
+    )
     return replace(
-        server, log=log, snapshots=(*server.snapshots, snapshot), kv_store=snapshot.kv_store, sessions=snapshot.sessions,
-        commit_index=index, last_applied=index, synced_index=server.synced_index if event.kept else 0, damage="",
-    )  # fmt: skip
+        server,
+        log=log,
+        snapshots=(*server.snapshots, snapshot),
+        kv_store=snapshot.kv_store,
+        sessions=snapshot.sessions,
+        commit_index=index,
+        last_applied=index,
+        synced_index=server.synced_index if event.kept else 0,
+        damage="",
+    )
 
 
 def _configuration_changed(server: ServerView, event: ev.ConfigurationChanged) -> ServerView:
@@ -135,7 +192,12 @@ def _configuration_changed(server: ServerView, event: ev.ConfigurationChanged) -
     for follower in progress:
         if follower not in event.configuration.members:
             progress = progress.delete(follower)
-    return replace(server, configuration=event.configuration, configuration_index=event.index, progress=progress)
+    return replace(
+        server,
+        configuration=event.configuration,
+        configuration_index=event.index,
+        progress=progress,
+    )
 
 
 def _quorum_heard(server: ServerView, event: ev.QuorumHeard) -> ServerView:
@@ -169,11 +231,19 @@ def _read_served(server: ServerView, event: ev.ReadServed) -> ServerView:
 
 def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
     return replace(
-        ServerView(id=server.id, alive=False, current_term=server.current_term, voted_for=server.voted_for),
-        log=server.log, synced_index=server.synced_index, snapshots=server.snapshots, configuration=server.configuration,
-        configuration_index=server.configuration_index, clock_rate=server.clock_rate, disk=server.disk,
-        damage=server.damage, lost_commit_index=server.known_committed,
-    )  # fmt: skip
+        ServerView(
+            id=server.id, alive=False, current_term=server.current_term, voted_for=server.voted_for
+        ),
+        log=server.log,
+        synced_index=server.synced_index,
+        snapshots=server.snapshots,
+        configuration=server.configuration,
+        configuration_index=server.configuration_index,
+        clock_rate=server.clock_rate,
+        disk=server.disk,
+        damage=server.damage,
+        lost_commit_index=server.known_committed,
+    )
 
 
 def _halted(server: ServerView, event: ev.Halted) -> ServerView:
@@ -182,7 +252,8 @@ def _halted(server: ServerView, event: ev.Halted) -> ServerView:
 
 def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
     base = event.snapshot_index
-    kept = tuple(it for it in server.snapshots if it.last_included_index <= base)  # all of them, since the latest may not be synced
+    # all of them, since the latest may not be synced
+    kept = tuple(it for it in server.snapshots if it.last_included_index <= base)
     if event.snapshot and not (kept and kept[-1].last_included_index == base):
         kept = (*kept, _snapshot_view(event.snapshot))
     snapshot = next((it for it in kept if it.last_included_index == base), None)
@@ -191,9 +262,18 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
         log = server.log.truncate(event.kept_index).append(event.entries)
     else:
         log = LogView(base, base_index=base, base_term=base_term).append(event.entries)
-    started = ServerView(id=server.id, current_term=event.current_term, voted_for=event.voted_for, log=log)
-    started = replace(started, synced_index=min(server.synced_index, log.last_index))  # the rest must be synced again
-    started = replace(started, commit_index=base, last_applied=base, clock_rate=server.clock_rate, disk=server.disk)
+    started = ServerView(
+        id=server.id, current_term=event.current_term, voted_for=event.voted_for, log=log
+    )
+    # the rest must be synced again
+    started = replace(started, synced_index=min(server.synced_index, log.last_index))
+    started = replace(
+        started,
+        commit_index=base,
+        last_applied=base,
+        clock_rate=server.clock_rate,
+        disk=server.disk,
+    )
     if snapshot is None:
         return started
     return replace(started, kv_store=snapshot.kv_store, sessions=snapshot.sessions, snapshots=kept)

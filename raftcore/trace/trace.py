@@ -19,7 +19,10 @@ from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_float
 
 KEYFRAME_EVERY = 256
-"""Events between two stored views. To compute the view of any moment takes at most that many events, however long the run is."""
+"""Events between two stored views.
+
+To compute the view of any moment takes at most that many events, however long the run is.
+"""
 
 _ENCODER = msgspec.msgpack.Encoder()
 
@@ -27,23 +30,32 @@ _ENCODER = msgspec.msgpack.Encoder()
 class Trace:
     """An append-only sequence of events, from which the view at any moment can be computed.
 
-    server_ids, config: the initial ones. events: the events so far, for a recorded run. Views are computed on request, starting from the
-    nearest stored one.
+    server_ids, config: the initial ones. events: the events so far, for a recorded run. Views are
+    computed on request, starting from the nearest stored one.
     """
 
-    def __init__(self, server_ids: Iterable[ServerId], events: Iterable[Event] = (), config: Config = DEFAULTS) -> None:
+    def __init__(
+        self,
+        server_ids: Iterable[ServerId],
+        events: Iterable[Event] = (),
+        config: Config = DEFAULTS,
+    ) -> None:
         self.server_ids = tuple(server_ids)
         self._config = config
         own = list(events)
         self._events: Sequence[Event] = own
         self._keyframe_every = KEYFRAME_EVERY
-        self._keyframes = [empty_view(self.server_ids, config)]  # after 0, 1, 2 … times that many events
-        self._latest = 0, self._keyframes[0]  # number of events, and the view after them; always assigned together
+        # after 0, 1, 2 … times that many events
+        self._keyframes = [empty_view(self.server_ids, config)]
+        # number of events, and the view after them; always assigned together
+        self._latest = 0, self._keyframes[0]
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
         self.emit = own.append
         """Append an event, in order of time."""
 
-    def __reduce__(self) -> tuple[type["Trace"], tuple[tuple[ServerId, ...], Sequence[Event], Config]]:
+    def __reduce__(
+        self,
+    ) -> tuple[type["Trace"], tuple[tuple[ServerId, ...], Sequence[Event], Config]]:
         """Pickle the events only; views are computed again."""
         return Trace, (self.server_ids, self._events[:], self._config)
 
@@ -76,7 +88,10 @@ class Trace:
         return self.view_after(len(self._events))
 
     def view_at(self, at_ms: float) -> ClusterView:
-        """The cluster at a simulated time in milliseconds, after all events of that time. ConfigError for an invalid time."""
+        """The cluster at a simulated time in milliseconds, after all events of that time.
+
+        ConfigError for an invalid time.
+        """
         moment_ms = _check_time(at_ms)
         return replace(self.view_after(self.position_at(moment_ms)), at_ms=moment_ms)
 
@@ -120,7 +135,10 @@ class Trace:
 def _check_time(at_ms: float) -> float:
     moment_ms = as_float(at_ms)
     if moment_ms is None or not moment_ms >= 0:
-        raise ConfigError(f"at_ms={short_repr(at_ms)} is not a time in a run; give simulated milliseconds since its start, 0 or more")
+        raise ConfigError(
+            f"at_ms={short_repr(at_ms)} is not a time in a run; "
+            "give simulated milliseconds since its start, 0 or more"
+        )
     return moment_ms
 
 

@@ -6,7 +6,16 @@ from immutables import Map
 from msgspec import Struct
 
 from raftcore.trace.log_view import LogView
-from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, FollowerState, Index, Role, ServerId, Term
+from raftcore.vocabulary.basic_types import (
+    LEADER,
+    Address,
+    ClientId,
+    FollowerState,
+    Index,
+    Role,
+    ServerId,
+    Term,
+)
 from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
@@ -36,13 +45,27 @@ from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 
 LEADERSHIP: frozenset[type[Event]] = frozenset(
-    {ConfigurationChanged, Crashed, Created, Halted, LeaderRecognized, PreVoteStarted, Restarted, RoleChanged, Started}
+    {
+        ConfigurationChanged,
+        Crashed,
+        Created,
+        Halted,
+        LeaderRecognized,
+        PreVoteStarted,
+        Restarted,
+        RoleChanged,
+        Started,
+    }
 )
-"""The event types that can change which servers run, their roles and terms, whom they follow, and their configuration."""
+"""The event types that can change which servers run, their roles and terms, whom they follow, and
+their configuration.
+"""
 
 
 class ProgressView(Struct, frozen=True):
-    """What a leader knows of a follower (Figure 2: nextIndex and matchIndex), and how it sends to it."""
+    """What a leader knows of a follower (Figure 2: nextIndex and matchIndex), and how it sends to
+    it.
+    """
 
     next_index: Index
     match_index: Index
@@ -73,16 +96,21 @@ class ServerView(Struct, frozen=True, kw_only=True):
 
     halted: why the server stopped by itself, or "".
     lost_commit_index: while it is crashed, the commit index that it had; 0 while it runs.
-    configuration, configuration_index: the configuration that it uses, and where that is in its log.
-    timer_ms: when the current timer started and when it ends, in simulated milliseconds; None while crashed.
-    votes, pre_votes: the voters that granted this candidate a vote or a pre-vote, in the order of arrival.
+    configuration, configuration_index: the configuration that it uses, and where that is in its
+        log.
+    timer_ms: when the current timer started and when it ends, in simulated milliseconds; None while
+        crashed.
+    votes, pre_votes: the voters that granted this candidate a vote or a pre-vote, in the order of
+        arrival.
     denied: the voters that refused, and why.
     progress: what this leader knows of each follower.
-    quorum_heard_ms, lease_until_ms: since when a majority is known to follow this leader, and when its read lease ends.
+    quorum_heard_ms, lease_until_ms: since when a majority is known to follow this leader, and when
+        its read lease ends.
     reads: reads that wait for a heartbeat round, by client and sequence number.
     answered: while reads wait, the latest round that each follower has answered.
     transfer: the leadership transfer in progress, or None.
-    changes_membership: whether this leader was asked for a membership change that has not ended; known only in simulated runs.
+    changes_membership: whether this leader was asked for a membership change that has not ended;
+        known only in simulated runs.
     snapshots: the latest one, and earlier ones that a crash may restore.
     clock_rate: milliseconds that its clock counts for each simulated one.
     disk: None if it was never changed.
@@ -135,8 +163,8 @@ class ServerView(Struct, frozen=True, kw_only=True):
 class OperationView(Struct, frozen=True):
     """A client's command in progress.
 
-    latest: the last request or reply of this command, or of the session that it needs, that arrived or was dropped. mode: how a read is
-    answered, as given in its requests.
+    latest: the last request or reply of this command, or of the session that it needs, that arrived
+    or was dropped. mode: how a read is answered, as given in its requests.
     """
 
     client: ClientId
@@ -147,7 +175,9 @@ class OperationView(Struct, frozen=True):
     mode: ReadMode | None = None
 
     def needs(self, sequence_num: int) -> bool:
-        """Whether a request with this number belongs to the command, or opens the session for it (numbers below 0)."""
+        """Whether a request with this number belongs to the command, or opens the session for it
+        (numbers below 0).
+        """
         return sequence_num < 0 or sequence_num == self.sequence_num
 
 
@@ -162,7 +192,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     held_ms: since when some of them are held, by id. They have no time of arrival.
     pending: the command that each client waits for.
     completed: the latest results, oldest first.
-    largest_snapshot_bytes: the size of the largest snapshot so far, which a leader may still be sending.
+    largest_snapshot_bytes: the size of the largest snapshot so far, which a leader may still be
+        sending.
 
     The order of a Map differs between processes: sort what is shown.
     """
@@ -180,7 +211,9 @@ class ClusterView(Struct, frozen=True, kw_only=True):
 
     @property
     def leader(self) -> ServerId | None:
-        """The running leader of the highest term that is followed by a quorum of its configuration, or None."""
+        """The running leader of the highest term that is followed by a quorum of its configuration,
+        or None.
+        """
         for leader in sorted(self.leaders, key=lambda server: -server.current_term):
             if is_quorum(leader.configuration, self.followers_of(leader)):
                 return leader.id
@@ -188,37 +221,58 @@ class ClusterView(Struct, frozen=True, kw_only=True):
 
     @property
     def configuration(self) -> Configuration:
-        """The leader's configuration, or without a leader, that of the running server with the most up-to-date log (§5.4.1).
+        """The leader's configuration, or without a leader, that of the running server with the most
+        up-to-date log (§5.4.1).
 
-        The highest term does not decide, since a removed server that is cut off may enter one term after another.
+        The highest term does not decide, since a removed server that is cut off may enter one term
+        after another.
         """
         leader = self.leader
         if leader:
             return self.servers[leader].configuration
-        servers = [server for server in self.servers.values() if server.alive and server.configuration.members]
-        return max(servers or self.servers.values(), key=lambda server: server.log.end).configuration
+        servers = [
+            server
+            for server in self.servers.values()
+            if server.alive and server.configuration.members
+        ]
+        return max(
+            servers or self.servers.values(), key=lambda server: server.log.end
+        ).configuration
 
     def followers_of(self, leader: ServerView) -> set[ServerId]:
         """The running servers that recognise this leader in its term, including itself."""
-        return {it.id for it in self.servers.values() if it.alive and it.leader == leader.id and it.current_term == leader.current_term}
+        return {
+            it.id
+            for it in self.servers.values()
+            if it.alive and it.leader == leader.id and it.current_term == leader.current_term
+        }
 
     @property
     def leaders(self) -> tuple[ServerView, ...]:
         """All running servers in the leader role."""
-        return tuple([server for server in self.servers.values() if server.alive and server.role is LEADER])
+        return tuple(
+            [server for server in self.servers.values() if server.alive and server.role is LEADER]
+        )
 
     @property
     def waiting(self) -> list[OperationView]:
         """The commands that clients wait for, in the order in which they were submitted."""
-        return sorted(self.pending.values(), key=lambda operation: (operation.invoked_at_ms, operation.client))
+        return sorted(
+            self.pending.values(), key=lambda operation: (operation.invoked_at_ms, operation.client)
+        )
 
     @property
     def latest_leader(self) -> ServerView | None:
-        """The one with the highest term, whether or not a majority follows it; None without any leader."""
+        """The one with the highest term, whether or not a majority follows it; None without any
+        leader.
+        """
         return max(self.leaders, key=lambda server: server.current_term, default=None)
 
 
 def require_view(value: object) -> None:
     """Raise ConfigError if the value is not a view."""
     if not isinstance(value, ClusterView):
-        raise ConfigError(f"{short_repr(value)} is not a view; give one of a run: cluster.view, or cluster.trace.view_at(at_ms)")
+        raise ConfigError(
+            f"{short_repr(value)} is not a view; give one of a run: cluster.view, "
+            "or cluster.trace.view_at(at_ms)"
+        )

@@ -1,1 +1,3 @@
-"""The data types that all packages share: messages, commands, configurations, actions, events and errors."""
+"""The data types that all packages share: messages, commands, configurations, actions, events and
+errors.
+"""

@@ -4,8 +4,10 @@ An action takes effect after all events of the same simulated time.
 
 How to add an action:
 
-1. Define its struct here and name it in `Action`. Files, recordings, copied code and the browser's commands then know it.
-2. Write its handler in `raftcore/cluster/apply_action.py`, with `@applies(YourAction)`. Refuse what does not fit before anything changes.
+1. Define its struct here and name it in `Action`. Files, recordings, copied code and the browser's
+   commands then know it.
+2. Write its handler in `raftcore/cluster/apply_action.py`, with `@applies(YourAction)`. Refuse what
+   does not fit before anything changes.
 3. Write its sentence in `widgets/text/commands.py`, unless "<name of the class> <server>" says it.
 4. Write its method in `raftcore/cluster/action_methods.py`.
 
@@ -24,7 +26,11 @@ from raftcore.vocabulary.membership import Configuration
 
 
 class TimedAction(Struct, frozen=True, tag=True, forbid_unknown_fields=True):
-    """The base class of actions. at_ms: the simulated time. Files with unknown fields are refused, because those might affect the run."""
+    """The base class of actions.
+
+    at_ms: the simulated time. Files with unknown fields are refused, because those might affect the
+    run.
+    """
 
     at_ms: float
 
@@ -32,7 +38,8 @@ class TimedAction(Struct, frozen=True, tag=True, forbid_unknown_fields=True):
 class Crash(TimedAction, frozen=True, tag=True):
     """Stop the server. With `power_loss`, any part of its data that was not synced may be lost.
 
-    Otherwise only the process crashes, and the operating system still has everything that was written.
+    Otherwise only the process crashes, and the operating system still has everything that was
+    written.
     """
 
     server: ServerId
@@ -58,16 +65,20 @@ class Resume(TimedAction, frozen=True, tag=True):
 
 
 class TimeOut(TimedAction, frozen=True, tag=True):
-    """Let the server's election timer expire now, as if its clock had jumped. This may break a lease."""
+    """Let the server's election timer expire now, as if its clock had jumped.
+
+    This may break a lease.
+    """
 
     server: ServerId
 
 
 class SetTimers(TimedAction, frozen=True, tag=True):
-    """Let the election timers of some servers run out after the simulated time given for each, as if their clocks had jumped.
+    """Let the election timers of some servers run out after the simulated time given for each, as
+    if their clocks had jumped.
 
-    Equal times make a split vote likely (§5.2). A server that hears from a leader or votes before then starts a new timeout, as always.
-    This may break a lease.
+    Equal times make a split vote likely (§5.2). A server that hears from a leader or votes before
+    then starts a new timeout, as always. This may break a lease.
     """
 
     remaining_ms: dict[ServerId, float]
@@ -96,28 +107,40 @@ class DropMessage(MessageAction, frozen=True, tag=True):
 
 
 class DuplicateMessage(MessageAction, frozen=True, tag=True):
-    """Send a copy of the message now, which takes as long as the message itself. message: its id, as in `view.messages`."""
+    """Send a copy of the message now, which takes as long as the message itself.
+
+    message: its id, as in `view.messages`.
+    """
 
 
 class HoldMessage(MessageAction, frozen=True, tag=True):
     """Hold the message until it is released or dropped. message: its id, as in `view.messages`.
 
-    Neither a crash nor a cut or healed link changes that. A released message meets the link and the server as they are then.
+    Neither a crash nor a cut or healed link changes that. A released message meets the link and the
+    server as they are then.
     """
 
 
 class ReleaseMessage(MessageAction, frozen=True, tag=True):
-    """Deliver the message now, whether or not it was held, and before earlier ones. message: its id, as in `view.messages`."""
+    """Deliver the message now, whether or not it was held, and before earlier ones.
+
+    message: its id, as in `view.messages`.
+    """
 
 
 class DelayMessage(MessageAction, frozen=True, tag=True):
-    """Let the message arrive later by this simulated time. message: its id, as in `view.messages`."""
+    """Let the message arrive later by this simulated time.
+
+    message: its id, as in `view.messages`.
+    """
 
     by_ms: float
 
 
 class Partition(TimedAction, frozen=True, tag=True):
-    """Split the network: only members of the same group can communicate. Servers in no group form a group of their own.
+    """Split the network: only members of the same group can communicate.
+
+    Servers in no group form a group of their own.
 
     Clients in no group reach every server.
     """
@@ -132,14 +155,17 @@ class Isolate(TimedAction, frozen=True, tag=True):
 
 
 class Heal(TimedAction, frozen=True, tag=True):
-    """Restore all links: up, with the configured delay and loss, and without duplication or reordering."""
+    """Restore all links: up, with the configured delay and loss, and without duplication or
+    reordering.
+    """
 
 
 class SetConfig(TimedAction, frozen=True, tag=True):
-    """Change the timing of the whole cluster: fields of Config, of which unset ones stay as they are.
+    """Change the timing of the whole cluster: fields of Config, of which unset ones stay as they
+    are.
 
-    Every link gets this delay and loss, and Heal restores them. With other timeouts, all timers start again, and the leader sends a
-    heartbeat.
+    Every link gets this delay and loss, and Heal restores them. With other timeouts, all timers
+    start again, and the leader sends a heartbeat.
     """
 
     election_timeout_ms: tuple[float, float] | UnsetType = UNSET
@@ -149,7 +175,9 @@ class SetConfig(TimedAction, frozen=True, tag=True):
 
 
 class Submit(TimedAction, frozen=True, tag=True):
-    """Let a client send a command, first to the server `through`, or to the leader that it knows."""
+    """Let a client send a command, first to the server `through`, or to the leader
+    that it knows.
+    """
 
     client: ClientId
     command: Command
@@ -171,14 +199,18 @@ class ChangeMembership(TimedAction, frozen=True, tag=True):
     @property
     def configuration(self) -> Configuration:
         """The requested configuration."""
-        return Configuration(tuple(sorted(set(self.voters))), learners=tuple(sorted(set(self.learners))))
+        return Configuration(
+            tuple(sorted(set(self.voters))), learners=tuple(sorted(set(self.learners)))
+        )
 
 
 class TransferLeadership(TimedAction, frozen=True, tag=True):
-    """Ask the leader to transfer its leadership to `target` (thesis 3.10). If `target` is the leader, cancel the transfer in progress.
+    """Ask the leader to transfer its leadership to `target` (thesis 3.10).
 
-    A TimeoutNow that was sent before can't be taken back. If it arrives before the leader's next message, the target still starts an
-    election, which is safe and usually makes it the leader.
+    If `target` is the leader, cancel the transfer in progress.
+
+    A TimeoutNow that was sent before can't be taken back. If it arrives before the leader's next
+    message, the target still starts an election, which is safe and usually makes it the leader.
     """
 
     target: ServerId
@@ -215,7 +247,9 @@ class FlipBit(TimedAction, frozen=True, tag=True):
 
 
 class SwapRules(TimedAction, frozen=True, tag=True):
-    """Replace the rules of the server, or of all servers, from the next message on. Their Raft state stays as it is.
+    """Replace the rules of the server, or of all servers, from the next message on.
+
+    Their Raft state stays as it is.
 
     rules: the custom ones, each with `server=None`; all others are Raft's own.
     """
@@ -225,16 +259,42 @@ class SwapRules(TimedAction, frozen=True, tag=True):
 
 
 class Reseed(TimedAction, frozen=True, tag=True):
-    """Draw all random numbers from another seed from now on. Running timers and messages on their way stay as they are."""
+    """Draw all random numbers from another seed from now on.
+
+    Running timers and messages on their way stay as they are.
+    """
 
     seed: int
 
 
 Action: TypeAlias = (
-    Crash | Restart | Pause | Resume | TimeOut | SetLink | Partition | Isolate | Heal | SetConfig | Submit | CreateServer |
-    ChangeMembership | TransferLeadership | TakeSnapshot | SetClockRate | SetDisk | FlipBit | SwapRules | DropMessage | DuplicateMessage |
-    HoldMessage | ReleaseMessage | DelayMessage | SetTimers | Reseed
-)  # fmt: skip
+    Crash
+    | Restart
+    | Pause
+    | Resume
+    | TimeOut
+    | SetLink
+    | Partition
+    | Isolate
+    | Heal
+    | SetConfig
+    | Submit
+    | CreateServer
+    | ChangeMembership
+    | TransferLeadership
+    | TakeSnapshot
+    | SetClockRate
+    | SetDisk
+    | FlipBit
+    | SwapRules
+    | DropMessage
+    | DuplicateMessage
+    | HoldMessage
+    | ReleaseMessage
+    | DelayMessage
+    | SetTimers
+    | Reseed
+)
 
 
 def method_name(kind: type) -> str:

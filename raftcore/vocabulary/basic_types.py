@@ -46,8 +46,8 @@ FOLLOWER, CANDIDATE, LEADER = Role
 class FollowerState(Enum):
     """How a leader sends to one follower.
 
-    PROBE: one message at a time, until it knows where the logs agree. REPLICATE: pipelined. SNAPSHOT: chunks of a snapshot, because the
-    entries that the follower needs are compacted away.
+    PROBE: one message at a time, until it knows where the logs agree. REPLICATE: pipelined.
+    SNAPSHOT: chunks of a snapshot, because the entries that the follower needs are compacted away.
     """
 
     PROBE = "probe"

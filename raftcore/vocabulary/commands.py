@@ -12,8 +12,9 @@ from raftcore.vocabulary.reasons import Reason
 class ReadMode(Enum):
     """How a read is answered (thesis ch. 6).
 
-    LOG: as a log entry, like a write. READ_INDEX: the leader asks a majority whether it is still the leader (6.4). LEASE: the leader relies
-    on clocks instead (6.4.1). STALE: any server answers from its applied state, which may be out of date.
+    LOG: as a log entry, like a write. READ_INDEX: the leader asks a majority whether it is still
+    the leader (6.4). LEASE: the leader relies on clocks instead (6.4.1). STALE: any server answers
+    from its applied state, which may be out of date.
     """
 
     LOG = "log"
@@ -37,7 +38,11 @@ class Set(Struct, frozen=True, gc=False, array_like=True, tag="set"):
 
 
 class Get(Struct, frozen=True, gc=False, array_like=True, tag="get"):
-    """Read the key. mode: None is the default of the cluster's Config. Only STALE may miss a write that was answered before."""
+    """Read the key.
+
+    mode: None is the default of the cluster's Config. Only STALE may miss a write that was answered
+    before.
+    """
 
     key: str
     mode: ReadMode | None = None
@@ -65,7 +70,10 @@ class Cas(Struct, frozen=True, gc=False, array_like=True, tag="cas"):
 
 
 class OpenSession(Struct, frozen=True, gc=False, array_like=True, tag="open_session"):
-    """Open a client session; its id is the log index of this command (thesis 6.3). Clients send it automatically."""
+    """Open a client session; its id is the log index of this command (thesis 6.3).
+
+    Clients send it automatically.
+    """
 
 
 def size_bytes(text: str) -> int:
@@ -81,7 +89,8 @@ class Result(Struct, frozen=True, gc=False):
 
     ok, value: the answer to the client.
     reason: why the command failed.
-    changed_key: the key that changed, now with `new_value` (None: removed); None if nothing changed.
+    changed_key: the key that changed, now with `new_value` (None: removed); None if nothing
+        changed.
     repeated: the session had seen the command before, so it was not carried out again.
     expired: clients and ids of the sessions that expired at the entry's time.
     """

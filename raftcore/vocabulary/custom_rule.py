@@ -12,7 +12,9 @@ COLON = ":"  # between a rule's module and its name
 LONGEST_NAME = 500
 
 SERVER_CLASS = "server"
-"""Used in place of a rule's name if the server class is custom, with its log and its state machine."""
+"""Used in place of a rule's name if the server class is custom, with its log and its
+state machine.
+"""
 
 
 class CustomRule(Struct, frozen=True):
@@ -20,7 +22,8 @@ class CustomRule(Struct, frozen=True):
 
     server: None is every server without a rule of its own.
     rule: its name in the table of rules, or SERVER_CLASS.
-    function: "package.module:name" if it is importable, otherwise a description. A file may contain anything here; see `has_valid_name`.
+    function: "package.module:name" if it is importable, otherwise a description. A file may contain
+        anything here; see `has_valid_name`.
     """
 
     server: ServerId | None
@@ -30,18 +33,30 @@ class CustomRule(Struct, frozen=True):
 
     def __post_init__(self) -> None:
         if self.server is not None and not is_server_name(self.server):
-            raise ConfigError(f"{short_repr(self.server)} can't have rules of its own; servers are named S1, S2 …")
+            raise ConfigError(
+                f"{short_repr(self.server)} can't have rules of its own; servers are named S1, S2 …"
+            )
         if not is_dotted_name(self.rule) or "." in self.rule:
-            raise ConfigError(f"{short_repr(self.rule)} is not the name of a rule; write one such as 'answer_request_vote'")
+            raise ConfigError(
+                f"{short_repr(self.rule)} is not the name of a rule; "
+                "write one such as 'answer_request_vote'"
+            )
 
     @property
     def has_valid_name(self) -> bool:
         """Whether `function` is a name that Python can import."""
-        return self.importable and len(self.function) <= LONGEST_NAME and is_dotted_name(self.module) and is_dotted_name(self.name)
+        return (
+            self.importable
+            and len(self.function) <= LONGEST_NAME
+            and is_dotted_name(self.module)
+            and is_dotted_name(self.name)
+        )
 
     @property
     def display_name(self) -> str:
-        """The function's name, shortened and limited to printable characters, so that it is safe in a comment."""
+        """The function's name, shortened and limited to printable characters, so that it is safe in
+        a comment.
+        """
         return "".join(sign if sign.isprintable() else " " for sign in self.function[:LONGEST_NAME])
 
     @property
@@ -56,7 +71,10 @@ class CustomRule(Struct, frozen=True):
 
     @property
     def is_builtin(self) -> bool:
-        """Whether it belongs to this package. Only such functions are imported because a file names them."""
+        """Whether it belongs to this package.
+
+        Only such functions are imported because a file names them.
+        """
         return self.has_valid_name and self.module.partition(".")[0] == "raftcore"
 
 
@@ -66,4 +84,6 @@ def is_dotted_name(text: object) -> bool:
     >>> is_dotted_name("package.module"), is_dotted_name("os; print()"), is_dotted_name("a.import")
     (True, False, False)
     """
-    return isinstance(text, str) and all(part.isidentifier() and not iskeyword(part) for part in text.split("."))
+    return isinstance(text, str) and all(
+        part.isidentifier() and not iskeyword(part) for part in text.split(".")
+    )

@@ -1,9 +1,14 @@
-"""The errors that this project raises for invalid input. Each message says what was wrong and what would be right."""
+"""The errors that this project raises for invalid input.
+
+Each message says what was wrong and what would be right.
+"""
 
 from msgspec import DecodeError
 
 UNREADABLE = (DecodeError, UnicodeError, RecursionError)
-"""What msgspec raises for data that it can't decode: invalid text is no DecodeError, and neither are deeply nested lists."""
+"""What msgspec raises for data that it can't decode: invalid text is no DecodeError, and neither
+are deeply nested lists.
+"""
 
 
 class RaftLabError(Exception):
@@ -55,22 +60,31 @@ class CorruptSnapshotError(RaftLabError, RuntimeError):
 
 
 class FileError(RaftLabError, ValueError):
-    """A file is truncated, damaged, of another format, or from a newer version. Nothing of it was loaded."""
+    """A file is truncated, damaged, of another format, or from a newer version.
+
+    Nothing of it was loaded.
+    """
 
 
 class UnknownRulesError(RaftLabError, LookupError):
-    """A run used custom rules that can't be imported by name, so it can't be repeated without them."""
+    """A run used custom rules that can't be imported by name, so it can't be repeated
+    without them.
+    """
 
 
 class IncompleteStepError(RaftLabError, RuntimeError):
-    """A run was interrupted in the middle of a step, by the user or by an error in a rule. It can be inspected and forked only."""
+    """A run was interrupted in the middle of a step, by the user or by an error in a rule.
+
+    It can be inspected and forked only.
+    """
 
 
 class RuleError(RaftLabError, TypeError):
     """A custom rule returned or wrote an invalid value, raised an exception, or did not return.
 
-    finding: how a hunt labels the error, if it may occur only in some runs, such as "ZeroDivisionError in mine"; "" for an error that must
-    be fixed before any run can be checked. place: the line that a rule raised an exception in or was stopped in; "" if none is known.
+    finding: how a hunt labels the error, if it may occur only in some runs, such as
+    "ZeroDivisionError in mine"; "" for an error that must be fixed before any run can be checked.
+    place: the line that a rule raised an exception in or was stopped in; "" if none is known.
     """
 
     finding = ""

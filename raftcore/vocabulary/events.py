@@ -1,6 +1,7 @@
 """All events of a run. Views, tables and checks are computed from these alone.
 
-Events are in order of time. gc=False keeps them out of the garbage collector, so millions of them do not slow it down.
+Events are in order of time. gc=False keeps them out of the garbage collector, so millions of them
+do not slow it down.
 """
 
 from typing import TypeAlias
@@ -8,7 +9,15 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from raftcore.vocabulary.actions import Action
-from raftcore.vocabulary.basic_types import Address, ClientId, FollowerState, Index, Role, ServerId, Term
+from raftcore.vocabulary.basic_types import (
+    Address,
+    ClientId,
+    FollowerState,
+    Index,
+    Role,
+    ServerId,
+    Term,
+)
 from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
@@ -79,7 +88,9 @@ class PreVoteStarted(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class PreVoteWithdrawn(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server stops asking for pre-votes for `term`, since `candidate` asks too, and they might split the vote."""
+    """The server stops asking for pre-votes for `term`, since `candidate` asks too, and they might
+    split the vote.
+    """
 
     candidate: ServerId
     term: Term
@@ -93,7 +104,9 @@ class EntriesAppended(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class LogTruncated(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server removed all entries after `last_index`, which conflict with the leader's (§5.3)."""
+    """The server removed all entries after `last_index`, which conflict with the
+    leader's (§5.3).
+    """
 
     last_index: Index
 
@@ -129,41 +142,57 @@ class TimerSet(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class QuorumHeard(ServerEvent, frozen=True, gc=False, tag=True):
-    """A majority answered what the leader `server` sent at `sent_ms`. Its read lease now ends at `lease_until_ms`."""
+    """A majority answered what the leader `server` sent at `sent_ms`.
+
+    Its read lease now ends at `lease_until_ms`.
+    """
 
     sent_ms: float
     lease_until_ms: float
 
 
 class ConfigurationChanged(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server uses a new configuration, which is at `index` of its log; 0: the one it was started with."""
+    """The server uses a new configuration, which is at `index` of its log; 0: the one it was
+    started with.
+    """
 
     index: Index
     configuration: Configuration
 
 
 class MembershipChangeEnded(ServerEvent, frozen=True, gc=False, tag=True):
-    """A requested membership change is complete, or has failed. why: the reason of the failure, or ""."""
+    """A requested membership change is complete, or has failed.
+
+    why: the reason of the failure, or "".
+    """
 
     why: str
 
 
 class TransferStarted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The leader `server` transfers its leadership to `target`, and refuses commands until `deadline_ms` at most (thesis 3.10)."""
+    """The leader `server` transfers its leadership to `target`, and refuses commands until
+    `deadline_ms` at most (thesis 3.10).
+    """
 
     target: ServerId
     deadline_ms: float
 
 
 class TransferEnded(ServerEvent, frozen=True, gc=False, tag=True):
-    """A leadership transfer ended. done: the target is the leader. Otherwise another server is, or the transfer was cancelled."""
+    """A leadership transfer ended.
+
+    done: the target is the leader. Otherwise another server is, or the transfer was cancelled.
+    """
 
     target: ServerId
     done: bool
 
 
 class ReadStarted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The leader `server` queued a read. It is answered after a majority has answered `round` and `read_index` is applied (thesis 6.4)."""
+    """The leader `server` queued a read.
+
+    It is answered after a majority has answered `round` and `read_index` is applied (thesis 6.4).
+    """
 
     client: ClientId
     sequence_num: int
@@ -204,14 +233,18 @@ class SnapshotInstalled(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class SessionExpired(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server's state machine removed the session of an inactive client, by log time (thesis 6.3)."""
+    """The server's state machine removed the session of an inactive client, by log time
+    (thesis 6.3).
+    """
 
     client: ClientId
     session_id: Index
 
 
 class Synced(ServerEvent, frozen=True, gc=False, tag=True):
-    """Everything that the server wrote is on its disk: this term and vote, and the log up to `last_index`."""
+    """Everything that the server wrote is on its disk: this term and vote, and the log up to
+    `last_index`.
+    """
 
     current_term: Term
     voted_for: ServerId | None
@@ -221,8 +254,8 @@ class Synced(ServerEvent, frozen=True, gc=False, tag=True):
 class Applied(ServerEvent, frozen=True, gc=False, tag=True):
     """The server's state machine applied the entry at `index`.
 
-    changed_key: the key that changed, now with `new_value` (None: removed); None if nothing changed. repeated: the session had seen the
-    command before, so it was not carried out again.
+    changed_key: the key that changed, now with `new_value` (None: removed); None if nothing
+    changed. repeated: the session had seen the command before, so it was not carried out again.
     """
 
     index: Index
@@ -235,7 +268,10 @@ class Applied(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class Started(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server starts the run with this term and log on its disk, as Scenario.logs says. Without that, it starts with neither."""
+    """The server starts the run with this term and log on its disk, as Scenario.logs says.
+
+    Without that, it starts with neither.
+    """
 
     current_term: Term
     entries: tuple[Entry, ...]
@@ -246,13 +282,19 @@ class Created(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class Crashed(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server stopped and lost its memory. power_loss: its disk also lost any part of the data that was not synced."""
+    """The server stopped and lost its memory.
+
+    power_loss: its disk also lost any part of the data that was not synced.
+    """
 
     power_loss: bool = True
 
 
 class Halted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server stopped by itself, or did not start, because it can't trust its disk. reason: a sentence."""
+    """The server stopped by itself, or did not start, because it can't trust its disk.
+
+    reason: a sentence.
+    """
 
     reason: str
 
@@ -261,7 +303,8 @@ class Restarted(ServerEvent, frozen=True, gc=False, tag=True):
     """The server started from its disk, with this term and vote and its latest snapshot.
 
     Its log has the entries up to `kept_index` that it had when it stopped, followed by `entries`.
-    snapshot: in live mode, where a server may be killed after it saved a snapshot and before it recorded that.
+    snapshot: in live mode, where a server may be killed after it saved a snapshot and before it
+    recorded that.
     """
 
     current_term: Term
@@ -285,7 +328,10 @@ class DiskChanged(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class DiskDamaged(ServerEvent, frozen=True, gc=False, tag=True):
-    """Data on the server's disk was damaged. what: a description. The server notices it when it reads the data."""
+    """Data on the server's disk was damaged.
+
+    what: a description. The server notices it when it reads the data.
+    """
 
     what: str
 
@@ -302,7 +348,10 @@ class Resumed(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class MessageSent(Event, frozen=True, gc=False, tag=True):
-    """A message was sent, and will arrive at `deliver_at_ms` unless it is dropped. copy_of: the id of the original, for a duplicate."""
+    """A message was sent, and will arrive at `deliver_at_ms` unless it is dropped.
+
+    copy_of: the id of the original, for a duplicate.
+    """
 
     id: int
     source: Address
@@ -313,7 +362,10 @@ class MessageSent(Event, frozen=True, gc=False, tag=True):
 
 
 class MessageRescheduled(Event, frozen=True, gc=False, tag=True):
-    """The message will arrive at another time. deliver_at_ms: infinity for a message that is held until it is released."""
+    """The message will arrive at another time.
+
+    deliver_at_ms: infinity for a message that is held until it is released.
+    """
 
     id: int
     source: Address
@@ -350,7 +402,10 @@ class LinkChanged(Event, frozen=True, gc=False, tag=True):
 
 
 class ConfigChanged(Event, frozen=True, gc=False, tag=True):
-    """The cluster has another Config. Links that are not healthy have a LinkChanged too. (ConfigurationChanged is about membership.)"""
+    """The cluster has another Config.
+
+    Links that are not healthy have a LinkChanged too. (ConfigurationChanged is about membership.)
+    """
 
     config: Config
 
@@ -375,7 +430,8 @@ class Invoked(Event, frozen=True, gc=False, tag=True):
 class Completed(Event, frozen=True, gc=False, tag=True):
     """A client's command ended.
 
-    ok: the state machine's result; None if the client gave up and the outcome is unknown. attempts: number of servers asked.
+    ok: the state machine's result; None if the client gave up and the outcome is unknown. attempts:
+    number of servers asked.
     """
 
     client: ClientId
@@ -389,9 +445,48 @@ class Completed(Event, frozen=True, gc=False, tag=True):
 
 
 AnyEvent: TypeAlias = (
-    RoleChanged | LeaderRecognized | VoteGranted | VoteDenied | VoteCounted | PreVoteStarted | PreVoteWithdrawn | EntriesAppended |
-    LogTruncated | AppendRefused | ProgressChanged | Committed | TimerSet | QuorumHeard | ConfigurationChanged | MembershipChangeEnded |
-    TransferStarted | TransferEnded | ReadStarted | ReadServed | SnapshotTaken | SnapshotInstalled | SessionExpired | Synced | Applied |
-    Started | Created | Crashed | Halted | Restarted | ClockRateChanged | DiskChanged | DiskDamaged | Paused | Resumed | MessageSent |
-    MessageRescheduled | MessageDelivered | MessageDropped | LinkChanged | ConfigChanged | Acted | Invoked | Completed
-)  # fmt: skip
+    RoleChanged
+    | LeaderRecognized
+    | VoteGranted
+    | VoteDenied
+    | VoteCounted
+    | PreVoteStarted
+    | PreVoteWithdrawn
+    | EntriesAppended
+    | LogTruncated
+    | AppendRefused
+    | ProgressChanged
+    | Committed
+    | TimerSet
+    | QuorumHeard
+    | ConfigurationChanged
+    | MembershipChangeEnded
+    | TransferStarted
+    | TransferEnded
+    | ReadStarted
+    | ReadServed
+    | SnapshotTaken
+    | SnapshotInstalled
+    | SessionExpired
+    | Synced
+    | Applied
+    | Started
+    | Created
+    | Crashed
+    | Halted
+    | Restarted
+    | ClockRateChanged
+    | DiskChanged
+    | DiskDamaged
+    | Paused
+    | Resumed
+    | MessageSent
+    | MessageRescheduled
+    | MessageDelivered
+    | MessageDropped
+    | LinkChanged
+    | ConfigChanged
+    | Acted
+    | Invoked
+    | Completed
+)

@@ -1,4 +1,6 @@
-"""Logs with which a run can start, written as the paper's figures draw them: the terms of each server's entries."""
+"""Logs with which a run can start, written as the paper's figures draw them: the terms of each
+server's entries.
+"""
 
 from collections.abc import Mapping
 from itertools import pairwise
@@ -13,7 +15,10 @@ from raftcore.vocabulary.scalars import as_int
 EXAMPLE = '{"S1": "1 1 4", "S2": "1 1"}'
 
 LONGEST_LOG = 10_000
-"""In entries. Each takes two bytes in a file, which may come from anybody, and hundreds in memory."""
+"""In entries.
+
+Each takes two bytes in a file, which may come from anybody, and hundreds in memory.
+"""
 
 LATEST_TERM = 1_000_000_000
 """Far below the largest number in a recording, since elections add to it."""
@@ -30,34 +35,55 @@ FIGURE_7: Mapping[ServerId, str] = {
 """The paper's Figure 7: S1 is the leader of term 8, and S2 to S7 are its followers (a) to (f)."""
 
 FIGURE_8_B: Mapping[ServerId, str] = {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1 3"}
-FIGURE_8_C: Mapping[ServerId, str] = {"S1": "1 2 4", "S2": "1 2", "S3": "1 2", "S4": "1", "S5": "1 3"}
+FIGURE_8_C: Mapping[ServerId, str] = {
+    "S1": "1 2 4",
+    "S2": "1 2",
+    "S3": "1 2",
+    "S4": "1",
+    "S5": "1 3",
+}
 """Figure 8, at the times (b) and (c)."""
 
 
 def log_of(terms: str) -> tuple[Entry, ...]:
-    """The log whose entries have these terms. Each entry sets a key of its own, named after its index, to its term.
+    """The log whose entries have these terms.
+
+    Each entry sets a key of its own, named after its index, to its term.
 
     >>> [(entry.term, entry.command) for entry in log_of("1 4")]
     [(1, Set(key='x1', value='1')), (4, Set(key='x2', value='4'))]
     """
-    return tuple(Entry(int(term), Set(f"x{index}", term)) for index, term in enumerate(terms.split(), 1))
+    return tuple(
+        Entry(int(term), Set(f"x{index}", term)) for index, term in enumerate(terms.split(), 1)
+    )
 
 
 def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, str], Term]:
-    """The logs with normalised values, and the term that all servers have reached; for 0 the latest in the logs.
+    """The logs with normalised values, and the term that all servers have reached; for 0 the latest
+    in the logs.
 
-    Raises ConfigError if Raft can't lead to these logs: terms never decrease along a log, and one leader appends all entries of a term. It
-    is not checked whether each of these leaders could have been elected.
+    Raises ConfigError if Raft can't lead to these logs: terms never decrease along a log, and one
+    leader appends all entries of a term. It is not checked whether each of these leaders could have
+    been elected.
     """
     if not isinstance(logs, Mapping):
-        raise ConfigError(f"logs={short_repr(logs)} must be the terms of each server's entries, for example {EXAMPLE}")
+        raise ConfigError(
+            f"logs={short_repr(logs)} must be the terms of each server's entries, "
+            f"for example {EXAMPLE}"
+        )
     terms = {str(name): _terms_of(name, log, size) for name, log in logs.items()}
     reached, latest = as_int(term), max((log[-1] for log in terms.values() if log), default=0)
     if reached is None or not 0 <= reached <= LATEST_TERM:
-        raise ConfigError(f"term={short_repr(term)} must be the latest term of all servers: a whole number, at most {LATEST_TERM:,}")
+        raise ConfigError(
+            f"term={short_repr(term)} must be the latest term of all servers: a whole number, "
+            f"at most {LATEST_TERM:,}"
+        )
     if 0 < reached < latest:
         name = next(name for name, log in terms.items() if latest in log)
-        raise ConfigError(f"term={reached} is earlier than term {latest} in the log of {name}; no server can be behind its log (§5.1)")
+        raise ConfigError(
+            f"term={reached} is earlier than term {latest} in the log of {name}; "
+            "no server can be behind its log (§5.1)"
+        )
     _check_leaders(terms)
     return {name: " ".join(map(str, log)) for name, log in sorted(terms.items())}, reached or latest
 
@@ -66,18 +92,28 @@ def _terms_of(name: object, log: object, size: int) -> list[Term]:
     """The terms in one log. Raises ConfigError."""
     if not is_server_name(name) or int(str(name)[1:]) > size:
         servers = "S1" if size == 1 else f"S1 to S{size}"
-        raise ConfigError(f"logs has a log of {short_repr(name)}, and the cluster has {servers}; a larger size gives it more servers")
+        raise ConfigError(
+            f"logs has a log of {short_repr(name)}, and the cluster has {servers}; "
+            "a larger size gives it more servers"
+        )
     words = log.split(maxsplit=LONGEST_LOG) if isinstance(log, str) else [""]
     if len(words) > LONGEST_LOG:
-        raise ConfigError(f"the log of {name} is too long: a run can start with at most {LONGEST_LOG:,} entries in each log")
-    if not all(word.isascii() and word.isdecimal() and len(word) <= 13 and 0 < int(word) <= LATEST_TERM for word in words):
+        raise ConfigError(
+            f"the log of {name} is too long: a run can start with at most {LONGEST_LOG:,} "
+            "entries in each log"
+        )
+    if not all(
+        word.isascii() and word.isdecimal() and len(word) <= 13 and 0 < int(word) <= LATEST_TERM
+        for word in words
+    ):
         right = f'the terms of its entries, from 1 to {LATEST_TERM:,}, for example "1 1 4"'
         raise ConfigError(f"the log of {name}, {short_repr(log)}, must be {right}")
     terms = list(map(int, words))
     for index, (before, term) in enumerate(pairwise(terms), 2):
         if term < before:
             raise ConfigError(
-                f"the log of {name} goes from term {before} back to term {term} at index {index}; terms never decrease along a log (§5.3)"
+                f"the log of {name} goes from term {before} back to term {term} at index {index}; "
+                "terms never decrease along a log (§5.3)"
             )
     return terms
 
@@ -85,9 +121,11 @@ def _terms_of(name: object, log: object, size: int) -> list[Term]:
 def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:
     """Raise ConfigError if two leaders must have appended the entries of one term.
 
-    It is enough to compare the index and the term of the entry before a term's first one, since earlier terms were checked before.
+    It is enough to compare the index and the term of the entry before a term's first one, since
+    earlier terms were checked before.
     """
-    first: dict[Term, tuple[ServerId, Index, Term]] = {}  # by term: a server with entries of this term, and the entry before them
+    # by term: a server with entries of this term, and the entry before them
+    first: dict[Term, tuple[ServerId, Index, Term]] = {}
     for name, log in logs.items():
         for prev_index, (prev_term, term) in enumerate(pairwise([0, *log])):
             if term == prev_term:
@@ -95,7 +133,8 @@ def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:
             other, other_index, other_term = first.setdefault(term, (name, prev_index, prev_term))
             if (prev_index, prev_term) != (other_index, other_term):
                 raise ConfigError(
-                    f"{other} and {name} have different logs before their first entry of term {term}: "
+                    f"{other} and {name} have different logs before their first entry "
+                    f"of term {term}: "
                     f"{_describe(logs[other][:other_index])} and {_describe(log[:prev_index])}. "
                     "One leader appends all entries of a term, after its own log (§5.2, §5.3)"
                 )

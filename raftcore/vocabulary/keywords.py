@@ -1,4 +1,7 @@
-"""Checks keyword arguments: an unknown one raises an error that suggests the closest known one. Also shortens values for error messages."""
+"""Checks keyword arguments: an unknown one raises an error that suggests the closest known one.
+
+Also shortens values for error messages.
+"""
 
 import re
 import sys
@@ -25,7 +28,9 @@ P = ParamSpec("P")
 
 
 class KeywordsOnly(StructMeta):
-    """The metaclass of Structs with keyword-only fields. Raises ConfigError for positional values and unknown names.
+    """The metaclass of Structs with keyword-only fields.
+
+    Raises ConfigError for positional values and unknown names.
 
     A metaclass, because msgspec allows a Struct no `__init__` of its own.
     """
@@ -33,13 +38,19 @@ class KeywordsOnly(StructMeta):
     def __call__(self, *values: Any, **named: Any) -> Any:
         known = self.__struct_fields__
         if values:
-            raise ConfigError(f"{self.__name__} takes no value without its name; write {self.__name__}({known[0]}=…)")
+            raise ConfigError(
+                f"{self.__name__} takes no value without its name; "
+                f"write {self.__name__}({known[0]}=…)"
+            )
         _refuse_unknown(self.__name__, named, known)
         return super().__call__(**named)
 
 
 def checks_keywords(function: Callable[P, T]) -> Callable[P, T]:
-    """Decorator: raises ConfigError for an unknown keyword argument. Errors about an `__init__` name its class."""
+    """Decorator: raises ConfigError for an unknown keyword argument.
+
+    Errors about an `__init__` name its class.
+    """
     known = [name for name in signature(function).parameters if name != "self"]
     name = function.__qualname__.removesuffix(".__init__").rpartition(".")[2]
 
@@ -56,33 +67,47 @@ def without_none(**named: object) -> dict[str, Any]:
     return {name: value for name, value in named.items() if value is not None}
 
 
-def short_repr(value: object, limit: int = MAX_REPR_LENGTH, show: Callable[[Any], str] = repr) -> str:
-    """The value as text for an error message, at most `limit` characters. Addresses are left out, since they differ in each run.
+def short_repr(
+    value: object, limit: int = MAX_REPR_LENGTH, show: Callable[[Any], str] = repr
+) -> str:
+    """The value as text for an error message, at most `limit` characters.
+
+    Addresses are left out, since they differ in each run.
 
     >>> short_repr("S1"), len(short_repr("x" * 10_000_000))
     ("'S1'", 80)
     """
     try:
-        if isinstance(value, int) and value.bit_length() > 10_000:  # Python refuses to write very long numbers
+        # Python refuses to write very long numbers
+        if isinstance(value, int) and value.bit_length() > 10_000:
             return f"a number of {value.bit_length():,} bits"
-        text = str(show(value[: limit + 1] if isinstance(value, str | bytes | list | tuple) else value))
+        text = str(
+            show(value[: limit + 1] if isinstance(value, str | bytes | list | tuple) else value)
+        )
     except KeyboardInterrupt:
         raise
-    except BaseException:  # noqa: BLE001  the value's own __repr__ may raise anything; the error is about something else
+    except BaseException:  # noqa: BLE001
+        # the value's own __repr__ may raise anything; the error is about something else
         return f"a value of type {type(value).__name__} that can't be shown"
     text = _ADDRESS.sub("", text)
-    text = text.encode(errors="backslashreplace").decode()  # half of a surrogate pair can't be sent to a browser
+    # half of a surrogate pair can't be sent to a browser
+    text = text.encode(errors="backslashreplace").decode()
     return text if len(text) <= limit else f"{text[: limit - 1]}…"
 
 
 def shortened(words: object) -> str:
-    """The message of a user's or another library's error, which may repeat a whole invalid input: its beginning and its end.
+    """The message of a user's or another library's error, which may repeat a whole invalid input:
+    its beginning and its end.
 
     >>> shortened("no such field"), len(shortened("x" * 10_000_000))
     ('no such field', 300)
     """
     text = short_repr(words, sys.maxsize, str)
-    return text if len(text) <= LONGEST_REMARK else f"{text[: LONGEST_REMARK - MAX_REPR_LENGTH - 1]}…{text[-MAX_REPR_LENGTH:]}"
+    return (
+        text
+        if len(text) <= LONGEST_REMARK
+        else f"{text[: LONGEST_REMARK - MAX_REPR_LENGTH - 1]}…{text[-MAX_REPR_LENGTH:]}"
+    )
 
 
 def _refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> None:

@@ -9,11 +9,13 @@ from raftcore.vocabulary.scalars import as_bool, check_probability, check_range
 
 
 class Link(Struct, frozen=True):
-    """One direction of a link. Without faults it preserves the order of messages, like a TCP connection.
+    """One direction of a link.
+
+    Without faults it preserves the order of messages, like a TCP connection.
 
     delay_ms: shortest and longest transmission time of a message, in simulated milliseconds.
-    loss, duplication, reordering: the probability that a message is lost, arrives twice, or is delayed again so that later messages
-        overtake it.
+    loss, duplication, reordering: the probability that a message is lost, arrives twice, or is
+        delayed again so that later messages overtake it.
     """
 
     delay_ms: tuple[float, float]
@@ -23,12 +25,16 @@ class Link(Struct, frozen=True):
     reordering: float = 0.0
 
     def __post_init__(self) -> None:
-        # 5 and 5.0 must leave the same bytes in a trace, whether they were typed or read from a file.
+        # 5 and 5.0 must leave the same bytes in a trace, whether they were typed or read from a
+        # file.
         force_setattr(self, "delay_ms", check_range("delay_ms", self.delay_ms, minimum=0.0))
         for name in ("loss", "duplication", "reordering"):
             force_setattr(self, name, check_probability(name, getattr(self, name)))
         if (up := as_bool(self.up)) is None:
-            raise ConfigError(f"up={short_repr(self.up)} must be True, and the link carries messages, or False, and it is cut")
+            raise ConfigError(
+                f"up={short_repr(self.up)} must be True, and the link carries messages, or False, "
+                "and it is cut"
+            )
         force_setattr(self, "up", up)
 
     @property

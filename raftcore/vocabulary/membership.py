@@ -1,4 +1,7 @@
-"""Cluster configurations. A configuration is a log entry, and applies as soon as it is in the log (§6)."""
+"""Cluster configurations.
+
+A configuration is a log entry, and applies as soon as it is in the log (§6).
+"""
 
 from msgspec import Struct
 
@@ -8,8 +11,8 @@ from raftcore.vocabulary.basic_types import ServerId
 class Configuration(Struct, frozen=True, array_like=True, tag="configuration"):
     """The voters and learners of a cluster, each sorted by name.
 
-    next_voters: not empty in a joint configuration (C_old,new of §6), in which a decision needs a majority of `voters` and one of
-        `next_voters`.
+    next_voters: not empty in a joint configuration (C_old,new of §6), in which a decision needs a
+        majority of `voters` and one of `next_voters`.
     learners: receive the log but have no vote (thesis 4.2.1).
     learners_next: voters that become learners when the joint phase ends, as in etcd.
     """
@@ -26,7 +29,9 @@ class Configuration(Struct, frozen=True, array_like=True, tag="configuration"):
 
     @property
     def voter_groups(self) -> list[tuple[ServerId, ...]]:
-        """The groups of voters of which each needs a majority: one, or two in a joint configuration (§6)."""
+        """The groups of voters of which each needs a majority: one, or two in a joint configuration
+        (§6).
+        """
         return [voters for voters in (self.voters, self.next_voters) if voters]
 
     @property

@@ -1,12 +1,17 @@
-"""Log entries, the RPCs between servers, and the requests of clients. Fields are in the paper's order.
+"""Log entries, the RPCs between servers, and the requests of clients.
 
-As MessagePack, all of them are arrays, which take half the space and time of maps with the names of the fields.
+Fields are in the paper's order.
 
-Each message names its sender and can be interpreted alone, so late, repeated and reordered messages do no harm.
+As MessagePack, all of them are arrays, which take half the space and time of maps with the names of
+the fields.
 
-The `term` of a reply is the term of its request, and the reply counts only in that term. The exception is a refusal for a stale term
-(§5.1), which carries the later term and nothing else: its receiver may lead that term by the time it arrives, and must not mistake the
-reply for one to a current request.
+Each message names its sender and can be interpreted alone, so late, repeated and reordered messages
+do no harm.
+
+The `term` of a reply is the term of its request, and the reply counts only in that term. The
+exception is a refusal for a stale term (§5.1), which carries the later term and nothing else: its
+receiver may lead that term by the time it arrives, and must not mistake the reply for one to a
+current request.
 """
 
 from typing import TypeAlias, final
@@ -22,9 +27,10 @@ from raftcore.vocabulary.reasons import Reason
 class Entry(Struct, frozen=True, gc=False, array_like=True):
     """A log entry: the term in which a leader received it, and the command (§5.3).
 
-    command: None is the no-op at the start of a leadership (§8); a Configuration changes the membership (§6). client_id, sequence_num,
-    session_id: identify the client's request (thesis, Figure 6.1). at_ms: the leader's time when it appended the entry. It never decreases
-    along a log, and sessions expire by it (thesis 6.3).
+    command: None is the no-op at the start of a leadership (§8); a Configuration changes the
+    membership (§6). client_id, sequence_num, session_id: identify the client's request (thesis,
+    Figure 6.1). at_ms: the leader's time when it appended the entry. It never decreases along a
+    log, and sessions expire by it (thesis 6.3).
     """
 
     term: Term
@@ -38,7 +44,8 @@ class Entry(Struct, frozen=True, gc=False, array_like=True):
 class RequestVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
     """A candidate requests a vote (§5.2).
 
-    transferred: the leader asked for this election, so voters ignore leader stickiness (thesis 4.2.3).
+    transferred: the leader asked for this election, so voters ignore leader stickiness
+    (thesis 4.2.3).
     """
 
     term: Term
@@ -58,9 +65,12 @@ class RequestVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True)
 
 
 class PreVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """A server asks whether it would get a vote in an election for `next_term` (thesis 9.6). Nobody's state changes.
+    """A server asks whether it would get a vote in an election for `next_term` (thesis 9.6).
 
-    asked_ms: identifies the attempt, by the sender's clock, since there may be several for one term. Replies repeat it.
+    Nobody's state changes.
+
+    asked_ms: identifies the attempt, by the sender's clock, since there may be several for one
+    term. Replies repeat it.
     """
 
     next_term: Term
@@ -71,7 +81,10 @@ class PreVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
 
 
 class PreVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """The reply to PreVote, with the voter's own term. `next_term` and `asked_ms` are those of the request."""
+    """The reply to PreVote, with the voter's own term.
+
+    `next_term` and `asked_ms` are those of the request.
+    """
 
     term: Term
     next_term: Term
@@ -85,8 +98,8 @@ class PreVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
 class AppendEntries(Struct, frozen=True, gc=False, array_like=True, tag=True):
     """A leader replicates entries; without entries it is a heartbeat (§5.3).
 
-    round: the leader's latest heartbeat round. The reply repeats it, which proves that the follower knew of no later leader when that round
-    was sent (thesis 6.4).
+    round: the leader's latest heartbeat round. The reply repeats it, which proves that the follower
+    knew of no later leader when that round was sent (thesis 6.4).
     """
 
     term: Term
@@ -104,8 +117,8 @@ class AppendEntriesReply(Struct, frozen=True, gc=False, array_like=True, tag=Tru
 
     match_index: on success, the follower's log equals the leader's up to there.
     prev_log_index: on refusal, that of the request.
-    conflict_term, conflict_index: the term at `prev_log_index` and its first index, or 0 and the first missing index; they let the leader
-        skip a whole term (end of §5.3).
+    conflict_term, conflict_index: the term at `prev_log_index` and its first index, or 0 and the
+        first missing index; they let the leader skip a whole term (end of §5.3).
     round: that of the request.
 
     A refusal for a stale term carries only `term` and `reason`.
@@ -123,7 +136,9 @@ class AppendEntriesReply(Struct, frozen=True, gc=False, array_like=True, tag=Tru
 
 
 class InstallSnapshot(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """A leader sends a chunk of its snapshot to a follower that needs entries which are compacted away (§7, Figure 13)."""
+    """A leader sends a chunk of its snapshot to a follower that needs entries which are compacted
+    away (§7, Figure 13).
+    """
 
     term: Term
     leader_id: ServerId
@@ -137,9 +152,12 @@ class InstallSnapshot(Struct, frozen=True, gc=False, array_like=True, tag=True):
 
 
 class InstallSnapshotReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """The reply to InstallSnapshot. offset: bytes that the follower holds of the snapshot that ends at `last_included_index`.
+    """The reply to InstallSnapshot.
 
-    installed: the follower's log covers the whole snapshot. A refusal for a stale term carries only `term` and `reason`.
+    offset: bytes that the follower holds of the snapshot that ends at `last_included_index`.
+
+    installed: the follower's log covers the whole snapshot. A refusal for a stale term carries only
+    `term` and `reason`.
     """
 
     term: Term
@@ -154,9 +172,9 @@ class InstallSnapshotReply(Struct, frozen=True, gc=False, array_like=True, tag=T
 class TimeoutNow(Struct, frozen=True, gc=False, array_like=True, tag=True):
     """A leader asks a follower with a complete log to start an election at once (thesis 3.10).
 
-    round: the leader's latest heartbeat round. The leader repeats the request in every round while the transfer lasts, so the follower can
-    ignore one that is older than the latest round it received. answered: the latest round that the follower had answered, as far as the
-    leader knew.
+    round: the leader's latest heartbeat round. The leader repeats the request in every round while
+    the transfer lasts, so the follower can ignore one that is older than the latest round it
+    received. answered: the latest round that the follower had answered, as far as the leader knew.
     """
 
     term: Term
@@ -166,7 +184,10 @@ class TimeoutNow(Struct, frozen=True, gc=False, array_like=True, tag=True):
 
 
 class ClientRequest(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """A client asks for a command to be replicated and applied (§8). session_id: 0 if it has no session."""
+    """A client asks for a command to be replicated and applied (§8).
+
+    session_id: 0 if it has no session.
+    """
 
     client_id: ClientId
     sequence_num: int
@@ -177,11 +198,14 @@ class ClientRequest(Struct, frozen=True, gc=False, array_like=True, tag=True):
 class ClientReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
     """The reply to ClientRequest: a result, or a refusal.
 
-    - `is_answer`: the command was carried out. `ok` and `value` are the state machine's result. `index` is the command's log index, or for
-      a read outside the log, the last applied index. If `ok` is False, the command failed for `reason` (MISMATCH, TOO_LARGE), changed
-      nothing and must not be retried.
-    - `is_unknown`: it can no longer be determined whether the command was applied (SESSION_EXPIRED, OVERTAKEN).
-    - Otherwise the request was refused (NOT_LEADER, TRANSFERRING, TOO_MANY_REQUESTS). Retry at `leader_id`, or later if it is None.
+    - `is_answer`: the command was carried out. `ok` and `value` are the state machine's result.
+      `index` is the command's log index, or for a read outside the log, the last applied index. If
+      `ok` is False, the command failed for `reason` (MISMATCH, TOO_LARGE), changed nothing and must
+      not be retried.
+    - `is_unknown`: it can no longer be determined whether the command was applied (SESSION_EXPIRED,
+      OVERTAKEN).
+    - Otherwise the request was refused (NOT_LEADER, TRANSFERRING, TOO_MANY_REQUESTS). Retry at
+      `leader_id`, or later if it is None.
     """
 
     client_id: ClientId
@@ -209,9 +233,16 @@ _UNKNOWN = frozenset({Reason.SESSION_EXPIRED, Reason.OVERTAKEN})
 
 
 Rpc: TypeAlias = (
-    AppendEntries | AppendEntriesReply | RequestVote | RequestVoteReply | PreVote | PreVoteReply | InstallSnapshot | InstallSnapshotReply
+    AppendEntries
+    | AppendEntriesReply
+    | RequestVote
+    | RequestVoteReply
+    | PreVote
+    | PreVoteReply
+    | InstallSnapshot
+    | InstallSnapshotReply
     | TimeoutNow
-)  # fmt: skip
+)
 """The messages between servers. Each except PreVote carries its sender's term."""
 
 Message: TypeAlias = Rpc | ClientRequest | ClientReply

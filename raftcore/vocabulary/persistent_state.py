@@ -1,4 +1,6 @@
-"""The state that a server must save before it replies (Figure 2, "Persistent state"), as records of its write-ahead log."""
+"""The state that a server must save before it replies (Figure 2, "Persistent state"), as records of
+its write-ahead log.
+"""
 
 from typing import TypeAlias, final
 
@@ -11,7 +13,9 @@ from raftcore.vocabulary.messages import Entry
 
 
 class HardState(Struct, frozen=True, gc=False, array_like=True, tag="hard_state"):
-    """Term and vote, in one record: a crash between two records could let a server vote twice in a term."""
+    """Term and vote, in one record: a crash between two records could let a server vote twice in a
+    term.
+    """
 
     current_term: Term = 0
     voted_for: ServerId | None = None
@@ -25,7 +29,9 @@ class LogSuffix(Struct, frozen=True, gc=False, array_like=True, tag="log_suffix"
 
 
 class Session(Struct, frozen=True, gc=False, array_like=True):
-    """A client's session in the state machine (thesis 6.3): its latest command, the result, and the log time of that command."""
+    """A client's session in the state machine (thesis 6.3): its latest command, the result, and the
+    log time of that command.
+    """
 
     client_id: ClientId
     sequence_num: int
@@ -35,7 +41,10 @@ class Session(Struct, frozen=True, gc=False, array_like=True):
 
 
 class SnapshotData(Struct, frozen=True):
-    """The state machine's state after some entry (§7). sessions: by session id, the least recently active first."""
+    """The state machine's state after some entry (§7).
+
+    sessions: by session id, the least recently active first.
+    """
 
     kv_store: dict[str, str]
     sessions: dict[Index, Session]
@@ -54,7 +63,10 @@ _SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
 
 
 class Snapshot(Struct, frozen=True, array_like=True):
-    """Replaces the log up to `last_included_index` (Figure 12). data: a SnapshotData, encoded as MessagePack."""
+    """Replaces the log up to `last_included_index` (Figure 12).
+
+    data: a SnapshotData, encoded as MessagePack.
+    """
 
     last_included_index: Index
     last_included_term: Term
@@ -64,7 +76,9 @@ class Snapshot(Struct, frozen=True, array_like=True):
 
 @final
 class Checkpoint(Struct, frozen=True, array_like=True, tag="checkpoint"):
-    """The whole persistent state in one record. A new write-ahead log starts with it, and replaces the previous one.
+    """The whole persistent state in one record.
+
+    A new write-ahead log starts with it, and replaces the previous one.
 
     entries: those after the snapshot, or from index 1 on without a snapshot.
     """

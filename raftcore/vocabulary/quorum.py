@@ -1,4 +1,5 @@
-"""Quorum arithmetic, on which safety rests: pure functions, used by the servers, the checks and the views alike.
+"""Quorum arithmetic, on which safety rests: pure functions, used by the servers, the checks and the
+views alike.
 
 A joint configuration has two groups of voters, and a quorum needs a majority in each of them (§6).
 """
@@ -20,15 +21,21 @@ def majority(size: int) -> int:
 
 
 def has_majority(voters: Collection[ServerId], agreeing: Container[ServerId]) -> bool:
-    """Whether a majority of the voters agrees. Servers without a vote do not count; an empty group of voters agrees, as in etcd.
+    """Whether a majority of the voters agrees.
+
+    Servers without a vote do not count; an empty group of voters agrees, as in etcd.
 
     >>> has_majority(("S1", "S2", "S3"), {"S1", "S9"})
     False
     """
-    return not voters or len([voter for voter in voters if voter in agreeing]) >= majority(len(voters))
+    return not voters or len([voter for voter in voters if voter in agreeing]) >= majority(
+        len(voters)
+    )
 
 
-def groups_without_majority(configuration: Configuration, agreeing: Container[ServerId]) -> list[tuple[ServerId, ...]]:
+def groups_without_majority(
+    configuration: Configuration, agreeing: Container[ServerId]
+) -> list[tuple[ServerId, ...]]:
     """The groups of voters in which the agreeing servers are no majority; at most two."""
     return [voters for voters in configuration.voter_groups if not has_majority(voters, agreeing)]
 
@@ -37,16 +44,24 @@ def is_quorum(configuration: Configuration, agreeing: Container[ServerId]) -> bo
     """Whether the agreeing servers can decide. A configuration without voters decides nothing.
 
     >>> joint = Configuration(("S1", "S2", "S3"), next_voters=("S3", "S4", "S5"))
-    >>> is_quorum(joint, {"S1", "S2", "S3"}), is_quorum(joint, {"S2", "S3", "S4"}), is_quorum(Configuration(), {"S1"})
+    >>> (
+    ...     is_quorum(joint, {"S1", "S2", "S3"}),
+    ...     is_quorum(joint, {"S2", "S3", "S4"}),
+    ...     is_quorum(Configuration(), {"S1"}),
+    ... )
     (False, True, False)
     """
     return bool(configuration.voter_groups) and not groups_without_majority(configuration, agreeing)
 
 
 def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Index]) -> float:
-    """The highest index that a majority of the voters has reached (§5.3); infinity for an empty group.
+    """The highest index that a majority of the voters has reached (§5.3); infinity for an empty
+    group.
 
-    >>> majority_index("abc", {"a": 7, "b": 4, "c": 5}), majority_index("abcd", {"a": 1, "b": 2, "c": 3, "d": 4})
+    >>> (
+    ...     majority_index("abc", {"a": 7, "b": 4, "c": 5}),
+    ...     majority_index("abcd", {"a": 1, "b": 2, "c": 3, "d": 4}),
+    ... )
     (5, 2)
     """
     if not voters:
@@ -57,8 +72,14 @@ def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Inde
 def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]) -> Index:
     """The highest index that a quorum has reached; 0 in a configuration without voters.
 
-    >>> quorum_index(Configuration(), {"S1": 7}), quorum_index(Configuration((), ("S1",)), {"S1": 7})
+    >>> (
+    ...     quorum_index(Configuration(), {"S1": 7}),
+    ...     quorum_index(Configuration((), ("S1",)), {"S1": 7}),
+    ... )
     (0, 7)
     """
-    index = min(majority_index(configuration.voters, reached), majority_index(configuration.next_voters, reached))
+    index = min(
+        majority_index(configuration.voters, reached),
+        majority_index(configuration.next_voters, reached),
+    )
     return 0 if index == inf else int(index)

@@ -1,4 +1,6 @@
-"""Converts numbers and booleans of Python, NumPy or pandas to Python's own types, so that traces have the same bytes."""
+"""Converts numbers and booleans of Python, NumPy or pandas to Python's own types, so that traces
+have the same bytes.
+"""
 
 from math import inf
 from numbers import Real
@@ -8,8 +10,9 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 
 LONGEST_MS = 1e12
-"""The longest duration and the end of every run: about 32 years. Up to there a float distinguishes a hundredth of a millisecond, the
-shortest heartbeat of the fastest clock. If now + duration == now, time would never advance.
+"""The longest duration and the end of every run: about 32 years. Up to there a float distinguishes
+a hundredth of a millisecond, the shortest heartbeat of the fastest clock. If now + duration == now,
+time would never advance.
 """
 
 
@@ -44,8 +47,13 @@ def as_float(value: object) -> float | None:
 
 
 def is_number(value: object) -> bool:
-    """Whether it is a number. Booleans are not, and neither are NumPy's durations, although it registers them as numbers."""
-    return type(value) is float or (isinstance(value, Real) and as_bool(value) is None and _dtype_kind(value) != "m")
+    """Whether it is a number.
+
+    Booleans are not, and neither are NumPy's durations, although it registers them as numbers.
+    """
+    return type(value) is float or (
+        isinstance(value, Real) and as_bool(value) is None and _dtype_kind(value) != "m"
+    )
 
 
 def as_bool(value: object) -> bool | None:
@@ -56,7 +64,9 @@ def as_bool(value: object) -> bool | None:
     """
     if isinstance(value, bool):
         return value
-    return bool(value) if _dtype_kind(value) == "b" and getattr(value, "shape", None) == () else None
+    return (
+        bool(value) if _dtype_kind(value) == "b" and getattr(value, "shape", None) == () else None
+    )
 
 
 def _dtype_kind(value: object) -> str | None:
@@ -68,7 +78,9 @@ def check_probability(name: str, value: object) -> float:
     """The value as a float. Raises ConfigError unless it is between 0 and 1."""
     probability = as_float(value)
     if probability is None or not 0.0 <= probability <= 1.0:
-        raise ConfigError(f"{name}={short_repr(value)} is not a probability; it must be a number between 0 and 1")
+        raise ConfigError(
+            f"{name}={short_repr(value)} is not a probability; it must be a number between 0 and 1"
+        )
     return probability
 
 
@@ -88,15 +100,32 @@ def check_count(name: str, value: object) -> int:
 
 
 def check_range(name: str, bounds: object, minimum: float) -> tuple[float, float]:
-    """The bounds as floats. Raises ConfigError unless they are (shortest, longest) in milliseconds, between `minimum` and LONGEST_MS."""
-    pair = tuple(map(as_float, bounds)) if isinstance(bounds, tuple | list) and len(bounds) == 2 else ()
+    """The bounds as floats.
+
+    Raises ConfigError unless they are (shortest, longest) in milliseconds, between `minimum` and
+    LONGEST_MS.
+    """
+    pair = (
+        tuple(map(as_float, bounds))
+        if isinstance(bounds, tuple | list) and len(bounds) == 2
+        else ()
+    )
     match pair:
         case (float(shortest), float(longest)):
             pass
         case _:
-            raise ConfigError(f"{name}={short_repr(bounds)} must be a pair of numbers: (shortest, longest) in milliseconds")
+            raise ConfigError(
+                f"{name}={short_repr(bounds)} must be a pair of numbers: (shortest, "
+                "longest) in milliseconds"
+            )
     if not all(minimum <= bound <= LONGEST_MS for bound in (shortest, longest)):
-        raise ConfigError(f"{name}={short_repr(bounds)} must be finite and at least {minimum:g} ms, and at most {LONGEST_MS:g} ms")
+        raise ConfigError(
+            f"{name}={short_repr(bounds)} must be finite and at least {minimum:g} ms, "
+            f"and at most {LONGEST_MS:g} ms"
+        )
     if shortest > longest:
-        raise ConfigError(f"{name}={short_repr(bounds)} has the longer time first; write the shorter first: ({longest:g}, {shortest:g})")
+        raise ConfigError(
+            f"{name}={short_repr(bounds)} has the longer time first; write the shorter first: "
+            f"({longest:g}, {shortest:g})"
+        )
     return shortest, longest

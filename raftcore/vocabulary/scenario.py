@@ -1,4 +1,7 @@
-"""A scenario: configuration, seed and actions. The same scenario produces the same trace, byte for byte."""
+"""A scenario: configuration, seed and actions.
+
+The same scenario produces the same trace, byte for byte.
+"""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -33,13 +36,17 @@ LARGEST_FILE = 1 << 28  # bytes; a command has up to two megabytes
 LIVE_RUN_IS_UNIQUE = "a live run can't be repeated, so it has no forks and no code"
 
 
-class Scenario(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_unknown_fields=True):
+class Scenario(
+    Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_unknown_fields=True
+):
     """Everything that determines a run.
 
     rules: the custom rules. actions: in order of time.
-    logs, term: with which the initial servers start, as if all had just been restarted. Their disks have entries of these terms ("1 1 4"),
-    no server has voted in `term`, and none knows of a leader or of a committed entry. term: 0 stands for the latest in the logs.
-    live: whether the run was that of real processes. Nothing determines such a run, so nothing can repeat it.
+    logs, term: with which the initial servers start, as if all had just been restarted. Their disks
+        have entries of these terms ("1 1 4"), no server has voted in `term`, and none knows of a
+        leader or of a committed entry. term: 0 stands for the latest in the logs.
+    live: whether the run was that of real processes. Nothing determines such a run, so nothing can
+        repeat it.
 
     Files with unknown fields are refused, because those might affect the run.
     """
@@ -56,9 +63,15 @@ class Scenario(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid
     def __post_init__(self) -> None:
         size, seed = as_int(self.size), as_int(self.seed)
         if size is None or not 1 <= size <= MAX_SERVERS:
-            raise ConfigError(f"a cluster can't have {short_repr(self.size)} servers; choose 1 to {MAX_SERVERS}, best an odd number")
+            raise ConfigError(
+                f"a cluster can't have {short_repr(self.size)} servers; choose 1 to {MAX_SERVERS}, "
+                "best an odd number"
+            )
         if seed is None or seed.bit_length() > LONGEST_SEED:
-            raise ConfigError(f"seed={short_repr(self.seed)} must be a whole number of at most {LONGEST_SEED} bits")
+            raise ConfigError(
+                f"seed={short_repr(self.seed)} must be a whole number of at most "
+                f"{LONGEST_SEED} bits"
+            )
         force_setattr(self, "size", size)
         force_setattr(self, "seed", seed)
         logs, term = check_logs(self.logs, self.term, size)
@@ -70,42 +83,77 @@ class Scenario(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid
                 raise ConfigError(f"{field}={short_repr(values)} must be a tuple of {right}")
             force_setattr(self, field, tuple(values))
         if not isinstance(self.config, Config):
-            raise ConfigError(f"config={short_repr(self.config)} must be a Config, for example Config(heartbeat_ms=50)")
+            raise ConfigError(
+                f"config={short_repr(self.config)} must be a Config, "
+                "for example Config(heartbeat_ms=50)"
+            )
 
     def until(self, at_ms: float, actions: int | None = None) -> "Scenario":
-        """This scenario up to `at_ms`, with at most its first `actions` actions. Raises ConfigError."""
+        """This scenario up to `at_ms`, with at most its first `actions` actions.
+
+        Raises ConfigError.
+        """
         until_ms = as_float(at_ms)
         if until_ms is None:
-            raise ConfigError(f"at_ms={short_repr(at_ms)} is not a time in a run; give simulated milliseconds since its start")
-        return replace(self, actions=tuple(action for action in self.actions[:actions] if action.at_ms <= until_ms))
+            raise ConfigError(
+                f"at_ms={short_repr(at_ms)} is not a time in a run; "
+                "give simulated milliseconds since its start"
+            )
+        return replace(
+            self,
+            actions=tuple(action for action in self.actions[:actions] if action.at_ms <= until_ms),
+        )
 
     @property
     def latest_config(self) -> Config:
         """The configuration after all actions."""
-        changes = (given_fields(action, TIMING) for action in self.actions if isinstance(action, SetConfig))
+        changes = (
+            given_fields(action, TIMING) for action in self.actions if isinstance(action, SetConfig)
+        )
         latest = {name: value for change in changes for name, value in change.items()}
         return replace(self.config, **latest) if latest else self.config
 
     # ---- files
 
     def to_json(self) -> str:
-        """The scenario as JSON (schema: docs/scenario.schema.json). Raises ConfigError and CommandError as `check_scenario` does."""
+        """The scenario as JSON (schema: docs/scenario.schema.json).
+
+        Raises ConfigError and CommandError as `check_scenario` does.
+        """
         sound = replace(self, actions=check_scenario(self))
-        return msgspec.json.format(msgspec.json.encode(ScenarioFile(scenario=sound)), indent=2).decode() + "\n"
+        return (
+            msgspec.json.format(
+                msgspec.json.encode(ScenarioFile(scenario=sound)), indent=2
+            ).decode()
+            + "\n"
+        )
 
     @classmethod
     def from_json(cls, text: str | bytes, name: str = "this text") -> "Scenario":
-        """Parse a scenario file. name: what errors call it. Raises FileError for invalid contents, and ConfigError for other types."""
+        """Parse a scenario file.
+
+        name: what errors call it. Raises FileError for invalid contents, and ConfigError for other
+        types.
+        """
         if not isinstance(text, str | bytes):
-            raise ConfigError(f"{short_repr(text)} is not a scenario's text; give a str or bytes, or a path to Scenario.load")
+            raise ConfigError(
+                f"{short_repr(text)} is not a scenario's text; give a str or bytes, "
+                "or a path to Scenario.load"
+            )
         try:
-            text = text.decode("utf-8-sig").encode() if isinstance(text, bytes) else text.removeprefix("\ufeff").encode()
+            text = (
+                text.decode("utf-8-sig").encode()
+                if isinstance(text, bytes)
+                else text.removeprefix("\ufeff").encode()
+            )
         except UnicodeError as error:
             raise FileError(f"{name} is not a scenario: it is not UTF-8 text ({error})") from None
         try:
             return _read(text, name)
         except RecursionError:
-            raise FileError(f"{name} is not a scenario: its lists or objects are nested too deeply") from None
+            raise FileError(
+                f"{name} is not a scenario: its lists or objects are nested too deeply"
+            ) from None
 
     def save(self, path: str | Path) -> None:
         """Write the scenario to a file, atomically. Raises OSError."""
@@ -125,26 +173,37 @@ class Scenario(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid
 def check_repeatable(scenario: object) -> None:
     """Raise ConfigError if this is no scenario, and ControlError if it is that of a live run."""
     if not isinstance(scenario, Scenario):
-        raise ConfigError(f"{short_repr(scenario)} is not a scenario; give cluster.scenario, or Scenario.load(path)")
+        raise ConfigError(
+            f"{short_repr(scenario)} is not a scenario; give cluster.scenario, "
+            "or Scenario.load(path)"
+        )
     if scenario.live:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
 
 
 def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
-    """The actions with normalised values. Raises ConfigError or CommandError, naming the action, if one is invalid.
+    """The actions with normalised values.
+
+    Raises ConfigError or CommandError, naming the action, if one is invalid.
 
     Actions must be in order of time and name only servers that exist by then.
     """
     servers, at_ms, sound = {f"S{number}" for number in range(1, scenario.size + 1)}, 0.0, []
-    config = replace(scenario.config, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=())  # else each SetConfig checks them again
+    # else each SetConfig checks them again
+    config = replace(scenario.config, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=())
     for number, asked in enumerate(scenario.actions, 1):
         try:
             action = check_action(asked)
             config = changed_config(config, action) if isinstance(action, SetConfig) else config
         except (ConfigError, CommandError) as error:
-            raise type(error)(f"action {number} ({type(asked).__name__} at {short_repr(asked.at_ms)} ms): {error}") from None
+            raise type(error)(
+                f"action {number} ({type(asked).__name__} at {short_repr(asked.at_ms)} ms): {error}"
+            ) from None
         if action.at_ms < at_ms:
-            raise ConfigError(f"{_called(number, action)} comes after one at {at_ms:g} ms; actions must be in order of time")
+            raise ConfigError(
+                f"{_called(number, action)} comes after one at {at_ms:g} ms; "
+                "actions must be in order of time"
+            )
         at_ms = action.at_ms
         if isinstance(action, CreateServer):
             _create(servers, action.server, _called(number, action))
@@ -162,7 +221,11 @@ def _called(number: int, action: Action) -> str:
 
 def _create(servers: set[str], name: str, called: str) -> None:
     if name in servers or len(servers) == MAX_SERVERS:
-        why = "it exists already" if name in servers else f"a cluster has at most {MAX_SERVERS} servers"
+        why = (
+            "it exists already"
+            if name in servers
+            else f"a cluster has at most {MAX_SERVERS} servers"
+        )
         raise ConfigError(f"{called} can't create {name}: {why}")
     servers.add(name)
 
@@ -171,17 +234,28 @@ def _read(text: bytes, name: str) -> Scenario:
     try:
         kind = msgspec.json.decode(text, type=_FileKind)
     except msgspec.ValidationError:
-        raise FileError(f"{name} is JSON, but no scenario of this lab: a scenario begins with the format {FORMAT!r}") from None
+        raise FileError(
+            f"{name} is JSON, but no scenario of this lab: a scenario begins with the "
+            f"format {FORMAT!r}"
+        ) from None
     except msgspec.DecodeError as error:
-        raise FileError(f"{name} is not a scenario, or only a part of one: {shortened(error)}") from None
+        raise FileError(
+            f"{name} is not a scenario, or only a part of one: {shortened(error)}"
+        ) from None
     if kind.format != FORMAT:
-        raise FileError(f"{name} has the format {short_repr(kind.format)}, and a scenario has {FORMAT!r}")
+        raise FileError(
+            f"{name} has the format {short_repr(kind.format)}, and a scenario has {FORMAT!r}"
+        )
     if kind.version > VERSION:
         raise FileError(
-            f"{name} is a scenario of version {short_repr(kind.version)}, and this lab reads up to {VERSION}; a newer lab can load it"
+            f"{name} is a scenario of version {short_repr(kind.version)}, "
+            f"and this lab reads up to {VERSION}; a newer lab can load it"
         )
     if kind.version < 1:
-        raise FileError(f"{name} is a damaged scenario: there is no version {short_repr(kind.version)}; they are counted from 1")
+        raise FileError(
+            f"{name} is a damaged scenario: there is no version {short_repr(kind.version)}; "
+            "they are counted from 1"
+        )
     try:
         scenario = msgspec.json.decode(text, type=ScenarioFile).scenario
         check_scenario(scenario)

@@ -1,4 +1,6 @@
-"""Describes where a user's code is defined, by file and line or by notebook cell, for error messages."""
+"""Describes where a user's code is defined, by file and line or by notebook cell, for error
+messages.
+"""
 
 import dis
 import sys
@@ -20,33 +22,55 @@ PARENT_CELLS: dict[str, str] = {}
 
 def line_of(filename: str, line: int) -> str:
     """The place of a line, such as "line 3 of cell In[5]" or "line 3 of mine.py"."""
-    return f"line {line} of {PARENT_CELLS.get(filename) or notebook_cells().get(filename) or filename}"
+    return (
+        f"line {line} of {PARENT_CELLS.get(filename) or notebook_cells().get(filename) or filename}"
+    )
 
 
 def notebook_cells() -> dict[str, str]:
-    """The notebook cells that were executed in this process, by the file names that Python uses for them; empty outside IPython."""
+    """The notebook cells that were executed in this process, by the file names that Python uses for
+    them; empty outside IPython.
+    """
     shell = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
     numbers = getattr(getattr(shell, "compile", None), "_filename_map", {})
     return {filename: f"cell In[{number}]" for filename, number in numbers.items()}
 
 
 def definition_place(function: Callable[..., Any]) -> str:
-    """Where a function is defined, or the first method of a class or of a class that it names; "" if it is not written in Python."""
-    classes = [it for it in (function, *vars(function).values()) if isinstance(it, type)] if isinstance(function, type) else ()
-    code = code_of(next((it for kind in classes for it in vars(kind).values() if isinstance(it, FunctionType)), function))
+    """Where a function is defined, or the first method of a class or of a class that it names; ""
+    if it is not written in Python.
+    """
+    classes = (
+        [it for it in (function, *vars(function).values()) if isinstance(it, type)]
+        if isinstance(function, type)
+        else ()
+    )
+    code = code_of(
+        next(
+            (it for kind in classes for it in vars(kind).values() if isinstance(it, FunctionType)),
+            function,
+        )
+    )
     return line_of(code.co_filename, code.co_firstlineno) if code else ""
 
 
 def code_of(function: object) -> CodeType | None:
-    """The code object of a function, method, partial or callable object, without its decorators; None if it has none."""
-    while isinstance(function := unwrap(function), partial):  # type: ignore[arg-type]  # any object will do
+    """The code object of a function, method, partial or callable object, without its decorators;
+    None if it has none.
+    """
+    # any object will do
+    while isinstance(function := unwrap(function), partial):  # type: ignore[arg-type]
         function = function.func
-    code = getattr(function, "__code__", None) or getattr(vars(type(function)).get("__call__"), "__code__", None)
+    code = getattr(function, "__code__", None) or getattr(
+        vars(type(function)).get("__call__"), "__code__", None
+    )
     return code if isinstance(code, CodeType) else None
 
 
 def global_names(function: Callable[..., Any]) -> Iterator[tuple[str, Any]]:
-    """The global names that the function uses, with their values, also through other functions of the same module."""
+    """The global names that the function uses, with their values, also through other functions of
+    the same module.
+    """
     names = getattr(unwrap(function), "__globals__", {})
     waiting, seen = [code_of(function)], set[CodeType]()
     while waiting:
@@ -69,18 +93,33 @@ def global_names_across_modules(function: Callable[..., Any]) -> Iterator[tuple[
     while waiting:
         current = waiting.pop()
         used = deque(global_names(current))
-        codes = [code_of(it) for it in (current, *(value for _, value in used if isinstance(value, FunctionType)))]
-        attributes = {step.argval for code in codes if code for step in all_instructions(code) if step.opcode in dis.hasname}
+        codes = [
+            code_of(it)
+            for it in (current, *(value for _, value in used if isinstance(value, FunctionType)))
+        ]
+        attributes = {
+            step.argval
+            for code in codes
+            if code
+            for step in all_instructions(code)
+            if step.opcode in dis.hasname
+        }
         modules = set[ModuleType]()
         while used:
             name, value = used.popleft()
             yield name, value
-            if isinstance(value, FunctionType) and value not in seen and is_user_code(value.__code__.co_filename):
+            if (
+                isinstance(value, FunctionType)
+                and value not in seen
+                and is_user_code(value.__code__.co_filename)
+            ):
                 seen.add(value)
                 waiting.append(value)
             elif isinstance(value, ModuleType) and value not in modules and is_user_module(value):
                 modules.add(value)
-                used += [(f"{name}.{key}", it) for key, it in vars(value).items() if key in attributes]
+                used += [
+                    (f"{name}.{key}", it) for key, it in vars(value).items() if key in attributes
+                ]
 
 
 def all_instructions(code: CodeType) -> Iterator[dis.Instruction]:
@@ -99,14 +138,22 @@ def frames_of(trace: TracebackType | None) -> Iterator[TracebackType]:
 
 
 def user_frame(trace: TracebackType) -> TracebackType:
-    """The innermost frame that belongs neither to this project nor to a library; the innermost of all if there is none."""
+    """The innermost frame that belongs neither to this project nor to a library; the innermost of
+    all if there is none.
+    """
     frames = list(frames_of(trace))
-    return next((frame for frame in reversed(frames) if is_user_code(frame.tb_frame.f_code.co_filename)), frames[-1])
+    return next(
+        (frame for frame in reversed(frames) if is_user_code(frame.tb_frame.f_code.co_filename)),
+        frames[-1],
+    )
 
 
 def is_user_code(filename: str) -> bool:
     """Whether a file belongs neither to this project nor to a library."""
-    return not filename.startswith((PACKAGE_DIR, WIDGETS_DIR, *LIBRARY_DIRS)) and "site-packages" not in filename
+    return (
+        not filename.startswith((PACKAGE_DIR, WIDGETS_DIR, *LIBRARY_DIRS))
+        and "site-packages" not in filename
+    )
 
 
 def is_user_module(module: ModuleType) -> bool:

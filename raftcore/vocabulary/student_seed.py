@@ -8,15 +8,21 @@ from raftcore.vocabulary.keywords import short_repr
 
 
 def student_seed(student: str | int, assignment: str | int) -> int:
-    """A seed that differs between students and assignments, and is the same on every machine. Capital letters do not matter.
+    """A seed that differs between students and assignments, and is the same on every machine.
 
-    Neither does how an accent is encoded, in which names of folders from macOS differ from what students type. Raises ConfigError without
-    a name.
+    Capital letters do not matter.
+
+    Neither does how an accent is encoded, in which names of folders from macOS differ from what
+    students type. Raises ConfigError without a name.
 
     >>> student_seed("ada", "lab 01")
     1493649129
     """
     if type(student) not in (str, int) or not str(student).strip():
-        raise ConfigError(f"{short_repr(student)} is no name of a student; write yours as text, such as 'ada'")
+        raise ConfigError(
+            f"{short_repr(student)} is no name of a student; write yours as text, such as 'ada'"
+        )
     name = "\n".join(str(part).strip().casefold() for part in (assignment, student))
-    return int.from_bytes(sha256(normalize("NFC", name).encode(errors="surrogatepass")).digest()[:4], "big")
+    return int.from_bytes(
+        sha256(normalize("NFC", name).encode(errors="surrogatepass")).digest()[:4], "big"
+    )

@@ -1,6 +1,7 @@
 """Validates user input before anything is changed: actions, commands and paths.
 
-The returned values have Python's own types, so that a NumPy number or a pandas string leaves the same bytes as one that was typed.
+The returned values have Python's own types, so that a NumPy number or a pandas string leaves the
+same bytes as one that was typed.
 """
 
 from collections import Counter
@@ -39,28 +40,54 @@ from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scalars import LONGEST_MS, as_bool, as_float, as_int
 
-EXAMPLES: Mapping[type, str] = {Set: "SET x 1", Get: "GET x", Delete: "DELETE x", Append: "APPEND x abc", Cas: "CAS x 1 2"}
+EXAMPLES: Mapping[type, str] = {
+    Set: "SET x 1",
+    Get: "GET x",
+    Delete: "DELETE x",
+    Append: "APPEND x abc",
+    Cas: "CAS x 1 2",
+}
 
 TIMING = act.SetConfig.__struct_fields__[1:]
 """The fields of Config that can change during a run."""
 
-_LIMITS = {"key": ("key", MAX_KEY_BYTES), "value": ("value", MAX_VALUE_BYTES), "expected": ("expected value", MAX_VALUE_BYTES)}
+_LIMITS = {
+    "key": ("key", MAX_KEY_BYTES),
+    "value": ("value", MAX_VALUE_BYTES),
+    "expected": ("expected value", MAX_VALUE_BYTES),
+}
 
 
 # ---- commands
 
 
 def check_command(command: Command) -> Command:
-    """The command. Raises CommandError if clients may not send it, or the store does not accept its keys and values."""
-    if type(command) is Set and _is_plain(command.key, MAX_KEY_BYTES) and _is_plain(command.value, MAX_VALUE_BYTES):  # most commands
+    """The command.
+
+    Raises CommandError if clients may not send it, or the store does not accept its keys and
+    values.
+    """
+    # most commands
+    if (
+        type(command) is Set
+        and _is_plain(command.key, MAX_KEY_BYTES)
+        and _is_plain(command.value, MAX_VALUE_BYTES)
+    ):
         return command
-    if type(command) is Get and _is_plain(command.key, MAX_KEY_BYTES) and command.mode is None:  # most of the others
+    # most of the others
+    if type(command) is Get and _is_plain(command.key, MAX_KEY_BYTES) and command.mode is None:
         return command
     if isinstance(command, OpenSession):
-        raise CommandError("a client opens its sessions by itself when it needs one; give it the command that it is to carry out")
+        raise CommandError(
+            "a client opens its sessions by itself when it needs one; "
+            "give it the command that it is to carry out"
+        )
     if type(command) not in EXAMPLES:
         raise CommandError(
-            f"{short_repr(command)} is not a command; give one such as Set('x', '1'), or its text to a client's run: "
+            (
+                f"{short_repr(command)} is not a command; give one such as Set('x', '1'), "
+                "or its text to a client's run: "
+            )
             + ", ".join(EXAMPLES.values())
         )
     checked = type(command)(*map(_check_field, command.__struct_fields__, astuple(command)))
@@ -75,7 +102,10 @@ def _is_plain(text: object, limit_bytes: int) -> bool:
 
 def _check_mode(mode: object) -> ReadMode | None:
     if mode is not None and not isinstance(mode, ReadMode):
-        raise CommandError(f"{short_repr(mode)} is not a read mode; give one of {', '.join(map(str, ReadMode))}, or None")
+        raise CommandError(
+            f"{short_repr(mode)} is not a read mode; give one of {', '.join(map(str, ReadMode))}, "
+            "or None"
+        )
     return mode
 
 
@@ -84,13 +114,19 @@ def _check_field(field: str, text: object) -> Any:
         return _check_mode(text)
     name, limit_bytes = _LIMITS[field]
     if not isinstance(text, str):
-        raise CommandError(f"the {name} {short_repr(text)} is not text; write {short_repr(text, show=str)!r}")
+        raise CommandError(
+            f"the {name} {short_repr(text)} is not text; write {short_repr(text, show=str)!r}"
+        )
     try:
         length_bytes = size_bytes(text)
     except UnicodeEncodeError as error:
-        raise CommandError(f"the {name} is not text: its character {error.start + 1} is half of a surrogate pair") from None
+        raise CommandError(
+            f"the {name} is not text: its character {error.start + 1} is half of a surrogate pair"
+        ) from None
     if length_bytes > limit_bytes:
-        raise CommandError(f"the {name} is {length_bytes:,} bytes long; it may have {limit_bytes:,}")
+        raise CommandError(
+            f"the {name} is {length_bytes:,} bytes long; it may have {limit_bytes:,}"
+        )
     return str.__str__(text)
 
 
@@ -98,41 +134,61 @@ def _check_field(field: str, text: object) -> Any:
 
 
 def check_action(action: Action, at_ms: float | None = None) -> Action:
-    """The action with normalised values. Raises ConfigError or CommandError if a value is never valid; names of servers are not checked.
+    """The action with normalised values.
+
+    Raises ConfigError or CommandError if a value is never valid; names of servers are not checked.
 
     at_ms: a valid time in place of the action's own.
     """
-    if type(action) is act.Submit and type(action.client) is str and action.through is None:  # most actions
+    # most actions
+    if type(action) is act.Submit and type(action.client) is str and action.through is None:
         command = check_command(action.command)
-        return act.Submit(check_time("act at", action.at_ms) if at_ms is None else at_ms, action.client, command)
+        return act.Submit(
+            check_time("act at", action.at_ms) if at_ms is None else at_ms, action.client, command
+        )
     if type(action) not in ACTION_TYPES:
-        raise ConfigError(f"{short_repr(action)} is not an action; give one such as raftcore.Crash(at_ms, 'S1')")
+        raise ConfigError(
+            f"{short_repr(action)} is not an action; give one such as raftcore.Crash(at_ms, 'S1')"
+        )
     changes = _CHECKS.get(type(action), _nothing)(action)
     for field in _NAME_FIELDS[type(action)]:
         value = getattr(action, field)
         if type(value) is not str and value is not None:
             changes[field] = as_plain_str(value)
-    return replace(action, at_ms=check_time("act at", action.at_ms) if at_ms is None else at_ms, **changes)
+    return replace(
+        action, at_ms=check_time("act at", action.at_ms) if at_ms is None else at_ms, **changes
+    )
 
 
 def check_time(doing: str, ms: object) -> float:
     """The simulated time in milliseconds. Raises ConfigError."""
     time_ms = as_float(ms)
     if time_ms is None or not 0 <= time_ms <= LONGEST_MS:
-        raise ConfigError(f"can't {doing} {short_repr(ms)} ms; give a finite number that is not negative, at most {LONGEST_MS:g}")
+        raise ConfigError(
+            f"can't {doing} {short_repr(ms)} ms; give a finite number that is not negative, "
+            f"at most {LONGEST_MS:g}"
+        )
     return time_ms
 
 
 def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
-    """The seeds to run: 0, 1, … for a number of seeds, or the given ones. Raises ConfigError, for a later one when its turn comes."""
+    """The seeds to run: 0, 1, … for a number of seeds, or the given ones.
+
+    Raises ConfigError, for a later one when its turn comes.
+    """
     count = as_int(seeds)
-    numbers = iter(range(count) if count is not None else seeds if isinstance(seeds, Iterable) else ())
+    numbers = iter(
+        range(count) if count is not None else seeds if isinstance(seeds, Iterable) else ()
+    )
     first = next(numbers, None)
 
     def check(number: object) -> int:
         seed = as_int(number)
         if seed is None:
-            raise ConfigError(f"seeds={short_repr(seeds)} must be a number of seeds, 1 or more, or an iterable of whole numbers")
+            raise ConfigError(
+                f"seeds={short_repr(seeds)} must be a number of seeds, 1 or more, "
+                "or an iterable of whole numbers"
+            )
         return seed
 
     return chain([check(first)], map(check, numbers))
@@ -141,8 +197,13 @@ def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
 def check_kinds(kinds: object) -> frozenset[type[Event]]:
     """The event types in a collection. Raises ConfigError."""
     found = as_list(kinds)
-    if found is None or not all(isinstance(kind, type) and issubclass(kind, Event) for kind in found):
-        raise ConfigError(f"{short_repr(kinds)} holds no kinds of events; write them in braces: {{RoleChanged, Crashed}}")
+    if found is None or not all(
+        isinstance(kind, type) and issubclass(kind, Event) for kind in found
+    ):
+        raise ConfigError(
+            f"{short_repr(kinds)} holds no kinds of events; write them in braces: {{RoleChanged, "
+            f"Crashed}}"
+        )
     return frozenset(found)
 
 
@@ -150,7 +211,10 @@ def as_group(names: object) -> tuple[Address, ...]:
     """The names of a group; those of a set are sorted. Raises ConfigError."""
     found = as_list(names)
     if found is None:
-        raise ConfigError(f'{short_repr(names)} is not a group of servers; write their names in braces: {{"S1", "S2"}}')
+        raise ConfigError(
+            f'{short_repr(names)} is not a group of servers; write their names in braces: {{"S1", '
+            f'"S2"}}'
+        )
     members = tuple(map(as_plain_str, found))
     return tuple(sorted(members, key=str)) if isinstance(names, AbstractSet) else members
 
@@ -165,7 +229,8 @@ MAX_ITEMS = 10_000
 
 
 def as_list(values: object) -> list[Any] | None:
-    """The items of an iterable; None for text, for what is not iterable, and for more than MAX_ITEMS.
+    """The items of an iterable; None for text, for what is not iterable, and for more than
+    MAX_ITEMS.
 
     >>> as_list({1: 2}), as_list("S1"), as_list(5), as_list(range(10**12))
     ([1], None, None, None)
@@ -173,7 +238,8 @@ def as_list(values: object) -> list[Any] | None:
     if isinstance(values, str | bytes):
         return None
     try:
-        found = list(islice(iter(values), MAX_ITEMS + 1))  # type: ignore[call-overload]  # raises TypeError if it is not iterable
+        # raises TypeError if it is not iterable
+        found = list(islice(iter(values), MAX_ITEMS + 1))  # type: ignore[call-overload]
     except TypeError:
         return None
     return found if len(found) <= MAX_ITEMS else None
@@ -201,7 +267,13 @@ def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
             yield from (("server", name) for name in (*action.voters, *action.learners))
         case act.TransferLeadership():
             yield "server", action.target
-        case act.Heal() | act.SetConfig() | act.MessageAction() | act.Reseed() | act.SwapRules(server=None):
+        case (
+            act.Heal()
+            | act.SetConfig()
+            | act.MessageAction()
+            | act.Reseed()
+            | act.SwapRules(server=None)
+        ):
             return
         case _:
             yield "server", action.server
@@ -209,7 +281,9 @@ def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
 
 def is_valid_name(kind: str, name: object) -> bool:
     """Whether a server, a client or either can have this name."""
-    return (kind != "client" and is_server_name(name)) or (kind != "server" and is_client_name(name))
+    return (kind != "client" and is_server_name(name)) or (
+        kind != "server" and is_client_name(name)
+    )
 
 
 def _nothing(_action: Any) -> dict[str, Any]:
@@ -230,13 +304,17 @@ def _disk(action: act.SetDisk) -> dict[str, Any]:
 
 def _config(action: act.SetConfig) -> dict[str, Any]:
     changes = given_fields(action, TIMING)
-    others: dict[str, Any] = {"election_timeout_ms": (LONGEST_MS, LONGEST_MS), "heartbeat_ms": 1.0}  # contradict nothing
+    # contradict nothing
+    others: dict[str, Any] = {"election_timeout_ms": (LONGEST_MS, LONGEST_MS), "heartbeat_ms": 1.0}
     config = Config(**(others | changes))
     return {name: getattr(config, name) for name in changes}
 
 
 def changed_config(config: Config, action: act.SetConfig) -> Config:
-    """The configuration after this action. Raises ConfigError if its values contradict the others."""
+    """The configuration after this action.
+
+    Raises ConfigError if its values contradict the others.
+    """
     return replace(config, **given_fields(action, TIMING))
 
 
@@ -247,14 +325,25 @@ def given_fields(action: Action, names: Iterable[str]) -> dict[str, Any]:
 def _partition(action: act.Partition) -> dict[str, Any]:
     given_groups = as_list(action.groups)
     if given_groups is None:
-        raise ConfigError(f'groups={short_repr(action.groups)} must be some groups of servers, for example (("S1", "S2"), ("S3",))')
+        raise ConfigError(
+            f"groups={short_repr(action.groups)} must be some groups of servers, "
+            'for example (("S1", "S2"), ("S3",))'
+        )
     groups = tuple(map(as_group, given_groups))
-    names = Counter(name for members in groups for name in members if is_server_name(name) or is_client_name(name))
+    names = Counter(
+        name
+        for members in groups
+        for name in members
+        if is_server_name(name) or is_client_name(name)
+    )
     for name, count in names.items():
         if count > 1:
             raise ConfigError(f"{name} is in two groups of the partition; name it once")
     if not any(groups):
-        raise ConfigError('a partition needs a group that has members, for example {"S1", "S2"}; the others are the rest')
+        raise ConfigError(
+            'a partition needs a group that has members, for example {"S1", "S2"}; '
+            "the others are the rest"
+        )
     return {"groups": groups}
 
 
@@ -265,7 +354,9 @@ def _membership(action: act.ChangeMembership) -> dict[str, Any]:
 def _clock_rate(action: act.SetClockRate) -> dict[str, Any]:
     rate = as_float(action.rate)
     if rate is None or not 0.01 <= rate <= 100:
-        raise ConfigError(f"rate={short_repr(action.rate)} must be a number from 0.01 to 100; 1 is a true clock")
+        raise ConfigError(
+            f"rate={short_repr(action.rate)} must be a number from 0.01 to 100; 1 is a true clock"
+        )
     return {"rate": rate}
 
 
@@ -273,46 +364,66 @@ def _crash(action: act.Crash) -> dict[str, Any]:
     power_loss = as_bool(action.power_loss)
     if power_loss is None:
         raise ConfigError(
-            f"power_loss={short_repr(action.power_loss)} must be True (the machine loses power) or False (only the process crashes)"
+            f"power_loss={short_repr(action.power_loss)} must be True (the machine loses power) or "
+            "False (only the process crashes)"
         )
     return {"power_loss": power_loss}
 
 
 def _created(action: act.CreateServer) -> dict[str, Any]:
     if not is_server_name(action.server):
-        raise ConfigError(f"{short_repr(action.server)} can't be a server's name; servers are named S1, S2 …")
+        raise ConfigError(
+            f"{short_repr(action.server)} can't be a server's name; servers are named S1, S2 …"
+        )
     return {}
 
 
 def _timers(action: act.SetTimers) -> dict[str, Any]:
     given: object = action.remaining_ms
     if not isinstance(given, Mapping) or not given:
-        raise ConfigError(f'remaining_ms={short_repr(given)} must be a time for each of some servers, for example {{"S1": 20, "S2": 20}}')
-    times = {as_plain_str(name): check_time(f"let the timer of {short_repr(name)} run for", ms) for name, ms in given.items()}
+        raise ConfigError(
+            f"remaining_ms={short_repr(given)} must be a time for each of some servers, "
+            f'for example {{"S1": 20, "S2": 20}}'
+        )
+    times = {
+        as_plain_str(name): check_time(f"let the timer of {short_repr(name)} run for", ms)
+        for name, ms in given.items()
+    }
     return {"remaining_ms": dict(sorted(times.items(), key=lambda one: str(one[0])))}
 
 
 def _message(action: act.MessageAction) -> dict[str, Any]:
     message = as_int(action.message)
     if message is None or not 1 <= message <= MAX_COUNT:
-        raise ConfigError(f"message={short_repr(action.message)} must be the id of a message, such as 17; view.messages has them")
+        raise ConfigError(
+            f"message={short_repr(action.message)} must be the id of a message, such as 17; "
+            "view.messages has them"
+        )
     return {"message": message}
 
 
 def _seed(action: act.Reseed) -> dict[str, Any]:
     seed = as_int(action.seed)
     if seed is None or not 0 <= seed <= MAX_COUNT:
-        raise ConfigError(f"seed={short_repr(action.seed)} must be a whole number from 0 to {MAX_COUNT:,}")
+        raise ConfigError(
+            f"seed={short_repr(action.seed)} must be a whole number from 0 to {MAX_COUNT:,}"
+        )
     return {"seed": seed}
 
 
 def _swapped_rules(action: act.SwapRules) -> dict[str, Any]:
     given: object = action.rules
     if not isinstance(given, tuple) or not all(isinstance(rule, CustomRule) for rule in given):
-        raise ConfigError(f"rules={short_repr(given)} must be a tuple of CustomRule; cluster.swap_rules(Rules(…)) makes them")
+        raise ConfigError(
+            f"rules={short_repr(given)} must be a tuple of CustomRule; "
+            "cluster.swap_rules(Rules(…)) makes them"
+        )
     for rule in action.rules:
         if rule.server is not None or rule.rule == SERVER_CLASS:
-            raise ConfigError(f"{short_repr(rule)} can't be swapped; it needs server=None and a rule such as 'answer_request_vote'")
+            raise ConfigError(
+                f"{short_repr(rule)} can't be swapped; it needs server=None and a rule such as "
+                "'answer_request_vote'"
+            )
     return {}
 
 
@@ -332,25 +443,36 @@ _CHECKS: Mapping[type, Callable[[Any], dict[str, Any]]] = {
     act.DuplicateMessage: _message,
     act.HoldMessage: _message,
     act.ReleaseMessage: _message,
-    act.DelayMessage: lambda action: _message(action) | {"by_ms": check_time("delay a message by", action.by_ms)},
+    act.DelayMessage: lambda action: (
+        _message(action) | {"by_ms": check_time("delay a message by", action.by_ms)}
+    ),
     act.Submit: lambda action: {"command": check_command(action.command)},
 }
 
 ACTION_TYPES = frozenset(Action.__args__)
 
-_NAME_FIELDS = {kind: [field.name for field in fields(kind) if field.type in (str, str | None)] for kind in ACTION_TYPES}
+_NAME_FIELDS = {
+    kind: [field.name for field in fields(kind) if field.type in (str, str | None)]
+    for kind in ACTION_TYPES
+}
 
 
 # ---- paths
 
 
 def check_path(path: object) -> Path:
-    """The value as a Path, in which ~ is the home folder, as in pandas. Raises ConfigError if it can't be one."""
+    """The value as a Path, in which ~ is the home folder, as in pandas.
+
+    Raises ConfigError if it can't be one.
+    """
     try:
         found = Path(path)  # type: ignore[arg-type]  # raises TypeError if it is no path
         fsencode(found)
     except (TypeError, UnicodeError):
         found = None
     if found is None or "\0" in str(found):
-        raise ConfigError(f'{short_repr(path)} is not a path; give a string or a Path, for example "run.json"')
-    return found.expanduser() if found.parts[:1] == ("~",) else found  # a name such as ~old.json is no user's folder
+        raise ConfigError(
+            f'{short_repr(path)} is not a path; give a string or a Path, for example "run.json"'
+        )
+    # a name such as ~old.json is no user's folder
+    return found.expanduser() if found.parts[:1] == ("~",) else found

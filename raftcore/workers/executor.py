@@ -1,7 +1,8 @@
 """Worker processes as a `concurrent.futures.Executor`.
 
-They differ from a ProcessPoolExecutor as docs/decisions/0005-worker-pool.md says: a process that ends is replaced and fails only its own
-call, and `shutdown` ends the others whatever they are doing.
+They differ from a ProcessPoolExecutor as docs/decisions/0005-worker-pool.md says: a process that
+ends is replaced and fails only its own call, and `shutdown` ends the others whatever they are
+doing.
 """
 
 import os
@@ -21,12 +22,17 @@ T = TypeVar("T")
 
 
 def count_cores(cores: int | None) -> int:
-    """The number of worker processes: the given one, or the number of cores for None. Raises ConfigError."""
+    """The number of worker processes: the given one, or the number of cores for None.
+
+    Raises ConfigError.
+    """
     if cores is None:
         return os.cpu_count() or 1
     count = as_int(cores)
     if count is None or count < 1:
-        raise ConfigError(f"cores={short_repr(cores)} must be a whole number, 1 or more; None takes all there are")
+        raise ConfigError(
+            f"cores={short_repr(cores)} must be a whole number, 1 or more; None takes all there are"
+        )
     return count
 
 
@@ -37,14 +43,18 @@ class LocalProcesses(Executor):
     """
 
     def __init__(self, cores: int | None = None) -> None:
-        self._threads = ThreadPoolExecutor(count_cores(cores), "raft-worker")  # each waits for one process
+        # each waits for one process
+        self._threads = ThreadPoolExecutor(count_cores(cores), "raft-worker")
         self._lock = Lock()
         self._workers: list[Worker] = []
         self._idle: list[Worker] = []
         self._closed = False
 
     def submit(self, work: Callable[P, T], /, *values: P.args, **named: P.kwargs) -> Future[T]:
-        """Call `work` in a process. The future has its result or exception, or a WorkerLostError if the process ended."""
+        """Call `work` in a process.
+
+        The future has its result or exception, or a WorkerLostError if the process ended.
+        """
         return self._threads.submit(self._call, partial(work, *values, **named))
 
     def _call(self, work: Callable[[], T]) -> T:
@@ -65,7 +75,9 @@ class LocalProcesses(Executor):
             return self._idle.pop()
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """End the processes: after the calls in progress if `wait` is true and no future is cancelled, and otherwise at once."""
+        """End the processes: after the calls in progress if `wait` is true and no future is
+        cancelled, and otherwise at once.
+        """
         if wait and not cancel_futures:
             self._threads.shutdown()
         with self._lock:

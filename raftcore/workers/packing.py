@@ -18,7 +18,10 @@ from msgspec import StructMeta
 from raftcore.vocabulary.source_lines import is_user_module
 
 GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}
-"""What `random.seed` and `numpy.random.seed` change. After `from random import gauss`, a copy of it would ignore the seed."""
+"""What `random.seed` and `numpy.random.seed` change.
+
+After `from random import gauss`, a copy of it would ignore the seed.
+"""
 
 
 def pack(work: object) -> bytes | None:
@@ -55,10 +58,17 @@ def _user_modules() -> Iterator[ModuleType]:
 
 
 class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
-    """Keeps the file name of code objects, which cloudpickle drops, so that errors in a notebook cell name the cell and the line."""
+    """Keeps the file name of code objects, which cloudpickle drops, so that errors in a notebook
+    cell name the cell and the line.
+    """
 
     dispatch_table: ClassVar = ChainMap(
-        {CodeType: lambda code: (_code_of_file, (code.co_filename, *cloudpickle.Pickler.dispatch_table[CodeType](code)))},
+        {
+            CodeType: lambda code: (
+                _code_of_file,
+                (code.co_filename, *cloudpickle.Pickler.dispatch_table[CodeType](code)),
+            )
+        },
         cloudpickle.Pickler.dispatch_table,
     )
 
@@ -72,5 +82,7 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
         return super().reducer_override(value)
 
 
-def _code_of_file(filename: str, make: Callable[..., CodeType], details: tuple[object, ...]) -> CodeType:
+def _code_of_file(
+    filename: str, make: Callable[..., CodeType], details: tuple[object, ...]
+) -> CodeType:
     return make(*details).replace(co_filename=filename)

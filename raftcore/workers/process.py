@@ -21,13 +21,17 @@ Outcome: TypeAlias = tuple[object, Exception | None]
 """The result of a call, or its exception. A worker sends that, or None as a heartbeat."""
 
 SPAWN = get_context("spawn")
-"""Workers are spawned: a forked one could wait for ever for a lock that a thread of this process held."""
+"""Workers are spawned: a forked one could wait for ever for a lock that a thread of this process
+held.
+"""
 
 HEARTBEAT_S = 1
 """Interval at which a worker sends a heartbeat, and checks that its parent process is alive."""
 
 SILENCE_LIMIT_S = 20
-"""A worker without a heartbeat for so long is killed: code that does not return holds its interpreter lock."""
+"""A worker without a heartbeat for so long is killed: code that does not return holds its
+interpreter lock.
+"""
 
 
 class WorkerLostError(RuntimeError):
@@ -41,7 +45,9 @@ class Worker:
         # multiprocessing reads it, and %reset in a notebook deletes it
         vars(sys.modules["__main__"]).setdefault("__spec__", None)
         self._connection, other_end = SPAWN.Pipe()
-        self._process = SPAWN.Process(target=_serve, args=(other_end, notebook_cells()), daemon=True)
+        self._process = SPAWN.Process(
+            target=_serve, args=(other_end, notebook_cells()), daemon=True
+        )
         self._process.start()
         self._began = False
         other_end.close()  # now the end of the worker is seen here as the end of the stream
@@ -95,7 +101,8 @@ class Worker:
         """End the process. A thread that waits for its result then gets a WorkerLostError."""
         self._process.terminate()
         self._process.join(HEARTBEAT_S)
-        if self._process.is_alive():  # code that holds the interpreter lock keeps Python from handling the signal
+        # code that holds the interpreter lock keeps Python from handling the signal
+        if self._process.is_alive():
             self._process.kill()
             self._process.join()
 
@@ -122,9 +129,12 @@ def _serve(connection: Connection, cells: dict[str, str]) -> None:
 
 
 def _let_system_exit_with_parent() -> None:
-    """Let Linux end this process with its parent. No thread can do that while a rule holds the interpreter lock.
+    """Let Linux end this process with its parent.
 
-    The end of the parent closes a pipe, which then sends SIGIO. PR_SET_PDEATHSIG would already fire when the starting thread ends.
+    No thread can do that while a rule holds the interpreter lock.
+
+    The end of the parent closes a pipe, which then sends SIGIO. PR_SET_PDEATHSIG would already fire
+    when the starting thread ends.
     """
     if sys.platform == "linux":
         import fcntl  # noqa: PLC0415  Windows has no such module

@@ -27,7 +27,12 @@ def test_save_replaces_the_old_file(tmp_path: Path):
 
 
 @pytest.mark.parametrize(
-    "place, error", [("none/run.json", FileNotFoundError), ("file/run.json", NotADirectoryError), ("folder", IsADirectoryError)]
+    "place, error",
+    [
+        ("none/run.json", FileNotFoundError),
+        ("file/run.json", NotADirectoryError),
+        ("folder", IsADirectoryError),
+    ],
 )
 def test_unwritable_path_is_named(tmp_path: Path, place: str, error: type[OSError]):
     (tmp_path / "file").write_text("precious")
@@ -71,7 +76,10 @@ def test_write_protected_file_is_not_replaced(tmp_path: Path):
     path = tmp_path / "results.parquet"
     path.write_text("precious")
     path.chmod(0o444)
-    with pytest.raises(PermissionError, match=r"this file is write-protected; choose another path: '.*results\.parquet'"):
+    with pytest.raises(
+        PermissionError,
+        match=r"this file is write-protected; choose another path: '.*results\.parquet'",
+    ):
         save(path)
     assert path.read_text() == "precious"
 
@@ -79,7 +87,8 @@ def test_write_protected_file_is_not_replaced(tmp_path: Path):
 def test_full_disk_names_the_path_and_keeps_the_old_file(tmp_path: Path):
     def write(file: Path) -> None:
         file.write_text("half")
-        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))  # as Python does in `write`, without a name
+        # as Python does in `write`, without a name
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
     path = tmp_path / "run.json"
     save(path, "old")
@@ -104,8 +113,14 @@ def test_directory_is_synced_after_the_rename(tmp_path: Path, monkeypatch):
 
 def test_left_over_temporary_files_are_removed(tmp_path: Path):
     path = tmp_path / "run[1].json"
-    left, fresh = tmp_path / f".{path.name}.{'a1' * 8}.saving", tmp_path / f".{path.name}.{'b2' * 8}.saving"
-    other, users = tmp_path / f".run1.json.{'c3' * 8}.saving", tmp_path / f".{path.name}.notes.saving"
+    left, fresh = (
+        tmp_path / f".{path.name}.{'a1' * 8}.saving",
+        tmp_path / f".{path.name}.{'b2' * 8}.saving",
+    )
+    other, users = (
+        tmp_path / f".run1.json.{'c3' * 8}.saving",
+        tmp_path / f".{path.name}.notes.saving",
+    )
     for file in (left, fresh, other, users):
         file.write_text("half")
     for file in (left, other, users):
@@ -117,7 +132,8 @@ def test_left_over_temporary_files_are_removed(tmp_path: Path):
 
 def test_killed_save_leaves_a_temporary_file(tmp_path: Path):
     program = (
-        "import os, sys; from raftcore._support.atomic_files import save_atomically; save_atomically(sys.argv[1], lambda file: os._exit(9))"
+        "import os, sys; from raftcore._support.atomic_files import save_atomically; "
+        "save_atomically(sys.argv[1], lambda file: os._exit(9))"
     )
     subprocess.run([sys.executable, "-c", program, tmp_path / "run.json"], check=False)
     (left,) = tmp_path.iterdir()
@@ -126,7 +142,8 @@ def test_killed_save_leaves_a_temporary_file(tmp_path: Path):
     assert list(tmp_path.iterdir()) == [tmp_path / "run.json"]
 
 
-@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")  # of a file that was opened for a `with` that never began
+# of a file that was opened for a `with` that never began
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 def test_interrupted_save_leaves_no_temporary_file(tmp_path: Path):
     path = tmp_path / "run.json"
     for line in range(1, lines_of(lambda: save(path)) + 1):
@@ -144,10 +161,14 @@ def test_saved_file_has_default_permissions_and_keeps_others(tmp_path: Path):
     path.chmod(0o600)
     modes = []
     save_atomically(path, lambda file: modes.append(stat.S_IMODE(file.stat().st_mode)))
-    assert [*modes, stat.S_IMODE(path.stat().st_mode)] == [0o600, 0o600], "nobody else may read the new contents, not even for a moment"
+    assert [*modes, stat.S_IMODE(path.stat().st_mode)] == [0o600, 0o600], (
+        "nobody else may read the new contents, not even for a moment"
+    )
 
 
-def test_a_folder_that_can_not_be_synced_is_no_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_a_folder_that_can_not_be_synced_is_no_error(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
     """As on some network file systems, or where students may add files and not list them."""
     real = os.fsync
 

@@ -1,7 +1,10 @@
-"""A real JupyterLab and a real browser. Tests take `notebook`, and find in it what a person would find.
+"""A real JupyterLab and a real browser.
 
-It is open already, with a kernel: a test puts its cells into it. To open one takes seconds, so all tests share it, one after the other, and
-nothing of a test is left for the next one. It fails its test at the end if the browser's console said an error.
+Tests take `notebook`, and find in it what a person would find.
+
+It is open already, with a kernel: a test puts its cells into it. To open one takes seconds, so all
+tests share it, one after the other, and nothing of a test is left for the next one. It fails its
+test at the end if the browser's console said an error.
 """
 
 import os
@@ -17,10 +20,13 @@ from browser.notebook_page import LIGHT, SHARED, clear, open_notebook, use_theme
 
 @pytest.fixture(scope="session")
 def browser_path() -> str:
-    found = shutil.which("chromium-headless-shell") or find_browser()  # without a user interface, it needs a quarter less time
+    # without a user interface, it needs a quarter less time
+    found = shutil.which("chromium-headless-shell") or find_browser()
     if found:
         return found
-    advice = "no browser found: install Chromium (Debian, Ubuntu: apt install chromium) or Google Chrome"
+    advice = (
+        "no browser found: install Chromium (Debian, Ubuntu: apt install chromium) or Google Chrome"
+    )
     if os.environ.get("CI"):
         pytest.fail(advice)
     pytest.skip(advice)
@@ -33,11 +39,14 @@ def jupyter(browser_path: str, tmp_path_factory: pytest.TempPathFactory) -> Iter
         yield server
 
 
-# Not for the whole session: while Playwright is in use, no other test of this process could run an event loop.
+# Not for the whole session: while Playwright is in use, no other test of this process could run an
+# event loop.
 @pytest.fixture(scope="package")
 def browser(browser_path: str) -> Iterator[Browser]:
     with sync_playwright() as playwright:
-        chromium = playwright.chromium.launch(executable_path=browser_path, args=FLAGS, headless=True)
+        chromium = playwright.chromium.launch(
+            executable_path=browser_path, args=FLAGS, headless=True
+        )
         yield chromium
         chromium.close()
 
@@ -50,7 +59,10 @@ def console() -> list[str]:
 
 @pytest.fixture
 def browser_errors(console: list[str]) -> list[str]:
-    """What the browser's console has said in this test. A test that provokes an error clears the list."""
+    """What the browser's console has said in this test.
+
+    A test that provokes an error clears the list.
+    """
     console.clear()
     return console
 
@@ -58,7 +70,10 @@ def browser_errors(console: list[str]) -> list[str]:
 @pytest.fixture(scope="package")
 def shared_notebook(jupyter: Jupyter, browser: Browser, console: list[str]) -> Page:
     """It has a touch screen, and knows nothing of others."""
-    context = browser.new_context(base_url=jupyter.url, viewport=WINDOW, has_touch=True, device_scale_factor=0.5)  # fewer pixels to draw
+    # fewer pixels to draw
+    context = browser.new_context(
+        base_url=jupyter.url, viewport=WINDOW, has_touch=True, device_scale_factor=0.5
+    )
     page = context.new_page()
     page.on("console", lambda said: console.append(said.text) if said.type == "error" else None)
     page.on("pageerror", lambda error: console.append(f"exception: {error.stack}"))

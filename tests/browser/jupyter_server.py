@@ -1,4 +1,6 @@
-"""A real JupyterLab for tests and benches: on 127.0.0.1 only, in a folder of its own, ended by its own handle."""
+"""A real JupyterLab for tests and benches: on 127.0.0.1 only, in a folder of its own, ended by its
+own handle.
+"""
 
 import contextlib
 import json
@@ -18,8 +20,10 @@ from playwright.sync_api import ViewportSize
 
 SETTINGS = {
     "apputils-extension/notification": {"fetchNews": "false", "checkForUpdates": False},
-    "codemirror-extension/plugin": {"defaultConfig": {"cursorBlinkRate": 0}},  # else the browser draws 60 frames a second
-    "notebook-extension/tracker": {"windowingMode": "none"},  # all cells are in the page, not only those in sight
+    # else the browser draws 60 frames a second
+    "codemirror-extension/plugin": {"defaultConfig": {"cursorBlinkRate": 0}},
+    # all cells are in the page, not only those in sight
+    "notebook-extension/tracker": {"windowingMode": "none"},
 }
 BROWSERS = ("chromium", "chromium-browser", "google-chrome")
 FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run"]
@@ -30,14 +34,18 @@ DIRECTLY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Jupyter(NamedTuple):
-    """A running JupyterLab, and the folder that it shows: a copy, so that nothing in the project changes."""
+    """A running JupyterLab, and the folder that it shows: a copy, so that nothing in the project
+    changes.
+    """
 
     url: str
     folder: Path
 
     def ask(self, path: str, method: str = "GET", body: object = None) -> Any:
         data = None if body is None else json.dumps(body).encode()
-        with DIRECTLY.open(urllib.request.Request(f"{self.url}/{path}", data, method=method), timeout=20) as answer:
+        with DIRECTLY.open(
+            urllib.request.Request(f"{self.url}/{path}", data, method=method), timeout=20
+        ) as answer:
             return json.loads(answer.read() or "null")
 
     def end_kernels(self, but: str = "") -> None:
@@ -58,7 +66,11 @@ def run_jupyter(home: Path) -> Iterator[Jupyter]:
     folder = home / "project"
     folder.mkdir()
     if (ROOT / "labs").is_dir():
-        shutil.copytree(ROOT / "labs", folder / "labs", ignore=shutil.ignore_patterns(".ipynb_checkpoints", "__pycache__"))
+        shutil.copytree(
+            ROOT / "labs",
+            folder / "labs",
+            ignore=shutil.ignore_patterns(".ipynb_checkpoints", "__pycache__"),
+        )
     for name, value in SETTINGS.items():
         path = home / "settings" / "@jupyterlab" / f"{name}.jupyterlab-settings"
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -80,12 +92,21 @@ def free_port() -> int:
 
 
 def start(server: Jupyter, home: Path, log: Any) -> subprocess.Popen[bytes]:
-    command = [sys.executable, "-m", "jupyterlab", "--no-browser", "--allow-root", "--ip=127.0.0.1", f"--port={server.url.split(':')[-1]}"]
+    command = [
+        sys.executable,
+        "-m",
+        "jupyterlab",
+        "--no-browser",
+        "--allow-root",
+        "--ip=127.0.0.1",
+        f"--port={server.url.split(':')[-1]}",
+    ]
     command += [
         "--ServerApp.port_retries=0",
         "--ServerApp.disable_check_xsrf=True",
         "--expose-app-in-browser",
-        "--LabApp.extension_manager=readonly",  # the other one asks npm for its settings each time a page opens
+        # the other one asks npm for its settings each time a page opens
+        "--LabApp.extension_manager=readonly",
         "--IdentityProvider.token=",
         "--ServerApp.password=",
     ]
@@ -97,7 +118,14 @@ def start(server: Jupyter, home: Path, log: Any) -> subprocess.Popen[bytes]:
         "IPYTHONDIR": "ipython",
     }
     own = os.environ | {name: str(home / folder) for name, folder in places.items()}
-    return subprocess.Popen(command, cwd=server.folder, env=own, stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
+    return subprocess.Popen(
+        command,
+        cwd=server.folder,
+        env=own,
+        stdout=log,
+        stderr=subprocess.STDOUT,
+        stdin=subprocess.DEVNULL,
+    )
 
 
 def wait_until_it_answers(server: Jupyter, process: subprocess.Popen[bytes], log: Path) -> None:

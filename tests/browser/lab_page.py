@@ -1,7 +1,9 @@
-"""The lab in a notebook, as functions of Playwright's page, or of a part of it: its servers, buttons and clock.
+"""The lab in a notebook, as functions of Playwright's page, or of a part of it: its servers,
+buttons and clock.
 
-They avoid what takes Playwright long in a page as large as JupyterLab's: to look for a role in all of it, and to `expect` what is not there
-yet. Each time that this fails, Playwright describes the whole page.
+They avoid what takes Playwright long in a page as large as JupyterLab's: to look for a role in all
+of it, and to `expect` what is not there yet. Each time that this fails, Playwright describes the
+whole page.
 """
 
 import re
@@ -11,7 +13,10 @@ from playwright.sync_api import Locator, Page, expect
 
 from browser.notebook_page import put
 
-LAB = "from raftcore import Cluster\nfrom widgets import Lab\ncluster = Cluster(size=5, seed=7)\nlab = Lab(cluster)\nlab.speed = 1 / 3\nlab"
+LAB = (
+    "from raftcore import Cluster\nfrom widgets import Lab\ncluster = Cluster(size=5, seed=7)\n"
+    "lab = Lab(cluster)\nlab.speed = 1 / 3\nlab"
+)
 LIMIT_MS = 30_000
 
 
@@ -38,7 +43,9 @@ def open_tab(page: Page, title: str) -> None:
 
 def leader(page: Page | Locator, other_than: str = "") -> str:
     """Waits for a leader, and says who it is."""
-    seen = page.locator(f".rl-ring [data-server]:not([data-server='{other_than}'])[aria-label*=', leader, term ']").first
+    seen = page.locator(
+        f".rl-ring [data-server]:not([data-server='{other_than}'])[aria-label*=', leader, term ']"
+    ).first
     seen.wait_for(timeout=LIMIT_MS)
     return str(seen.get_attribute("data-server"))
 
@@ -56,7 +63,9 @@ def wait_until(page: Page, holds: Callable[[], bool]) -> None:
 
 
 def step_until(page: Page, node: Locator) -> None:
-    """Goes on by one event at a time until there is such a node: a message, say, since at some moments none is on its way."""
+    """Goes on by one event at a time until there is such a node: a message, say, since at some
+    moments none is on its way.
+    """
     while not node.count():
         page.keyboard.press("ArrowRight")
         page.wait_for_timeout(50)

@@ -15,11 +15,14 @@ LIMIT_MS = 120_000
 SHARED = "shared.ipynb"
 """The notebook that stays open from test to test, with its kernel."""
 
-NOTEBOOK = "[...(window.jupyterapp?.shell.widgets('main') ?? [])].find(({ content }) => content?.model?.cells)"
+NOTEBOOK = (
+    "[...(window.jupyterapp?.shell.widgets('main') ?? [])].find(({ content }) => "
+    "content?.model?.cells)"
+)
 """The notebook in JupyterLab's own model, also after a click in a pane beside it."""
 
-# JupyterLab's own model tells the truth earlier and more plainly than what it paints: on a busy machine the kernel is painted as idle
-# before the notebook is connected to it.
+# JupyterLab's own model tells the truth earlier and more plainly than what it paints: on a busy
+# machine the kernel is painted as idle before the notebook is connected to it.
 CONNECTED = f"""() => {{
     const kernel = {NOTEBOOK}?.sessionContext.session?.kernel;
     return kernel?.connectionStatus === "connected" && kernel.status === "idle";
@@ -79,7 +82,12 @@ get_ipython().reset()
 def write_notebook(folder: Path, name: str, *cells: str) -> str:
     """Makes a notebook of these code cells; returns its name."""
     kernel = {"name": "python3", "display_name": "Python 3", "language": "python"}
-    nbformat.write(new_notebook(cells=[new_code_cell(cell) for cell in cells], metadata={"kernelspec": kernel}), folder / name)
+    nbformat.write(
+        new_notebook(
+            cells=[new_code_cell(cell) for cell in cells], metadata={"kernelspec": kernel}
+        ),
+        folder / name,
+    )
     return name
 
 
@@ -107,13 +115,18 @@ def put(page: Page, *cells: str) -> None:
 
 
 def use_theme(page: Page, theme: str) -> None:
-    """JupyterLab hides the page for a moment. If the theme changes again in this time, JupyterLab 4.6 throws an exception."""
+    """JupyterLab hides the page for a moment.
+
+    If the theme changes again in this time, JupyterLab 4.6 throws an exception.
+    """
     page.evaluate(CHANGE_THEME, theme)
     expect(page.locator("#jupyterlab-splash")).to_have_count(0, timeout=LIMIT_MS)
 
 
 def clear(page: Page) -> None:
-    """Leaves one empty cell, and a kernel in which no lab is open, that has no names and counts from 1."""
+    """Leaves one empty cell, and a kernel in which no lab is open, that has no names and counts
+    from 1.
+    """
     page.evaluate(PUT_CELLS, [""])
     page.evaluate(OPEN_SIDE_BAR)
     assert page.evaluate(EXECUTE, [FORGET, LIMIT_MS]) == "ok"
@@ -121,7 +134,9 @@ def clear(page: Page) -> None:
 
 def open_as_make_lab(page: Page, jupyter: Jupyter) -> None:
     """Opens the tour in the workspace that `make lab` imports, and waits for its kernel."""
-    jupyter.ask("lab/api/workspaces/default", "PUT", json.loads(read_assets("jupyterlab_workspace.json")))
+    jupyter.ask(
+        "lab/api/workspaces/default", "PUT", json.loads(read_assets("jupyterlab_workspace.json"))
+    )
     page.goto("/lab/tree/labs/00_tour.ipynb", timeout=LIMIT_MS)
     page.wait_for_function(CONNECTED, timeout=LIMIT_MS)
 

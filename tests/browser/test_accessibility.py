@@ -1,4 +1,6 @@
-"""Accessibility: axe-core finds no serious fault in any panel, controls are large enough and named, and Tab needs few steps."""
+"""Accessibility: axe-core finds no serious fault in any panel, controls are large enough and named,
+and Tab needs few steps.
+"""
 
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Page
@@ -7,7 +9,10 @@ from browser.lab_page import LAB, button, leader, open_tab, opened, server
 from browser.notebook_page import DARK, LIGHT, use_theme
 
 SERIOUS = {"moderate", "serious", "critical"}
-RULES = {LIGHT: {"resultTypes": ["violations"]}, DARK: {"resultTypes": ["violations"], "runOnly": ["cat.color"]}}
+RULES = {
+    LIGHT: {"resultTypes": ["violations"]},
+    DARK: {"resultTypes": ["violations"], "runOnly": ["cat.color"]},
+}
 """What axe-core checks in each theme: in the second, only the rules that depend on it."""
 
 FAULTS = "async ([part, rules]) => (await axe.run(part, rules)).violations"
@@ -31,13 +36,20 @@ STOPS = """(part) => [...document.querySelectorAll(`${part} .rl-view`)].map((vie
     const stops = buttons.filter((node) => node.tabIndex >= 0 && !node.disabled && node.checkVisibility());
     return [view.className, stops.map((node) => node.getAttribute("aria-label") || node.textContent)];
 }).filter(([, stops]) => stops.length > 2)"""
-"""The views in which Tab needs many steps. Buttons that belong together are one stop, within which the arrow keys go on."""
+"""The views in which Tab needs many steps.
+
+Buttons that belong together are one stop, within which the arrow keys go on.
+"""
 
 
 def serious_faults(page: Page, part: str, theme: str) -> list[str]:
     """What axe-core reports of this part of the page, with the first element of each."""
     found = page.evaluate(FAULTS, [part, RULES[theme]])
-    return [f"{one['id']}: {one['help']}: {one['nodes'][0]['html'][:200]}" for one in found if one["impact"] in SERIOUS]
+    return [
+        f"{one['id']}: {one['help']}: {one['nodes'][0]['html'][:200]}"
+        for one in found
+        if one["impact"] in SERIOUS
+    ]
 
 
 def test_no_panel_of_the_lab_has_a_serious_fault_in_either_theme(notebook: Page) -> None:
@@ -47,18 +59,25 @@ def test_no_panel_of_the_lab_has_a_serious_fault_in_either_theme(notebook: Page)
     assert notebook.evaluate(STOPS, ".rl-lab") == []
     server(notebook, "S1").click()
     notebook.evaluate(Axe().axe_script)
-    titles = notebook.locator(".rl-lab [data-tab]").evaluate_all("(tabs) => tabs.map((tab) => tab.dataset.tab)")
+    titles = notebook.locator(".rl-lab [data-tab]").evaluate_all(
+        "(tabs) => tabs.map((tab) => tab.dataset.tab)"
+    )
     for theme in RULES:
         use_theme(notebook, theme)
         assert serious_faults(notebook, ".rl-lab", theme) == [], theme
-        assert [notebook.evaluate(flaws, ".rl-lab") for flaws in (SMALL, UNCLEAR)] == [[], []], theme
+        assert [notebook.evaluate(flaws, ".rl-lab") for flaws in (SMALL, UNCLEAR)] == [[], []], (
+            theme
+        )
         button(notebook, "legend").press("Enter")
         assert serious_faults(notebook, ".rl-ring", theme) == [], theme
         button(notebook, "legend").press("Enter")
         for title in titles:
             open_tab(notebook, title)
-            assert serious_faults(notebook, ".rl-drawer", theme) == [], (theme, title)  # the rest of the lab stays the same
-            assert [notebook.evaluate(flaws, ".rl-drawer") for flaws in (SMALL, UNCLEAR, STOPS)] == [[], [], []], (theme, title)
+            # the rest of the lab stays the same
+            assert serious_faults(notebook, ".rl-drawer", theme) == [], (theme, title)
+            assert [
+                notebook.evaluate(flaws, ".rl-drawer") for flaws in (SMALL, UNCLEAR, STOPS)
+            ] == [[], [], []], (theme, title)
 
 
 PLACES = """() => {

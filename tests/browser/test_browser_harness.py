@@ -1,4 +1,6 @@
-"""The tests' own browser: does it see what a notebook shows, and does it notice when something is wrong?"""
+"""The tests' own browser: does it see what a notebook shows, and does it notice when something is
+wrong?
+"""
 
 import pytest
 from playwright.sync_api import Page, expect
@@ -35,13 +37,23 @@ def test_a_cell_that_raises_is_noticed(notebook: Page):
 
 
 def test_nothing_of_a_test_is_left_for_the_next_one(notebook: Page):
-    put(notebook, "from raftcore import Cluster\nfrom widgets import Lab\nCluster.kept = Lab(Cluster(3))\nCluster.kept")
+    put(
+        notebook,
+        (
+            "from raftcore import Cluster\nfrom widgets import Lab\n"
+            "Cluster.kept = Lab(Cluster(3))\nCluster.kept"
+        ),
+    )
     expect(notebook.locator(".rl-lab")).to_be_visible(timeout=LIMIT_MS)
     clear(notebook)
     expect(notebook.locator(".jp-Cell")).to_have_count(1)
     expect(notebook.locator(".rl-lab")).to_have_count(0)
 
-    put(notebook, "'Cluster' in globals()", "from raftcore import Cluster\nCluster.kept.playing, Cluster.kept.notice")
+    put(
+        notebook,
+        "'Cluster' in globals()",
+        "from raftcore import Cluster\nCluster.kept.playing, Cluster.kept.notice",
+    )
     expect(notebook.locator(".jp-InputArea-prompt")).to_have_text(["[1]:", "[2]:"])
     expect(notebook.locator(".jp-OutputArea-output")).to_have_text(["False", "(False, '')"])
 

@@ -19,10 +19,13 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     button(lab, "hint").click()
     button(lab, "hint").click()
     expect(panel.get_by_role("listitem")).to_have_count(2, timeout=LIMIT_MS)
-    expect(panel.get_by_role("listitem").last).to_contain_text("S4 leads until it hears of a later term")
+    expect(panel.get_by_role("listitem").last).to_contain_text(
+        "S4 leads until it hears of a later term"
+    )
 
     server(lab, "S1").click()
-    expect(lab.locator(".rl-menu .rl-buttons button:visible")).to_have_text(["Crash", "Isolate"])  # all others would end the attempt
+    # all others would end the attempt
+    expect(lab.locator(".rl-menu .rl-buttons button:visible")).to_have_text(["Crash", "Isolate"])
     lab.keyboard.press("Escape")
     button(lab, "submit").click()
     expect(status).to_contain_text("Not allowed here: send a command", timeout=LIMIT_MS)

@@ -67,11 +67,15 @@ def strip(page: Page):
 
 def test_a_violation_pauses_the_run_and_links_to_its_evidence(notebook: Page):
     opened(notebook, PLANTED)
-    expect(notebook.get_by_role("tab", name="Checks")).to_contain_text("1 violated", timeout=LIMIT_MS)
+    expect(notebook.get_by_role("tab", name="Checks")).to_contain_text(
+        "1 violated", timeout=LIMIT_MS
+    )
     open_tab(notebook, "Checks")
     broken = strip(notebook).locator(".rl-violation[data-property='Vote Once']")
     expect(broken).to_contain_text("Vote Once, at ", timeout=LIMIT_MS)
-    expect(strip(notebook).locator("[data-invariant='Vote Once']")).to_have_class(re.compile("rl-broken"))
+    expect(strip(notebook).locator("[data-invariant='Vote Once']")).to_have_class(
+        re.compile("rl-broken")
+    )
     expect(strip(notebook).locator("[data-invariant='Election Safety']")).to_have_attribute(
         "aria-label", "Election Safety is not exercised"
     )
@@ -85,10 +89,15 @@ def test_a_violation_pauses_the_run_and_links_to_its_evidence(notebook: Page):
     places = broken.locator(".rl-evidence button")
     expect(places.last).to_have_attribute("title", re.compile("its vote for S\\d in term 1"))
     law = strip(notebook).locator("[data-invariant='Vote Once']")
-    compared = ((places.last, "Vote Once is violated"), (places.first, f"Vote Once is violated at {places.last.inner_text()}"))
+    compared = (
+        (places.last, "Vote Once is violated"),
+        (places.first, f"Vote Once is violated at {places.last.inner_text()}"),
+    )
     for place, standing in compared:  # without going back to the end in between
         place.click()
-        expect(notebook.locator("[data-clock]").first).to_have_text(re.compile(f"^{place.inner_text()}"), timeout=LIMIT_MS)
+        expect(notebook.locator("[data-clock]").first).to_have_text(
+            re.compile(f"^{place.inner_text()}"), timeout=LIMIT_MS
+        )
         expect(law).to_have_attribute("aria-label", standing, timeout=LIMIT_MS)
         expect(broken.locator("p")).to_have_text(sentence)
         expect(notebook.locator(".rl-ring .violated").first).to_be_visible()
@@ -109,9 +118,13 @@ def test_entries_that_show_a_violation_are_marked(notebook: Page):
         expect(entry(name)).to_have_attribute("title", shows, timeout=LIMIT_MS)
         expect(entry(name)).to_contain_class("rl-shows")
     expect(entry("S2")).not_to_have_attribute("title", shows)
-    place = strip(notebook).locator("[data-property='State Machine Safety'] .rl-evidence button").first
+    place = (
+        strip(notebook).locator("[data-property='State Machine Safety'] .rl-evidence button").first
+    )
     place.click()
-    expect(entry("S1")).to_have_attribute("aria-label", re.compile("^entry 2 of S1 is not known .* part of"), timeout=LIMIT_MS)
+    expect(entry("S1")).to_have_attribute(
+        "aria-label", re.compile("^entry 2 of S1 is not known .* part of"), timeout=LIMIT_MS
+    )
     expect(entry("S5")).not_to_contain_class("rl-shows")  # it has no such entry yet
 
 
@@ -120,7 +133,11 @@ def test_a_run_that_does_not_converge_is_reported(notebook: Page):
     open_tab(notebook, "Checks")
     sign = strip(notebook).locator(".rl-overdue")
     expect(sign).to_have_text(
-        "The run has not converged: for 10,000 ms there was no fault, but there is no leader with a majority.", timeout=LIMIT_MS
+        (
+            "The run has not converged: for 10,000 ms there was no fault, "
+            "but there is no leader with a majority."
+        ),
+        timeout=LIMIT_MS,
     )
     first = strip(notebook).locator(".rl-invariant").first
     expect(first).to_have_attribute("aria-label", "Election Safety is not exercised")
@@ -136,10 +153,13 @@ def answer(page: Page):
 
 def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explained(notebook: Page):
     opened(notebook, CUT_OFF)
-    entry = notebook.get_by_role("button", name=re.compile(r"^entry \d+ of S\d is not known to be committed: why\?")).first
+    entry = notebook.get_by_role(
+        "button", name=re.compile(r"^entry \d+ of S\d is not known to be committed: why\?")
+    ).first
     entry.click()
     expect(answer(notebook)).to_contain_text(
-        re.compile(r"not committed\?.*3 of 5 servers have stored it.*cut off.* §5\.3"), timeout=LIMIT_MS
+        re.compile(r"not committed\?.*3 of 5 servers have stored it.*cut off.* §5\.3"),
+        timeout=LIMIT_MS,
     )
     asked, answered = entry.bounding_box(), answer(notebook).bounding_box()
     assert asked
@@ -154,6 +174,10 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     expect(answer(notebook)).to_have_count(0)
 
     printed(notebook, "[cluster.crash(name) for name in ('S1', 'S2', 'S3')]")
-    expect(notebook.locator(".rl-status")).to_contain_text("No leader is possible: only 2 of 5 servers are running.", timeout=LIMIT_MS)
+    expect(notebook.locator(".rl-status")).to_contain_text(
+        "No leader is possible: only 2 of 5 servers are running.", timeout=LIMIT_MS
+    )
     button(notebook, "why-leader").click()
-    expect(answer(notebook)).to_contain_text("A leader needs votes from 3 of 5, but S1, S2 and S3 are crashed. §5.2", timeout=LIMIT_MS)
+    expect(answer(notebook)).to_contain_text(
+        "A leader needs votes from 3 of 5, but S1, S2 and S3 are crashed. §5.2", timeout=LIMIT_MS
+    )

@@ -10,8 +10,17 @@ from browser.lab_page import LIMIT_MS, button, opened, server
 from browser.notebook_page import OPEN_SIDE_BAR, SHARED, open_as_make_lab, run_cell
 
 LAPTOP = {"width": 1366, "height": 768}
-RUN = [f".rl-lab [aria-label='{name}']" for name in ("the cluster", "commit index", "logs", "key–value stores")]
-CONTROLS = [".rl-transport", ".rl-narration", ".rl-status", ".rl-command [data-do=submit]", ".rl-drawer [role=tab]"]
+RUN = [
+    f".rl-lab [aria-label='{name}']"
+    for name in ("the cluster", "commit index", "logs", "key–value stores")
+]
+CONTROLS = [
+    ".rl-transport",
+    ".rl-narration",
+    ".rl-status",
+    ".rl-command [data-do=submit]",
+    ".rl-drawer [role=tab]",
+]
 TOPS = "(rows) => rows.map((row) => Math.round(row.getBoundingClientRect().top))"
 
 
@@ -31,7 +40,9 @@ def expect_in_sight(page: Page, parts: list[str]) -> None:
         expect(page.locator(part).first, part).to_be_visible()
         for one in page.locator(part).all():
             expect(one, part).to_be_in_viewport(ratio=0.99)
-    assert page.locator("[data-log]").evaluate_all(TOPS) == page.locator("[data-store]").evaluate_all(TOPS)
+    assert page.locator("[data-log]").evaluate_all(TOPS) == page.locator(
+        "[data-store]"
+    ).evaluate_all(TOPS)
     assert all(plot.bounding_box()["height"] >= 150 for plot in page.locator(".rl-commit").all())
 
 
@@ -46,7 +57,9 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     server(laptop, "S2").click()
     expect(laptop.locator(".rl-status")).not_to_contain_text("Your turn", timeout=LIMIT_MS)
     button(laptop, "crash").click()
-    expect(laptop.get_by_role("img", name="commit index")).to_contain_text("S2 crashed", timeout=LIMIT_MS)
+    expect(laptop.get_by_role("img", name="commit index")).to_contain_text(
+        "S2 crashed", timeout=LIMIT_MS
+    )
 
     laptop.set_viewport_size({"width": 1280, "height": 720})
     expect_in_sight(laptop, [*RUN, *CONTROLS])
@@ -58,19 +71,35 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
 
 @pytest.mark.parametrize(
     "lab",
-    ["Lab(Cluster(size=9))", "Lab(cluster := Cluster(), playing=False); lab.compare(cluster.fork(0))", "Challenge('Two leaders')"],
+    [
+        "Lab(Cluster(size=9))",
+        "Lab(cluster := Cluster(), playing=False); lab.compare(cluster.fork(0))",
+        "Challenge('Two leaders')",
+    ],
     ids=["nine servers", "forks side by side", "a challenge"],
 )
 def test_servers_plot_logs_and_stores_stay_in_sight(notebook: Page, lab: str):
     notebook.set_viewport_size(LAPTOP)
     notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
-    opened(notebook, f"from raftcore import Cluster\nfrom widgets import Challenge, Lab\nlab = {lab}\nlab.dock()")
+    opened(
+        notebook,
+        (
+            f"from raftcore import Cluster\nfrom widgets import Challenge, Lab\nlab = {lab}\n"
+            "lab.dock()"
+        ),
+    )
     expect_in_sight(notebook, RUN)
 
 
 def test_a_toast_covers_neither_a_sentence_nor_a_button(notebook: Page):
     notebook.set_viewport_size(LAPTOP)
-    opened(notebook, "from raftcore import Cluster\nfrom widgets import Lab\nLab(Cluster(), playing=False).dock()")
+    opened(
+        notebook,
+        (
+            "from raftcore import Cluster\nfrom widgets import Lab\nLab(Cluster(), "
+            "playing=False).dock()"
+        ),
+    )
     button(notebook, "undo").click()
     expect(notebook.locator(".rl-notice")).to_be_visible(timeout=LIMIT_MS)
     toast, plot = (notebook.locator(part).bounding_box() for part in (".rl-notice", ".rl-commit"))

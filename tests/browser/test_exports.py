@@ -1,4 +1,6 @@
-"""Notebooks that nbconvert executed and exported: figures need no network, and labs show their last moment."""
+"""Notebooks that nbconvert executed and exported: figures need no network, and labs show their last
+moment.
+"""
 
 import re
 from base64 import b64encode
@@ -15,13 +17,22 @@ from widgets.views.static_output import NO_KERNEL_TEXT
 
 LIMIT_MS = 60_000
 CELLS = (
-    "from raftcore import Cluster\nfrom widgets import Lab, figures\nc = Cluster(size=3, seed=7)\nlab = Lab(c, playing=False); lab",
-    "c.run_for(2_000); c.client('C1').set('x', '</script><b>'); lab.close(); print(round(c.now_ms))",
+    (
+        "from raftcore import Cluster\nfrom widgets import Lab, figures\nc = Cluster(size=3, "
+        "seed=7)\nlab = Lab(c, playing=False); lab"
+    ),
+    (
+        "c.run_for(2_000); c.client('C1').set('x', '</script><b>'); lab.close(); "
+        "print(round(c.now_ms))"
+    ),
     "figures.timeline(c)",
     "import plotly.express as px\npx.bar(c.recording.leaderships, x='leader', y='term')",
     "figures.log_grid(c)",
 )
-STATE, VIEW = "application/vnd.jupyter.widget-state+json", "application/vnd.jupyter.widget-view+json"
+STATE, VIEW = (
+    "application/vnd.jupyter.widget-state+json",
+    "application/vnd.jupyter.widget-view+json",
+)
 
 CORNER = """async (png) => {
     const image = new Image();
@@ -54,9 +65,12 @@ def exported(book: NotebookNode, path: Path, theme: str = "light") -> str:
     return html
 
 
-def test_each_figure_is_drawn_without_a_network(executed: NotebookNode, browser: Browser, tmp_path: Path) -> None:
+def test_each_figure_is_drawn_without_a_network(
+    executed: NotebookNode, browser: Browser, tmp_path: Path
+) -> None:
     html = exported(executed, tmp_path / "book.html")
-    assert html.count("rl-plotly") - html.count('querySelector("script.rl-plotly")') == 1  # plotly is packed once
+    # plotly is packed once
+    assert html.count("rl-plotly") - html.count('querySelector("script.rl-plotly")') == 1
     with browser.new_context(offline=True) as context:
         page = context.new_page()
         page.goto((tmp_path / "book.html").as_uri(), wait_until="commit")
@@ -67,7 +81,9 @@ def test_each_figure_is_drawn_without_a_network(executed: NotebookNode, browser:
         assert corner_of_picture(page) == [255, 255, 255]
 
 
-def test_a_static_picture_has_the_background_of_the_dark_theme(executed: NotebookNode, browser: Browser, tmp_path: Path) -> None:
+def test_a_static_picture_has_the_background_of_the_dark_theme(
+    executed: NotebookNode, browser: Browser, tmp_path: Path
+) -> None:
     exported(executed, tmp_path / "book.html", "dark")
     with browser.new_context(offline=True) as context:
         page = context.new_page()
@@ -76,19 +92,30 @@ def test_a_static_picture_has_the_background_of_the_dark_theme(executed: Noteboo
 
 
 def test_the_static_picture_of_a_closed_lab_shows_its_last_moment(executed: NotebookNode) -> None:
-    said = next(out["data"]["text/plain"] for out in executed.cells[0].outputs if "image/svg+xml" in out.get("data", {}))
+    said = next(
+        out["data"]["text/plain"]
+        for out in executed.cells[0].outputs
+        if "image/svg+xml" in out.get("data", {})
+    )
     assert re.sub(r"\D", "", said) == executed.cells[1].outputs[0]["text"].strip()
 
 
 def test_the_saved_state_has_the_model_of_each_displayed_widget(executed: NotebookNode) -> None:
     state = executed.metadata["widgets"][STATE]["state"]
-    shown = [out["data"][VIEW]["model_id"] for cell in executed.cells for out in cell.outputs if VIEW in out.get("data", {})]
+    shown = [
+        out["data"][VIEW]["model_id"]
+        for cell in executed.cells
+        for out in cell.outputs
+        if VIEW in out.get("data", {})
+    ]
     assert shown
     assert set(shown) <= set(state)
     assert set(re.findall(r"IPY_MODEL_([0-9a-f]+)", str(state))) <= set(state)
 
 
-def test_a_notebook_without_widget_state_shows_the_static_picture_and_an_explanation(executed: NotebookNode, tmp_path: Path) -> None:
+def test_a_notebook_without_widget_state_shows_the_static_picture_and_an_explanation(
+    executed: NotebookNode, tmp_path: Path
+) -> None:
     book = executed.copy()
     book.metadata = {name: value for name, value in executed.metadata.items() if name != "widgets"}
     html = exported(NotebookNode(book), tmp_path / "book.html")

@@ -1,4 +1,6 @@
-"""A person acts out the paper's Figure 8: delivers single messages, lets timers run out, and crashes and restarts servers."""
+"""A person acts out the paper's Figure 8: delivers single messages, lets timers run out, and
+crashes and restarts servers.
+"""
 
 import re
 
@@ -19,7 +21,10 @@ lab = Lab(cluster)
 lab.speed = 1 / 3
 lab
 """
-TERMS = "[[server.log[index].term for index in range(1, server.log.last_index + 1)] for server in cluster.view.servers.values()]"
+TERMS = (
+    "[[server.log[index].term for index in range(1, server.log.last_index + 1)] for server in "
+    "cluster.view.servers.values()]"
+)
 
 
 def press(page: Page, name: str, key: str) -> None:
@@ -31,7 +36,9 @@ def press(page: Page, name: str, key: str) -> None:
 
 def restart(page: Page, name: str) -> None:
     press(page, name, "r")
-    expect(server(page, name)).to_have_attribute("aria-label", re.compile("follower"), timeout=LIMIT_MS)
+    expect(server(page, name)).to_have_attribute(
+        "aria-label", re.compile("follower"), timeout=LIMIT_MS
+    )
 
 
 def deliver_now(page: Page, message: str) -> Locator:
@@ -50,7 +57,9 @@ def elect(page: Page, candidate: str, term: int, *voters: str) -> None:
         deliver(page, candidate, voter, f"RequestVote, term {term}")
     for voter in voters:
         deliver(page, voter, candidate, f"RequestVote reply +, term {term}")
-    expect(server(page, candidate)).to_have_attribute("aria-label", re.compile(f"^{candidate}, leader, term {term}"), timeout=LIMIT_MS)
+    expect(server(page, candidate)).to_have_attribute(
+        "aria-label", re.compile(f"^{candidate}, leader, term {term}"), timeout=LIMIT_MS
+    )
 
 
 def time_out_alone(page: Page, name: str, term: int) -> None:
@@ -75,7 +84,8 @@ def test_an_entry_on_a_majority_is_overwritten(lab: Page):
     deliver(lab, "S2", "S1", "AppendEntries reply +, has the log up to entry 2")
     press(lab, "S1", "c")
 
-    time_out_alone(lab, "S5", 2)  # (b) S5 is elected with the votes of S3 and S4, and has another entry at index 2
+    # (b) S5 is elected with the votes of S3 and S4, and has another entry at index 2
+    time_out_alone(lab, "S5", 2)
     elect(lab, "S5", 3, "S3", "S4")
     press(lab, "S5", "c")
 
@@ -88,7 +98,8 @@ def test_an_entry_on_a_majority_is_overwritten(lab: Page):
     deliver(lab, "S3", "S1", "AppendEntries reply +, has the log up to entry 2")
     assert printed(lab, TERMS) == "[[1, 2, 4], [1, 2], [1, 2], [1], [1, 3]]"
 
-    press(lab, "S1", "c")  # (d) S5 overwrites it, although it was on a majority: it was not committed
+    # (d) S5 overwrites it, although it was on a majority: it was not committed
+    press(lab, "S1", "c")
     restart(lab, "S5")
     time_out_alone(lab, "S5", 4)
     elect(lab, "S5", 5, "S2", "S3")

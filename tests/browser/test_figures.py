@@ -14,5 +14,7 @@ run = cluster.recording"""
 
 def test_a_figure_is_shown_without_a_widget(notebook: Page):
     put(notebook, RUN, "figures.timeline(run)")
-    expect(notebook.locator(".js-plotly-plot .bartext", has_text="leader · term 1")).to_be_visible(timeout=LIMIT_MS)
+    expect(notebook.locator(".js-plotly-plot .bartext", has_text="leader · term 1")).to_be_visible(
+        timeout=LIMIT_MS
+    )
     assert notebook.locator(".jupyter-widgets").count() == 0

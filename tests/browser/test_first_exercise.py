@@ -1,4 +1,6 @@
-"""A student works through exercise 01: sees where the function as given differs from Raft, corrects it, and gets all points."""
+"""A student works through exercise 01: sees where the function as given differs from Raft, corrects
+it, and gets all points.
+"""
 
 import re
 
@@ -18,7 +20,9 @@ def run(page: Page, number: int) -> None:
     cell = page.locator(".jp-CodeCell").nth(number)
     cell.locator(".cm-content").click()
     page.keyboard.press("Control+Enter")
-    expect(cell.locator(".jp-InputArea-prompt")).to_have_text(re.compile(r"\[\d+\]:"), timeout=LIMIT_MS)
+    expect(cell.locator(".jp-InputArea-prompt")).to_have_text(
+        re.compile(r"\[\d+\]:"), timeout=LIMIT_MS
+    )
 
 
 def test_a_student_sees_the_first_difference_and_then_gets_all_points(notebook: Page):

@@ -7,9 +7,16 @@ from playwright.sync_api import Locator, Page, expect
 from browser.lab_page import LIMIT_MS, button, leader, server
 from browser.notebook_page import CONNECTED, PUT_CELLS
 
-CELLS = [cell.source for cell in nbformat.read(ROOT / "labs" / "01_elections.ipynb", 4).cells if cell.cell_type == "code"]
+CELLS = [
+    cell.source
+    for cell in nbformat.read(ROOT / "labs" / "01_elections.ipynb", 4).cells
+    if cell.cell_type == "code"
+]
 QUESTION = "Which servers become candidates in the next term?"
-CRASH = "() => { window.jupyterapp.shell.currentWidget.sessionContext.session.kernel.requestExecute({ code: 'import os; os._exit(1)' }); }"
+CRASH = (
+    "() => { window.jupyterapp.shell.currentWidget.sessionContext.session.kernel.requestExecute({ "
+    "code: 'import os; os._exit(1)' }); }"
+)
 
 
 def run_cell(page: Page, text: str) -> Locator:
@@ -26,7 +33,9 @@ def play(page: Page) -> None:
     page.get_by_role("button", name="Play", exact=True).click()
 
 
-def test_a_wrong_answer_a_hint_a_solved_challenge_and_a_crash(notebook: Page, browser_errors: list[str]):
+def test_a_wrong_answer_a_hint_a_solved_challenge_and_a_crash(
+    notebook: Page, browser_errors: list[str]
+):
     notebook.evaluate(PUT_CELLS, CELLS)
     cell = run_cell(notebook, QUESTION)
     cell.get_by_role("button", name="S1", exact=True).click(timeout=LIMIT_MS)
@@ -37,7 +46,9 @@ def test_a_wrong_answer_a_hint_a_solved_challenge_and_a_crash(notebook: Page, br
 
     run_cell(notebook, 'Challenge("Two leaders")')
     notebook.get_by_role("button", name="Hint").click(timeout=LIMIT_MS)
-    expect(notebook.get_by_role("list", name="Hints")).to_contain_text("servers can be in different terms")
+    expect(notebook.get_by_role("list", name="Hints")).to_contain_text(
+        "servers can be in different terms"
+    )
     server(notebook, leader(notebook)).click()
     button(notebook, "isolate").click()
     play(notebook)
@@ -45,9 +56,12 @@ def test_a_wrong_answer_a_hint_a_solved_challenge_and_a_crash(notebook: Page, br
     expect(notebook.locator(".rl-challenge")).to_contain_text("10 of 10 points")
 
     assert browser_errors == []
-    cell.locator(".cm-content").click()  # now the notebook is JupyterLab's current widget, and not the lab
+    # now the notebook is JupyterLab's current widget, and not the lab
+    cell.locator(".cm-content").click()
     notebook.evaluate(CRASH)
     notebook.get_by_role("button", name="Ok").click(timeout=LIMIT_MS)
     notebook.wait_for_function(CONNECTED, timeout=LIMIT_MS)
-    expect(run_cell(notebook, QUESTION).get_by_role("status")).to_contain_text("Not quite: the answer is S2.", timeout=LIMIT_MS)
+    expect(run_cell(notebook, QUESTION).get_by_role("status")).to_contain_text(
+        "Not quite: the answer is S2.", timeout=LIMIT_MS
+    )
     browser_errors.clear()  # JupyterLab reports the requests that the crash has interrupted

@@ -7,8 +7,22 @@ from playwright.sync_api import Page, expect
 
 from browser.lab_page import LAB, LIMIT_MS, button, leader, opened, server
 
-FUNCTIONS = [f"F{number}" for number in (2, 3, 4, 6, 7, 8, 9, 10)]  # the browser itself has the others
-NAMED = ["ArrowLeft", "ArrowRight", "ArrowUp", "ArrowDown", "Home", "End", "PageUp", "PageDown", "Enter", "Escape", "Delete", "Backspace"]
+# the browser itself has the others
+FUNCTIONS = [f"F{number}" for number in (2, 3, 4, 6, 7, 8, 9, 10)]
+NAMED = [
+    "ArrowLeft",
+    "ArrowRight",
+    "ArrowUp",
+    "ArrowDown",
+    "Home",
+    "End",
+    "PageUp",
+    "PageDown",
+    "Enter",
+    "Escape",
+    "Delete",
+    "Backspace",
+]
 EVERY_KEY = [*string.digits, *string.ascii_letters, *string.punctuation, " ", *NAMED, *FUNCTIONS]
 
 NOTE_KEYS = """() => {
@@ -41,7 +55,8 @@ def test_exactly_the_listed_keys_act(notebook: Page):
     for key in EVERY_KEY:
         lab.keyboard.press(key)
     assert set(lab.evaluate(NOTED_KEYS)) == listed
-    expect(lab.locator(".jp-Notebook .jp-CodeCell")).to_have_count(1)  # nor does JupyterLab act on them
+    # nor does JupyterLab act on them
+    expect(lab.locator(".jp-Notebook .jp-CodeCell")).to_have_count(1)
 
 
 def test_a_leader_is_isolated_and_healed_by_keyboard(notebook: Page):
@@ -58,4 +73,6 @@ def test_a_leader_is_isolated_and_healed_by_keyboard(notebook: Page):
     lab.keyboard.press("i")
     second = leader(lab, other_than=first)
     lab.keyboard.press("h")
-    expect(server(lab, first)).to_have_attribute("aria-label", re.compile(f"follower.*follows {second}"), timeout=LIMIT_MS)
+    expect(server(lab, first)).to_have_attribute(
+        "aria-label", re.compile(f"follower.*follows {second}"), timeout=LIMIT_MS
+    )

@@ -22,7 +22,10 @@ from browser.lab_page import (
 )
 from browser.notebook_page import SHARED, put
 
-ALONE = "from raftcore import Cluster\nfrom widgets.views.ring.ring import Ring\nRing(Cluster(size=5, seed=7))"
+ALONE = (
+    "from raftcore import Cluster\nfrom widgets.views.ring.ring import Ring\nRing(Cluster(size=5, "
+    "seed=7))"
+)
 
 
 @pytest.fixture
@@ -55,7 +58,9 @@ def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     server(lab, first).click()
     expect(lab.locator(".rl-menu .rl-list button:visible")).to_have_text(["Restart", "More …"])
     button(lab, "restart").click()
-    expect(server(lab, first)).to_have_attribute("aria-label", re.compile(f"follower.*follows {second}"), timeout=LIMIT_MS)
+    expect(server(lab, first)).to_have_attribute(
+        "aria-label", re.compile(f"follower.*follows {second}"), timeout=LIMIT_MS
+    )
 
 
 def test_a_link_is_cut_and_servers_are_partitioned_by_pointer_and_by_finger(lab: Page):
@@ -75,7 +80,8 @@ def test_a_link_is_cut_and_servers_are_partitioned_by_pointer_and_by_finger(lab:
     assert menu
     lab.keyboard.down("Shift")
     lab.mouse.move(menu["x"] + 9, menu["y"] + 9)
-    expect(lab.locator(".rl-menu")).to_have_css("pointer-events", "none")  # so that servers behind it can be selected, too
+    # so that servers behind it can be selected, too
+    expect(lab.locator(".rl-menu")).to_have_css("pointer-events", "none")
     lab.keyboard.up("Shift")
     button(lab, "partition").click()
     expect(lab.locator(".rl-ring .half.cut")).to_have_count(12)
@@ -90,7 +96,11 @@ def test_a_link_is_cut_and_servers_are_partitioned_by_pointer_and_by_finger(lab:
 
 def test_a_message_is_held_and_delivered_by_keyboard_pointer_and_touch(notebook: Page):
     paused = LAB.replace(
-        "lab = Lab(cluster)", "cluster.run_until(lambda view: view.leader and view.messages)\nlab = Lab(cluster, playing=False)"
+        "lab = Lab(cluster)",
+        (
+            "cluster.run_until(lambda view: view.leader and view.messages)\nlab = Lab(cluster, "
+            "playing=False)"
+        ),
     )
     lab = opened(notebook, paused)
     name = lab.locator(".rl-ring .still .flight:visible").first.get_attribute("data-flight")
@@ -131,7 +141,9 @@ def test_moving_messages_are_drawn_and_are_nodes_once_time_stands_still(lab: Pag
 def test_two_leaders_at_once_are_reported(notebook: Page):
     lab = opened(
         notebook,
-        LAB.replace("seed=7", "seed=7, config=Config(check_quorum=False)").replace("import Cluster", "import Cluster, Config"),
+        LAB.replace("seed=7", "seed=7, config=Config(check_quorum=False)").replace(
+            "import Cluster", "import Cluster, Config"
+        ),
     )
     first = leader(lab)
     server(lab, first).click()
@@ -183,7 +195,14 @@ def test_keys_act_or_say_why_not(lab: Page):
 
 
 def test_the_lab_plays_while_another_cell_computes(notebook: Page):
-    opened(notebook, LAB, "until_ms = cluster.now_ms + 300\nwhile cluster.now_ms < until_ms: sum(range(100))\nprint('time has passed')")
+    opened(
+        notebook,
+        LAB,
+        (
+            "until_ms = cluster.now_ms + 300\nwhile cluster.now_ms < until_ms: sum(range(100))\n"
+            "print('time has passed')"
+        ),
+    )
 
     expect(notebook.get_by_text("time has passed", exact=True)).to_be_visible()
 
@@ -192,7 +211,9 @@ def test_a_lab_stops_when_its_cell_runs_again_or_its_output_is_closed(notebook: 
     opened(notebook, "labs = []", LAB, "labs.append(lab)")
     notebook.locator(".jp-CodeCell .cm-content").nth(1).click()
     notebook.keyboard.press("Control+Enter")
-    expect(notebook.locator(".jp-CodeCell").nth(1).locator(".jp-InputArea-prompt")).to_have_text("[4]:", timeout=LIMIT_MS)
+    expect(notebook.locator(".jp-CodeCell").nth(1).locator(".jp-InputArea-prompt")).to_have_text(
+        "[4]:", timeout=LIMIT_MS
+    )
     expect(notebook.locator(".rl-lab")).to_have_count(1)
 
     assert printed(notebook, "[lab.playing for lab in labs], lab.playing") == "[False] True"
@@ -210,7 +231,10 @@ def test_a_notebook_without_a_kernel_shows_static_pictures(notebook: Page, jupyt
     expect(pictures).to_have_count(0)
     notebook.evaluate("() => window.jupyterapp.commands.execute('docmanager:save')")
     copyfile(jupyter.folder / SHARED, jupyter.folder / "kept.ipynb")
-    notebook.evaluate("async () => { await window.jupyterapp.commands.execute('docmanager:open', { path: 'kept.ipynb' }); }")
+    notebook.evaluate(
+        "async () => { await window.jupyterapp.commands.execute('docmanager:open', { path: "
+        "'kept.ipynb' }); }"
+    )
     expect(pictures).to_have_count(2, timeout=LIMIT_MS)  # its new kernel knows none of the widgets
     notebook.evaluate("() => window.jupyterapp.shell.currentWidget.close()")
     jupyter.end_kernels(but=SHARED)

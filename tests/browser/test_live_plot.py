@@ -31,7 +31,13 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     wait_until(page, lambda: time_shown(plot)[1] < 1_500)
     zoomed = time_shown(plot)
     button(page, "play").click()
-    wait_until(page, lambda: plot.get_by_role("figure").evaluate("(figure) => figure._fullData.at(-1).x.at(-1)") > 2_020)
+    wait_until(
+        page,
+        lambda: (
+            plot.get_by_role("figure").evaluate("(figure) => figure._fullData.at(-1).x.at(-1)")
+            > 2_020
+        ),
+    )
     assert time_shown(plot) == zoomed
 
     use_theme(page, DARK)

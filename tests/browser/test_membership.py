@@ -21,12 +21,16 @@ def test_a_server_is_added_made_leader_and_removed(lab: Page):
 
     lab.keyboard.press("6")
     button(lab, "transfer").click()
-    expect(server(lab, "S6")).to_have_attribute("aria-label", re.compile("^S6, leader"), timeout=LIMIT_MS)
+    expect(server(lab, "S6")).to_have_attribute(
+        "aria-label", re.compile("^S6, leader"), timeout=LIMIT_MS
+    )
     expect(status).to_contain_text("All 5 other servers follow", timeout=LIMIT_MS)
 
     lab.keyboard.press("1")
     button(lab, "transfer").click()
-    expect(server(lab, "S1")).to_have_attribute("aria-label", re.compile("^S1, leader"), timeout=LIMIT_MS)
+    expect(server(lab, "S1")).to_have_attribute(
+        "aria-label", re.compile("^S1, leader"), timeout=LIMIT_MS
+    )
     lab.keyboard.press("6")
     button(lab, "more").click()
     expect(button(lab, "remove")).to_be_visible(timeout=LIMIT_MS)
@@ -44,7 +48,9 @@ def test_controls_and_read_modes_are_explained(lab: Page):
     button(lab, "disk-slow").hover()
     expect(lab.locator(".rl-tip")).to_contain_text("Each sync takes 80 ms")
     button(lab, "disk-slow").click()
-    expect(server(lab, first)).to_have_attribute("aria-label", re.compile("disk 80 ms a sync"), timeout=LIMIT_MS)
+    expect(server(lab, first)).to_have_attribute(
+        "aria-label", re.compile("disk 80 ms a sync"), timeout=LIMIT_MS
+    )
     expect(lab.locator(f".rl-ring [data-notes={first}]")).to_contain_text("disk")
     lab.keyboard.press("m")
     expect(button(lab, "disk-slow")).to_have_attribute("aria-pressed", "true")

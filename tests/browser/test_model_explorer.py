@@ -53,7 +53,9 @@ def test_a_person_goes_back_from_a_violation_and_goes_another_way(notebook: Page
     expect(said).to_have_count(6)
     choices(notebook).get_by_text("S3 crashes").click()
     expect(said.last).to_have_text("S3 crashes", timeout=LIMIT_MS)
-    expect(notebook.locator(".rl-ring [data-server=S3]")).to_have_attribute("aria-label", re.compile("crashed"))
+    expect(notebook.locator(".rl-ring [data-server=S3]")).to_have_attribute(
+        "aria-label", re.compile("crashed")
+    )
     offered = notebook.locator(".rl-ring .rl-buttons button:visible")
     expect(notebook.locator(".rl-ring .link-target")).to_have_count(0)
     notebook.locator(".rl-ring [data-server=S2]").click()
@@ -73,7 +75,9 @@ def test_what_a_disk_has_not_synced_is_said_where_it_is(notebook: Page):
     note = notebook.locator(".rl-ring [data-notes=S1]")
     expect(note).to_contain_text("disk", timeout=LIMIT_MS)
     entry = notebook.locator(".rl-log [data-log=S1] [data-index='1'] .rl-entry")
-    expect(entry).to_have_attribute("title", re.compile(r"\(not known to be committed, not synced\)"))
+    expect(entry).to_have_attribute(
+        "title", re.compile(r"\(not known to be committed, not synced\)")
+    )
     choices(notebook).get_by_text("S1's disk syncs").click()
     expect(note).to_have_text("", timeout=LIMIT_MS)
     expect(entry).to_have_attribute("title", re.compile(r"\(committed\)"))
@@ -81,7 +85,9 @@ def test_what_a_disk_has_not_synced_is_said_where_it_is(notebook: Page):
 
 def test_a_rule_that_forgets_its_answer_is_named_and_time_stands_still(notebook: Page):
     opened(notebook, FORGETFUL)
-    sentence = "the rule answer_request_vote (grant) returned None; it must return a RequestVoteReply"
+    sentence = (
+        "the rule answer_request_vote (grant) returned None; it must return a RequestVoteReply"
+    )
     expect(notebook.locator(".rl-status")).to_contain_text(sentence, timeout=LIMIT_MS)
     expect(button(notebook, "play")).to_be_visible()
     stopped = notebook.locator("[data-clock]").first.inner_text()

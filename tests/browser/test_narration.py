@@ -7,7 +7,9 @@ from playwright.sync_api import Page, expect
 from browser.lab_page import LAB, LIMIT_MS, button, clock_ms, leader, opened, wait_until
 
 
-def test_a_step_is_told_and_its_subjects_are_marked_and_notable_events_can_be_visited(notebook: Page):
+def test_a_step_is_told_and_its_subjects_are_marked_and_notable_events_can_be_visited(
+    notebook: Page,
+):
     lab = opened(notebook, LAB)
     first = leader(lab)
     told = lab.locator(".rl-narration .rl-sentence")

@@ -18,8 +18,13 @@ LIMIT_MS = 30_000
 
 
 @pytest.fixture
-def open_page(browser: Browser, browser_errors: list[str], tmp_path: Path) -> Iterator[Callable[[Cluster], Page]]:
-    """Exports a run and opens its page. Fails at the end if the page wrote to the console or sent a request."""
+def open_page(
+    browser: Browser, browser_errors: list[str], tmp_path: Path
+) -> Iterator[Callable[[Cluster], Page]]:
+    """Exports a run and opens its page.
+
+    Fails at the end if the page wrote to the console or sent a request.
+    """
     context = browser.new_context(viewport=WINDOW, offline=True)
     page = context.new_page()
     asked: list[str] = []
@@ -69,7 +74,11 @@ def clock_ms(page: Page) -> int:
 
 def expect_time(page: Page, at_ms: float, within_ms: float = 0) -> None:
     """Waits until the page shows this moment; it draws in the next animation frame."""
-    shown = "([at, within]) => Math.abs(document.querySelector('[data-clock]').textContent.replace(/\\D/g, '') - at) <= within"
+    shown = (
+        "([at, within]) => "
+        "Math.abs(document.querySelector('[data-clock]').textContent.replace(/\\D/g, "
+        "'') - at) <= within"
+    )
     page.wait_for_function(shown, arg=[at_ms, within_ms], timeout=LIMIT_MS)
 
 
@@ -83,7 +92,9 @@ def point_at(page: Page, share: float) -> None:
 def test_the_story_is_told_in_both_directions(open_page, failover):
     page = open_page(failover)
     told = page.locator(".rl-narration .rl-sentence")
-    forward, back = (page.get_by_role("button", name=f"{which} notable event") for which in ("Next", "Previous"))
+    forward, back = (
+        page.get_by_role("button", name=f"{which} notable event") for which in ("Next", "Previous")
+    )
     expect(told).to_contain_text("All servers start as followers")
     forward.click()
     expect(told).to_contain_text("becomes a candidate in term 1")
@@ -93,7 +104,10 @@ def test_the_story_is_told_in_both_directions(open_page, failover):
     expect(told).to_contain_text("becomes a candidate in term 1")
 
 
-EARLY_FRAMES = "() => { const next = requestAnimationFrame; window.requestAnimationFrame = (draw) => next((now) => draw(now - 200)); }"
+EARLY_FRAMES = (
+    "() => { const next = requestAnimationFrame; window.requestAnimationFrame = (draw) => "
+    "next((now) => draw(now - 200)); }"
+)
 """A frame may have begun before the click that it shows, in a busy browser."""
 
 WIDEST_SHAPE = """() => {
@@ -134,12 +148,18 @@ HIDE_BRIEFLY = """async () => {
     await nextFrame();
     ring.style.display = "";
 }"""
-"""Starts a run while its ring is hidden, as JupyterLab hides everything for a moment when its theme changes."""
+"""Starts a run while its ring is hidden, as JupyterLab hides everything for a moment when its theme
+changes.
+"""
 
 
 def test_messages_have_their_shape_after_the_page_was_hidden(open_page, failover):
     page = open_page(failover)
-    sent = next(event for event in failover.trace if type(event).__name__ == "MessageSent" and event.at_ms > 1_000)
+    sent = next(
+        event
+        for event in failover.trace
+        if type(event).__name__ == "MessageSent" and event.at_ms > 1_000
+    )
     point_at(page, (sent.at_ms + 4) / failover.now_ms)
     expect(page.locator(".rl-ring .messages .flight")).not_to_have_count(0)
     page.evaluate(HIDE_BRIEFLY)
@@ -157,13 +177,18 @@ def test_a_click_on_the_timeline_shows_the_leader_before_and_after_a_crash(open_
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("crashed"))
     expect(leaders(page)).to_have_attribute("data-server", failover.leader)
     expect(page.locator(".rl-status")).to_contain_text(f"{failover.leader} leads term")
-    expect(page.locator(f".rl-kv [data-store={failover.leader}] [data-key=colour]")).to_have_text("blue")
+    expect(page.locator(f".rl-kv [data-store={failover.leader}] [data-key=colour]")).to_have_text(
+        "blue"
+    )
 
     point_at(page, (crash.at_ms - 20) / failover.now_ms)  # and back
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("leader"))
 
 
-SLOW_FRAMES = "() => { const next = requestAnimationFrame; window.requestAnimationFrame = (draw) => setTimeout(() => next(draw), 500); }"
+SLOW_FRAMES = (
+    "() => { const next = requestAnimationFrame; window.requestAnimationFrame = (draw) => "
+    "setTimeout(() => next(draw), 500); }"
+)
 
 
 def test_a_key_does_not_overtake_a_click_on_the_timeline(open_page, failover):
@@ -196,16 +221,22 @@ def test_the_arrows_go_from_event_to_event_and_space_plays(open_page, failover):
     expect_time(page, int(failover.now_ms))
     page.keyboard.press("Home")
     page.keyboard.press("Space")
-    page.wait_for_function("() => parseInt(document.querySelector('[data-clock]').textContent) > 0", timeout=LIMIT_MS)
+    page.wait_for_function(
+        "() => parseInt(document.querySelector('[data-clock]').textContent) > 0", timeout=LIMIT_MS
+    )
 
 
 def test_a_click_on_an_event_goes_to_its_moment(open_page, failover):
     page = open_page(failover)
     page.keyboard.press("End")
-    page.locator(".rl-events [data-kind]").filter(has_text="messages").click()  # of what is not a message, the list goes further back
+    # of what is not a message, the list goes further back
+    page.locator(".rl-events [data-kind]").filter(has_text="messages").click()
     crash = page.locator(".rl-events li", has_text=re.compile(r"S\d crashed"))
     crash.get_by_role("button").first.click()
-    expect_time(page, int(next(event.at_ms for event in failover.trace if type(event).__name__ == "Crashed")))
+    expect_time(
+        page,
+        int(next(event.at_ms for event in failover.trace if type(event).__name__ == "Crashed")),
+    )
     expect(page.locator(".rl-ring [data-server][aria-label*=crashed]")).to_have_count(1)
 
 
@@ -214,7 +245,9 @@ def test_the_page_opens_shortly_before_a_violation_and_a_click_goes_there(open_p
     cluster = bug.reproduce()
     page = open_page(cluster)
     broken = page.locator(".replay-violation").first
-    expect(broken).to_contain_text(f"{cluster.violations[0].property} is violated. {cluster.violations[0].sentence}")
+    expect(broken).to_contain_text(
+        f"{cluster.violations[0].property} is violated. {cluster.violations[0].sentence}"
+    )
     expect_time(page, cluster.violations[0].at_ms - 50, within_ms=1)
     broken.get_by_role("button").click()
     expect_time(page, int(cluster.violations[0].at_ms))
@@ -257,7 +290,9 @@ def test_a_run_of_100_000_events_opens_and_can_be_navigated(open_page):
     page.keyboard.press("End")
     expect(page.locator(".rl-log")).to_contain_text("x=1")
     applied = str(cluster.view.servers["S1"].last_applied)
-    expect(page.locator(".rl-kv [data-store=S1]")).to_have_attribute("title", f"S1 has applied its log up to entry {applied}.")
+    expect(page.locator(".rl-kv [data-store=S1]")).to_have_attribute(
+        "title", f"S1 has applied its log up to entry {applied}."
+    )
     for share in (0.7, 0.2, 0.9):
         point_at(page, share)
         expect(leaders(page)).to_have_count(1)
@@ -272,7 +307,11 @@ def test_a_click_on_the_commit_plot_goes_to_its_moment(open_page, failover):
     tick = plot.get_by_text("3,000", exact=True).bounding_box()
     page.mouse.click(tick["x"] + tick["width"] / 2, tick["y"] - 40)
     expect_time(page, 3_000, within_ms=20)
-    commits = [f"{it.id}: {it.commit_index}" for it in failover.trace.view_at(3_000).servers.values() if it.alive]
+    commits = [
+        f"{it.id}: {it.commit_index}"
+        for it in failover.trace.view_at(3_000).servers.values()
+        if it.alive
+    ]
     expect(plot).to_have_attribute("aria-description", ", ".join(commits))
 
 
@@ -282,5 +321,7 @@ def test_on_a_phone_servers_do_not_overlap_and_nothing_scrolls_sideways(open_pag
     page.keyboard.press("End")
     expect(page.locator(".rl-kv [data-key=colour]").last).to_be_in_viewport()
     discs = [disc.bounding_box() for disc in page.locator(".server .disc").all()]
-    assert all(dist((a["x"], a["y"]), (b["x"], b["y"])) >= a["width"] for a, b in combinations(discs, 2))
+    assert all(
+        dist((a["x"], a["y"]), (b["x"], b["y"])) >= a["width"] for a, b in combinations(discs, 2)
+    )
     assert page.evaluate("document.documentElement.scrollWidth") == 390

@@ -34,8 +34,12 @@ def test_snapshots_sessions_and_reads_are_shown(notebook: Page):
     expect(block).to_have_count(1, timeout=LIMIT_MS)
     expect(block).to_contain_text("to 3")
     open_tab(notebook, "Sessions")
-    expect(notebook.locator(".rl-sessions [data-session]").first).to_contain_text("C1", timeout=LIMIT_MS)
-    expect(notebook.locator(".rl-sessions ol")).to_contain_text("(read index) was answered by", timeout=LIMIT_MS)
+    expect(notebook.locator(".rl-sessions [data-session]").first).to_contain_text(
+        "C1", timeout=LIMIT_MS
+    )
+    expect(notebook.locator(".rl-sessions ol")).to_contain_text(
+        "(read index) was answered by", timeout=LIMIT_MS
+    )
 
 
 @pytest.fixture
@@ -99,13 +103,18 @@ def test_a_message_is_held_selected_and_dropped_and_an_event_opens_its_moment(la
     message.click()
 
     open_tab(lab, "Space-time")
-    expect(lab.locator(f".rl-space-time [data-message='{number}']")).to_have_class(re.compile("chosen"), timeout=LIMIT_MS)
+    expect(lab.locator(f".rl-space-time [data-message='{number}']")).to_have_class(
+        re.compile("chosen"), timeout=LIMIT_MS
+    )
     open_tab(lab, "Messages")
     lab.locator(".rl-messages .rl-selected [data-do=DropMessage]").click()
-    expect(lab.locator(f".rl-messages [data-message='{number}']")).to_have_count(0, timeout=LIMIT_MS)
+    expect(lab.locator(f".rl-messages [data-message='{number}']")).to_have_count(
+        0, timeout=LIMIT_MS
+    )
 
     open_tab(lab, "Space-time")
-    lab.get_by_role("button", name="Previous notable event").click()  # the end of the election, which the diagram then shows
+    # the end of the election, which the diagram then shows
+    lab.get_by_role("button", name="Previous notable event").click()
     event = lab.locator(".rl-space-time .point").first
     expect(event).to_be_attached(timeout=LIMIT_MS)
     event.focus()
@@ -113,7 +122,9 @@ def test_a_message_is_held_selected_and_dropped_and_an_event_opens_its_moment(la
     expect(told).to_contain_text(" ms: ")
     at_ms = int(float(told.inner_text().partition(" ms: ")[0]))
     lab.keyboard.press("Enter")
-    expect(lab.locator("[data-clock]")).to_have_text(re.compile(f"^({at_ms}|{at_ms + 1}) ms"), timeout=LIMIT_MS)
+    expect(lab.locator("[data-clock]")).to_have_text(
+        re.compile(f"^({at_ms}|{at_ms + 1}) ms"), timeout=LIMIT_MS
+    )
 
 
 def test_arrows_go_from_tab_to_tab_and_a_command_without_a_key_gets_advice(lab: Page):
@@ -139,5 +150,6 @@ def test_the_buttons_above_the_logs_reach_entries_that_do_not_fit(notebook: Page
     while button(notebook, "later").is_enabled():
         before = shown.inner_text()
         button(notebook, "later").click()
-        expect(shown).not_to_have_text(before, timeout=LIMIT_MS)  # the buttons change with it, one frame after the click
+        # the buttons change with it, one frame after the click
+        expect(shown).not_to_have_text(before, timeout=LIMIT_MS)
     expect(last).to_be_in_viewport()

@@ -13,7 +13,10 @@ from widgets import Lab
 cluster = Cluster(size=5, seed=7)
 cluster.run_until(lambda view: view.leader is not None)
 Lab(cluster, playing=False)"""
-TOO_WIDE = """(views) => views.filter((view) => view.scrollWidth > view.clientWidth + 1).map((view) => view.className)"""
+TOO_WIDE = (
+    "(views) => views.filter((view) => view.scrollWidth > view.clientWidth + 1).map((view) => "
+    "view.className)"
+)
 
 
 @pytest.fixture
@@ -28,15 +31,25 @@ def test_the_lab_works_on_a_phone(phone: Page) -> None:
     first = leader(phone)
     server(phone, first).tap()
     button(phone, "crash").tap()
-    expect(server(phone, first)).to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
+    expect(server(phone, first)).to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )
     button(phone, "undo").tap()
-    expect(server(phone, first)).not_to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
-    toast, status = (phone.locator(part).bounding_box() or {} for part in (".rl-note", ".rl-status .rl-line"))
+    expect(server(phone, first)).not_to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )
+    toast, status = (
+        phone.locator(part).bounding_box() or {} for part in (".rl-note", ".rl-status .rl-line")
+    )
     assert toast["y"] >= status["y"] + status["height"], "a notice covers the state of the cluster"
 
-    for title in phone.locator(".rl-lab [data-tab]").evaluate_all("(tabs) => tabs.map((tab) => tab.dataset.tab)"):
+    for title in phone.locator(".rl-lab [data-tab]").evaluate_all(
+        "(tabs) => tabs.map((tab) => tab.dataset.tab)"
+    ):
         open_tab(phone, title)
-        assert phone.locator(".rl-lab, .rl-lab .rl-view:visible").evaluate_all(TOO_WIDE) == [], title
+        assert phone.locator(".rl-lab, .rl-lab .rl-view:visible").evaluate_all(TOO_WIDE) == [], (
+            title
+        )
 
     phone.get_by_role("slider", name="moment").tap()
     button(phone, "now").tap()

@@ -1,4 +1,6 @@
-"""A prediction in a browser: answered by keyboard, played in the docked lab, and found again when the cell runs once more."""
+"""A prediction in a browser: answered by keyboard, played in the docked lab, and found again when
+the cell runs once more.
+"""
 
 import re
 
@@ -18,7 +20,10 @@ lab = Lab(cluster, playing=False).dock()
 predict("Who can win the election?", cluster)
 """
 
-TWO_LEADERS = 'from widgets import predict\npredict("Two servers lead. Does this violate Raft\'s rules?", seed=1)'
+TWO_LEADERS = (
+    'from widgets import predict\npredict("Two servers lead. Does this violate Raft\'s rules?", '
+    "seed=1)"
+)
 
 FORGET_ANSWERS = 'from pathlib import Path\nPath("predictions.json").unlink(missing_ok=True)'
 
@@ -31,7 +36,9 @@ def test_a_student_predicts_learns_why_and_watches(notebook: Page):
     notebook.keyboard.press("Space")
     expect(question.get_by_role("button", name="S1")).to_have_attribute("aria-pressed", "true")
     question.get_by_role("button", name="Answer").press("Enter")
-    expect(question.get_by_role("status")).to_contain_text("Not quite: the answer is S2 and S3.", timeout=LIMIT_MS)
+    expect(question.get_by_role("status")).to_contain_text(
+        "Not quite: the answer is S2 and S3.", timeout=LIMIT_MS
+    )
     expect(question.get_by_role("status")).to_contain_text("S1 can't win")
 
     question.get_by_role("button", name="Show it").click()
@@ -39,11 +46,15 @@ def test_a_student_predicts_learns_why_and_watches(notebook: Page):
     expect(notebook.locator(".rl-log [data-log=S2]")).to_be_visible()
 
     put(notebook, DOCKED)
-    expect(notebook.locator(".rl-prediction").get_by_role("status")).to_contain_text(re.compile("Not quite"), timeout=LIMIT_MS)
+    expect(notebook.locator(".rl-prediction").get_by_role("status")).to_contain_text(
+        re.compile("Not quite"), timeout=LIMIT_MS
+    )
 
     put(notebook, TWO_LEADERS)
     expect(notebook.locator(".rl-situation [data-server=S1]")).to_be_visible(timeout=LIMIT_MS)
-    ring, logs = (notebook.locator(f".rl-situation .rl-{view}").bounding_box() for view in ("ring", "log"))
+    ring, logs = (
+        notebook.locator(f".rl-situation .rl-{view}").bounding_box() for view in ("ring", "log")
+    )
     assert ring is not None
     assert logs is not None
     assert logs["y"] >= ring["y"] + ring["height"], "beside the logs, the servers have no room"

@@ -18,11 +18,15 @@ def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebo
     choice(lab, "Split vote").click()
     note = lab.get_by_role("note", name="what to watch")
     expect(note).to_contain_text("nobody wins term 2", timeout=LIMIT_MS)
-    expect(server(lab, "S1")).to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
+    expect(server(lab, "S1")).to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )
     expect(button(lab, "play")).to_have_attribute("aria-label", "Play", timeout=LIMIT_MS)
     button(lab, "play").click()
     for candidate in ("S2", "S3"):
-        expect(server(lab, candidate)).to_have_attribute("aria-label", re.compile("candidate, term 2"), timeout=LIMIT_MS)
+        expect(server(lab, candidate)).to_have_attribute(
+            "aria-label", re.compile("candidate, term 2"), timeout=LIMIT_MS
+        )
 
     button(lab, "recipes").press("Enter")
     expect(choice(lab, "Leader crash")).to_be_focused(timeout=LIMIT_MS)
@@ -32,9 +36,13 @@ def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebo
     lab.keyboard.press("Enter")
     expect(note).to_contain_text("Leader crash", timeout=LIMIT_MS)
     expect(lab.locator("[data-run]")).to_have_text(["run 1", "Leader crash"], timeout=LIMIT_MS)
-    assert printed(lab, "lab.cluster is not cluster, lab.cluster.scenario.actions[-1]").startswith("True Crash(")
+    assert printed(lab, "lab.cluster is not cluster, lab.cluster.scenario.actions[-1]").startswith(
+        "True Crash("
+    )
 
     lab.locator("[data-run='1']").click()
     expect(note).to_be_hidden(timeout=LIMIT_MS)
-    expect(server(lab, first)).to_have_attribute("aria-label", re.compile("leader"), timeout=LIMIT_MS)
+    expect(server(lab, first)).to_have_attribute(
+        "aria-label", re.compile("leader"), timeout=LIMIT_MS
+    )
     wait_until(lab, lambda: lab.locator(".rl-ring").count() == 1)

@@ -1,4 +1,6 @@
-"""The small ring and the messages panel in a real JupyterLab: menu, legend, partition, and messages by hand."""
+"""The small ring and the messages panel in a real JupyterLab: menu, legend, partition, and messages
+by hand.
+"""
 
 from playwright.sync_api import Page, expect
 
@@ -24,7 +26,11 @@ def test_menus_and_the_legend_are_not_clipped_and_a_link_between_sides_is_restor
     for name in ("S1", "S3", "S5"):
         server(lab, name).click()
         assert menu.evaluate(IS_ON_TOP)
-        assert server(lab, name).locator(".name").evaluate("(node) => node.closest('.server').matches(':hover')")
+        assert (
+            server(lab, name)
+            .locator(".name")
+            .evaluate("(node) => node.closest('.server').matches(':hover')")
+        )
         button(lab, "more").click()
         assert menu.evaluate(IS_ON_TOP)
         lab.keyboard.press("Escape")

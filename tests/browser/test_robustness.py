@@ -1,4 +1,6 @@
-"""What happens to a lab when its kernel is busy or restarts, when its tab is closed, and when its notebook is copied."""
+"""What happens to a lab when its kernel is busy or restarts, when its tab is closed, and when its
+notebook is copied.
+"""
 
 import re
 
@@ -25,9 +27,15 @@ BE_IMPATIENT = "from widgets.views.transport import transport_bar\ntransport_bar
 
 
 def ask_kernel(jupyter: Jupyter, expression: str, code: str = "") -> str:
-    """Runs the code in the kernel that is not of the shared notebook, without a browser, and returns the value of the expression then."""
+    """Runs the code in the kernel that is not of the shared notebook, without a browser, and
+    returns the value of the expression then.
+    """
     (session,) = (session for session in jupyter.ask("api/sessions") if session["path"] != SHARED)
-    client = BlockingKernelClient(connection_file=str(jupyter.folder.parent / "runtime" / f"kernel-{session['kernel']['id']}.json"))
+    client = BlockingKernelClient(
+        connection_file=str(
+            jupyter.folder.parent / "runtime" / f"kernel-{session['kernel']['id']}.json"
+        )
+    )
     client.load_connection_file()
     client.start_channels()
     try:
@@ -37,7 +45,9 @@ def ask_kernel(jupyter: Jupyter, expression: str, code: str = "") -> str:
         client.stop_channels()
 
 
-def test_after_a_kernel_restart_the_picture_stays_until_a_new_lab_takes_its_place(notebook: Page, browser_errors: list[str]):
+def test_after_a_kernel_restart_the_picture_stays_until_a_new_lab_takes_its_place(
+    notebook: Page, browser_errors: list[str]
+):
     lab = opened(notebook, LAB)
     leader(lab)
     button(lab, "pause").click()
@@ -45,7 +55,9 @@ def test_after_a_kernel_restart_the_picture_stays_until_a_new_lab_takes_its_plac
     parts = lab.locator(".rl-lab .rl-view").all()
     before = [part.bounding_box() for part in parts]
     lab.evaluate(f"() => {NOTEBOOK}.sessionContext.session.kernel.restart()")
-    said = lab.get_by_text("The kernel stopped. Run the cell again for a new lab.").locator("visible=true")
+    said = lab.get_by_text("The kernel stopped. Run the cell again for a new lab.").locator(
+        "visible=true"
+    )
     expect(said).to_have_count(1, timeout=LIMIT_MS)
     assert [part.bounding_box() for part in parts] == before
     lab.keyboard.press("Space")
@@ -54,26 +66,41 @@ def test_after_a_kernel_restart_the_picture_stays_until_a_new_lab_takes_its_plac
     assert leader(notebook)
     notebook.evaluate(f"() => {NOTEBOOK}.sessionContext.session.kernel.restart()")
     opened(notebook, DOCKED)  # in place of the old one
-    expect(notebook.locator(".lm-TabBar-tab", has_text="Raft lab")).to_have_count(1, timeout=LIMIT_MS)
+    expect(notebook.locator(".lm-TabBar-tab", has_text="Raft lab")).to_have_count(
+        1, timeout=LIMIT_MS
+    )
     assert leader(notebook)
-    browser_errors[:] = [error for error in browser_errors if "Canceled future" not in error]  # JupyterLab's requests during a restart
+    # JupyterLab's requests during a restart
+    browser_errors[:] = [error for error in browser_errors if "Canceled future" not in error]
 
 
-def test_after_a_kernel_restart_only_one_of_the_views_in_sight_says_so(notebook: Page, browser_errors: list[str]):
-    opened(notebook, DOCKED, "from widgets import LogGrid\nLogGrid(lab.cluster)", "LogGrid(lab.cluster)")
+def test_after_a_kernel_restart_only_one_of_the_views_in_sight_says_so(
+    notebook: Page, browser_errors: list[str]
+):
+    opened(
+        notebook,
+        DOCKED,
+        "from widgets import LogGrid\nLogGrid(lab.cluster)",
+        "LogGrid(lab.cluster)",
+    )
     expect(notebook.locator(".jp-Notebook .rl-view")).to_have_count(2, timeout=LIMIT_MS)
     notebook.evaluate(f"() => {NOTEBOOK}.sessionContext.session.kernel.restart()")
     expect(notebook.locator(".jp-Notebook .rl-stopped")).to_have_count(2, timeout=LIMIT_MS)
-    expect(notebook.get_by_text("The kernel stopped.").locator("visible=true")).to_have_count(1, timeout=LIMIT_MS)
+    expect(notebook.get_by_text("The kernel stopped.").locator("visible=true")).to_have_count(
+        1, timeout=LIMIT_MS
+    )
     notebook.wait_for_function(CONNECTED, timeout=LIMIT_MS)
     opened(notebook, DOCKED)  # the new kernel can close this pane, but not the old one
-    browser_errors[:] = [error for error in browser_errors if "Canceled future" not in error]  # JupyterLab's requests during a restart
+    # JupyterLab's requests during a restart
+    browser_errors[:] = [error for error in browser_errors if "Canceled future" not in error]
 
 
 def test_a_stopped_kernel_is_reported(notebook: Page):
     lab = opened(notebook, LAB)
     lab.evaluate(f"() => {NOTEBOOK}.sessionContext.shutdown()")
-    expect(lab.locator(".rl-ring > .rl-overlay")).to_contain_text("The kernel does not answer.", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-ring > .rl-overlay")).to_contain_text(
+        "The kernel does not answer.", timeout=LIMIT_MS
+    )
     expect(lab.locator(".rl-ring [data-server=S1]")).to_be_visible()  # the last state stays
     lab.evaluate(f"() => {NOTEBOOK}.sessionContext.startKernel()")
     lab.wait_for_function(CONNECTED, timeout=LIMIT_MS)
@@ -83,33 +110,53 @@ def test_a_click_is_confirmed_while_the_kernel_is_busy(notebook: Page, jupyter: 
     lab = opened(notebook, LAB, "")
     leader(lab)
     lab.locator(".jp-CodeCell .cm-content").last.click()
-    work = "import os, time\nwith cluster._lock:\n    while not os.path.exists('click-was-seen'):\n        time.sleep(0.05)"
-    lab.evaluate("(work) => window.jupyterapp.shell.currentWidget.content.activeCell.model.sharedModel.setSource(work)", work)
+    work = (
+        "import os, time\nwith cluster._lock:\n    while not os.path.exists('click-was-seen'):\n"
+        "        time.sleep(0.05)"
+    )
+    lab.evaluate(
+        (
+            "(work) => "
+            "window.jupyterapp.shell.currentWidget.content.activeCell.model.sharedModel.setSource(work)"
+        ),
+        work,
+    )
     lab.keyboard.press("Control+Enter")
     expect(lab.locator(".jp-CodeCell .jp-InputPrompt").last).to_have_text("[*]:")
     server(lab, "S3").click()
     button(lab, "crash").click()
     expect(button(lab, "crash")).to_have_attribute("aria-busy", "true", timeout=LIMIT_MS)
     (jupyter.folder / "click-was-seen").touch()
-    expect(server(lab, "S3")).to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
+    expect(server(lab, "S3")).to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )
 
 
 def test_a_collapsed_output_shows_a_sentence_and_no_markup(notebook: Page):
     lab = opened(notebook, LAB)
     lab.locator(".jp-CodeCell").first.click()
     lab.evaluate("() => window.jupyterapp.commands.execute('notebook:hide-all-cell-outputs')")
-    placeholder = lab.locator(".jp-CodeCell .jp-OutputPlaceholder, .jp-CodeCell .jp-Placeholder").first
+    placeholder = lab.locator(
+        ".jp-CodeCell .jp-OutputPlaceholder, .jp-CodeCell .jp-Placeholder"
+    ).first
     expect(placeholder).to_contain_text("A live view of a Raft run", timeout=LIMIT_MS)
     expect(placeholder).not_to_contain_text("<")
 
 
 def dock_in_turn(notebook: Page, jupyter: Jupyter) -> None:
-    """JupyterLab has room for one lab beside the notebooks. Panes that other widgets opened stay."""
-    notebook.evaluate(EXECUTE, ["from sidecar import Sidecar; notes = Sidecar(title='Notes')", LIMIT_MS])
+    """JupyterLab has room for one lab beside the notebooks.
+
+    Panes that other widgets opened stay.
+    """
+    notebook.evaluate(
+        EXECUTE, ["from sidecar import Sidecar; notes = Sidecar(title='Notes')", LIMIT_MS]
+    )
     others = notebook.locator(".lm-TabBar-tab", has_text="Notes")
     expect(others).to_have_count(1, timeout=LIMIT_MS)
     notebook.evaluate(EXECUTE, ["lab.dock()", LIMIT_MS])
-    pane = notebook.locator(".jupyterlab-sidecar:has(.rl-lab)").get_attribute("id", timeout=LIMIT_MS)
+    pane = notebook.locator(".jupyterlab-sidecar:has(.rl-lab)").get_attribute(
+        "id", timeout=LIMIT_MS
+    )
     ask_kernel(jupyter, "None", "lab.dock()")
     expect(notebook.locator(f"[id='{pane}']")).to_have_count(0, timeout=LIMIT_MS)
     expect(others).to_have_count(1)
@@ -121,7 +168,9 @@ def dock_in_turn(notebook: Page, jupyter: Jupyter) -> None:
     expect(notebook.locator(".jupyterlab-sidecar")).to_have_count(0, timeout=LIMIT_MS)
 
 
-def test_the_lab_of_a_copied_notebook_stops_while_its_tab_is_closed(notebook: Page, jupyter: Jupyter, browser_errors: list[str]):
+def test_the_lab_of_a_copied_notebook_stops_while_its_tab_is_closed(
+    notebook: Page, jupyter: Jupyter, browser_errors: list[str]
+):
     opened(notebook, LAB)
     leader(notebook)
     button(notebook, "pause").click()
@@ -129,7 +178,8 @@ def test_the_lab_of_a_copied_notebook_stops_while_its_tab_is_closed(notebook: Pa
     copy = jupyter.ask("api/contents", "POST", {"copy_from": SHARED})["path"]
     notebook.evaluate(OPEN_BESIDE, copy)
     first, second = notebook.locator(".jp-NotebookPanel").all()
-    expect(second).to_contain_text("model not found", timeout=LIMIT_MS)  # it has a kernel of its own
+    # it has a kernel of its own
+    expect(second).to_contain_text("model not found", timeout=LIMIT_MS)
     browser_errors.clear()
     second.locator(".jp-CodeCell .cm-content").first.click()
     notebook.keyboard.press("Control+Enter")

@@ -4,7 +4,17 @@ import re
 
 from playwright.sync_api import Locator, Page, expect
 
-from browser.lab_page import LIMIT_MS, button, clock_ms, leader, opened, printed, server, submit, wait_until
+from browser.lab_page import (
+    LIMIT_MS,
+    button,
+    clock_ms,
+    leader,
+    opened,
+    printed,
+    server,
+    submit,
+    wait_until,
+)
 
 RUN = """from raftcore import Cluster
 from widgets import Lab, Replay
@@ -12,7 +22,10 @@ cluster = Cluster(size=3, seed=7)
 cluster.run_for(2000)
 """
 LAB = RUN + "lab = Lab(cluster, playing=False)\nlab.speed = 1 / 3\nlab"
-REPLAY = RUN + "cluster.crash('S1')\ncluster.run_for(500)\nlab = Replay(cluster)\nlab.pause()\nlab.speed = 1 / 3\nlab"
+REPLAY = RUN + (
+    "cluster.crash('S1')\ncluster.run_for(500)\nlab = Replay(cluster)\nlab.pause()\n"
+    "lab.speed = 1 / 3\nlab"
+)
 
 
 def scrubber(page: Page) -> Locator:
@@ -38,7 +51,9 @@ def test_the_past_is_shown_by_mouse_and_keys(notebook: Page):
     place = scrubber(lab).bounding_box()
     lab.mouse.click(place["x"] + place["width"] / 4, place["y"] + place["height"] / 2)
     wait_until(lab, lambda: abs(clock_ms(lab) - end_ms / 4) < end_ms / 20)
-    expect(scrubber(lab)).to_have_attribute("aria-valuetext", re.compile(rf"^\d+ ms of {end_ms:,} ms$"), timeout=LIMIT_MS)
+    expect(scrubber(lab)).to_have_attribute(
+        "aria-valuetext", re.compile(rf"^\d+ ms of {end_ms:,} ms$"), timeout=LIMIT_MS
+    )
 
     before = moment_ms(lab)
     scrubber(lab).press("ArrowLeft")
@@ -50,7 +65,9 @@ def test_the_past_is_shown_by_mouse_and_keys(notebook: Page):
 
     scrubber(lab).press("Home")
     expect_clock(lab, "0")
-    expect(server(lab, "S1")).to_have_attribute("aria-label", re.compile("term 0"), timeout=LIMIT_MS)
+    expect(server(lab, "S1")).to_have_attribute(
+        "aria-label", re.compile("term 0"), timeout=LIMIT_MS
+    )
     scrubber(lab).press("End")
     expect_clock(lab, f"{end_ms:,}")
     expect(button(lab, "now")).to_be_hidden(timeout=LIMIT_MS)
@@ -75,15 +92,23 @@ def test_an_action_in_the_past_is_executed_in_a_fork(notebook: Page):
     server(lab, first).click()
     button(lab, "crash").click()
     asked = lab.locator(".rl-question")
-    expect(asked).to_contain_text(f"You are viewing {at_ms:,} ms. The past can't change.", timeout=LIMIT_MS)
-    expect(server(lab, first)).to_have_attribute("aria-label", re.compile("leader"), timeout=LIMIT_MS)
+    expect(asked).to_contain_text(
+        f"You are viewing {at_ms:,} ms. The past can't change.", timeout=LIMIT_MS
+    )
+    expect(server(lab, first)).to_have_attribute(
+        "aria-label", re.compile("leader"), timeout=LIMIT_MS
+    )
 
     button(lab, "fork-and-do").click()
     expect(rings(lab)).to_have_count(2, timeout=LIMIT_MS)
     expect(asked).to_be_hidden(timeout=LIMIT_MS)
     selected, parent = rings(lab).first, rings(lab).last
-    expect(selected.locator(f"[data-server={first}]")).to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
-    expect(parent.locator(f"[data-server={first}]")).to_have_attribute("aria-label", re.compile("leader"), timeout=LIMIT_MS)
+    expect(selected.locator(f"[data-server={first}]")).to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )
+    expect(parent.locator(f"[data-server={first}]")).to_have_attribute(
+        "aria-label", re.compile("leader"), timeout=LIMIT_MS
+    )
     places = [ring.bounding_box() for ring in (parent, selected)]
     assert places[0]
     assert places[1]
@@ -93,7 +118,9 @@ def test_an_action_in_the_past_is_executed_in_a_fork(notebook: Page):
     expect(tree.locator(".rl-fork-mark:visible")).to_have_count(2, timeout=LIMIT_MS)
 
     lab.keyboard.press("Space")  # the question is gone, and shortcuts still work
-    expect(rings(lab).first.get_by_role("button", name=re.compile(r"^S\d, leader, term [2-9]"))).to_be_visible(timeout=LIMIT_MS)
+    expect(
+        rings(lab).first.get_by_role("button", name=re.compile(r"^S\d, leader, term [2-9]"))
+    ).to_be_visible(timeout=LIMIT_MS)
     expect(rings(lab).last.locator(f"[data-server={first}]")).to_have_attribute(
         "aria-label", re.compile("leader, term 1"), timeout=LIMIT_MS
     )
@@ -116,26 +143,46 @@ def test_the_copied_code_repeats_the_run_exactly(notebook: Page, jupyter):
     text = lab.locator(".rl-share textarea")
     expect(text).to_have_value(re.compile("cluster.isolate"), timeout=LIMIT_MS)
     code = text.input_value()
-    assert printed(lab, f"(was := cluster) and exec({code!r}) or was.trace.to_bytes() == cluster.trace.to_bytes()") == "True"
+    assert (
+        printed(
+            lab,
+            (
+                f"(was := cluster) and exec({code!r}) or was.trace.to_bytes() == "
+                "cluster.trace.to_bytes()"
+            ),
+        )
+        == "True"
+    )
 
     button(lab, "share").click()
     button(lab, "save").click()
     expect(lab.locator(".rl-note")).to_contain_text("which repeats the run", timeout=LIMIT_MS)
-    assert len([*jupyter.folder.glob("run-seed7-*.json"), *jupyter.folder.glob("run-seed7-*.parquet")]) == 2
+    assert (
+        len([*jupyter.folder.glob("run-seed7-*.json"), *jupyter.folder.glob("run-seed7-*.parquet")])
+        == 2
+    )
 
 
 def test_a_replay_offers_a_fork_for_an_action(notebook: Page):
     lab = opened(notebook, REPLAY)
-    expect(server(lab, "S1")).to_have_attribute("aria-label", re.compile("term 0"), timeout=LIMIT_MS)
+    expect(server(lab, "S1")).to_have_attribute(
+        "aria-label", re.compile("term 0"), timeout=LIMIT_MS
+    )
     button(lab, "play").click()
     wait_until(lab, lambda: clock_ms(lab) > 100)
     scrubber(lab).press("End")
     expect_clock(lab, "2,500")
-    expect(button(lab, "step")).to_have_attribute("title", "the recording ends here", timeout=LIMIT_MS)
+    expect(button(lab, "step")).to_have_attribute(
+        "title", "the recording ends here", timeout=LIMIT_MS
+    )
     server(lab, "S1").click()
     button(lab, "restart").click()
     expect(lab.locator(".rl-question")).to_contain_text("This is a recording at", timeout=LIMIT_MS)
     button(lab, "fork-and-do").click()
     expect(rings(lab)).to_have_count(2, timeout=LIMIT_MS)
-    expect(rings(lab).first.locator("[data-server=S1]")).to_have_attribute("aria-label", re.compile("follower"), timeout=LIMIT_MS)
-    expect(rings(lab).last.locator("[data-server=S1]")).to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
+    expect(rings(lab).first.locator("[data-server=S1]")).to_have_attribute(
+        "aria-label", re.compile("follower"), timeout=LIMIT_MS
+    )
+    expect(rings(lab).last.locator("[data-server=S1]")).to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )

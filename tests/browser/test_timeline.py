@@ -1,4 +1,6 @@
-"""The timeline of a lab in a real JupyterLab: a click goes to its moment, zoom and pan stay, and a button opens a live plot."""
+"""The timeline of a lab in a real JupyterLab: a click goes to its moment, zoom and pan stay, and a
+button opens a live plot.
+"""
 
 from playwright.sync_api import Locator, Page, expect
 
@@ -60,5 +62,6 @@ def test_a_click_goes_to_its_moment_and_a_chosen_window_stays_while_time_passes(
     button(lab, "pause").click()
     assert lab.locator(".rl-live-plot").count() == 0
     button(lab, "figure").click()
-    lab.locator(".rl-live-plot").scroll_into_view_if_needed(timeout=3 * LIMIT_MS)  # it is drawn only in sight
+    # it is drawn only in sight
+    lab.locator(".rl-live-plot").scroll_into_view_if_needed(timeout=3 * LIMIT_MS)
     expect(lab.locator(".rl-live-plot")).to_contain_text("Commit index", timeout=3 * LIMIT_MS)

@@ -20,7 +20,9 @@ def test_a_crashed_leader_returns_as_a_follower(notebook: Page):
     assert leader(notebook) == "S1"
     server(notebook, "S2").click()
     click(notebook, "Restart")
-    expect(server(notebook, "S2")).to_have_accessible_name(re.compile("follows S1"), timeout=LIMIT_MS)
+    expect(server(notebook, "S2")).to_have_accessible_name(
+        re.compile("follows S1"), timeout=LIMIT_MS
+    )
 
 
 def test_after_heal_the_old_leader_follows_the_new_one(notebook: Page):
@@ -28,7 +30,9 @@ def test_after_heal_the_old_leader_follows_the_new_one(notebook: Page):
     expect(server(notebook, "S2")).to_have_accessible_name(re.compile("leader, term 1"))
     click(notebook, "Play")
     click(notebook, "Heal")
-    expect(server(notebook, "S2")).to_have_accessible_name(re.compile("follows S5"), timeout=LIMIT_MS)
+    expect(server(notebook, "S2")).to_have_accessible_name(
+        re.compile("follows S5"), timeout=LIMIT_MS
+    )
 
 
 def test_play_leads_from_one_violation_to_the_next_until_there_are_two_leaders(notebook: Page):

@@ -18,11 +18,15 @@ lab"""
 def crash(lab: Page, name: str) -> None:
     server(lab, name).click()
     lab.keyboard.press("c")
-    expect(server(lab, name)).to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
+    expect(server(lab, name)).to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )
 
 
 def expect_running(lab: Page, name: str) -> None:
-    expect(server(lab, name)).not_to_have_attribute("aria-label", re.compile("crashed"), timeout=LIMIT_MS)
+    expect(server(lab, name)).not_to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )
 
 
 def test_undo_takes_back_the_latest_action_also_while_time_passes(notebook: Page):
@@ -39,7 +43,9 @@ def test_undo_takes_back_the_latest_action_also_while_time_passes(notebook: Page
     expect(toast).to_contain_text("Taken back: crash S1.", timeout=LIMIT_MS)
     expect_running(lab, "S1")
     lab.keyboard.press("z")
-    expect(lab.locator(".rl-notice")).to_contain_text("nothing has been done in this run yet", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-notice")).to_contain_text(
+        "nothing has been done in this run yet", timeout=LIMIT_MS
+    )
 
     button(lab, "play").click()
     first = leader(lab)

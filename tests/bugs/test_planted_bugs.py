@@ -1,4 +1,6 @@
-"""The planted bugs: each violates the property that it names, and the same actions violate nothing with correct rules."""
+"""The planted bugs: each violates the property that it names, and the same actions violate nothing
+with correct rules.
+"""
 
 import pytest
 from helpers.paths import ROOT
@@ -36,7 +38,11 @@ def test_trigger_violates_the_named_property(bug: PlantedBug) -> None:
     assert bug.symptom(bug.reproduce())
 
 
-LASTING = [bug for bug in PLANTED_BUGS.values() if bug.property == "Convergence" and bug.number not in ("36", "39")]
+LASTING = [
+    bug
+    for bug in PLANTED_BUGS.values()
+    if bug.property == "Convergence" and bug.number not in ("36", "39")
+]
 """Without 36 and 39, which show only while clients send commands or reads."""
 
 
@@ -47,9 +53,12 @@ def test_cluster_that_does_not_converge_stays_so(bug: PlantedBug) -> None:
 
 
 @each_planted_bug
-def test_trigger_violates_nothing_with_correct_rules_and_the_cluster_converges_after_a_heal(bug: PlantedBug) -> None:
+def test_trigger_violates_nothing_with_correct_rules_and_the_cluster_converges_after_a_heal(
+    bug: PlantedBug,
+) -> None:
     cluster = bug.fixed().reproduce()
-    expected = ["Committed Is Durable"] if bug.number == "37" else []  # its disk loses acknowledged entries
+    # its disk loses acknowledged entries
+    expected = ["Committed Is Durable"] if bug.number == "37" else []
     assert [violation.property for violation in cluster.violations] == expected
     assert bug.property == "Convergence" or not bug.symptom(cluster)
 
@@ -111,7 +120,9 @@ def test_random_testing_finds_the_bug_and_nothing_with_correct_rules(number: str
     search, bug = FUZZ_CONFIGS[number], PLANTED_BUGS[number]
 
     def run(seed: int, rules: AnyRules) -> Failure | None:
-        return run_seed(seed, rules, search.faults, search.property or bug.property, search.size, search.config).failure
+        return run_seed(
+            seed, rules, search.faults, search.property or bug.property, search.size, search.config
+        ).failure
 
     seeds = sorted(range(search.seeds), key=lambda seed: seed != FOUND_BEFORE.get(number))
     seed = next((seed for seed in seeds if run(seed, bug.rules)), None)
@@ -122,7 +133,9 @@ def test_random_testing_finds_the_bug_and_nothing_with_correct_rules(number: str
 def test_catalogue_lists_all_planted_bugs() -> None:
     catalogue, _, _ = CATALOGUE.read_text(encoding="utf-8").partition("| # | bounds |")
     lines = catalogue.splitlines()
-    assert [line for line in lines if line.startswith("| ") and line[2].isdigit()] == [row(bug) for bug in PLANTED_BUGS.values()]
+    assert [line for line in lines if line.startswith("| ") and line[2].isdigit()] == [
+        row(bug) for bug in PLANTED_BUGS.values()
+    ]
     numbers = {int(bug.number.rstrip("abcd")) for bug in PLANTED_BUGS.values()}
     assert numbers == set(range(1, max(numbers) + 1))
     assert len({bug.name for bug in PLANTED_BUGS.values()}) == len(PLANTED_BUGS)
@@ -130,5 +143,12 @@ def test_catalogue_lists_all_planted_bugs() -> None:
 
 def row(bug: PlantedBug) -> str:
     search = FUZZ_CONFIGS.get(bug.number)
-    found = f"{search.seeds} seeds{f' for {search.property}' if search.property else ''}" if search else "trigger only"
-    return f"| {bug.number} | {bug.name} | {bug.description} | {bug.property} | {found} | {bug.seen_in} |"
+    found = (
+        f"{search.seeds} seeds{f' for {search.property}' if search.property else ''}"
+        if search
+        else "trigger only"
+    )
+    return (
+        f"| {bug.number} | {bug.name} | {bug.description} | {bug.property} | {found} | "
+        f"{bug.seen_in} |"
+    )

@@ -22,16 +22,24 @@ def insert(entry_tree: EntryTree, log: list[int]) -> list[EntryNode]:
 
 
 @given(st.lists(terms, min_size=2, max_size=5))
-def test_two_logs_have_the_same_node_if_and_only_if_they_agree_up_to_there(logs: list[list[int]]) -> None:
+def test_two_logs_have_the_same_node_if_and_only_if_they_agree_up_to_there(
+    logs: list[list[int]],
+) -> None:
     entry_tree = EntryTree()
     kept = [insert(entry_tree, log) for log in logs]
     for log, nodes in zip(logs, kept, strict=True):
         for other, theirs in zip(logs, kept, strict=True):
-            alike = len(list(takewhile(lambda pair: pair[0] == pair[1], zip(log, other, strict=False))))
+            alike = len(
+                list(takewhile(lambda pair: pair[0] == pair[1], zip(log, other, strict=False)))
+            )
             assert [one is two for one, two in zip(nodes, theirs, strict=False)] == [
                 index <= alike for index in range(min(len(nodes), len(theirs)))
             ]
-            assert all(nodes[-1].may_contain(it) == (it.index <= alike) for it in theirs if it.index < len(nodes))
+            assert all(
+                nodes[-1].may_contain(it) == (it.index <= alike)
+                for it in theirs
+                if it.index < len(nodes)
+            )
 
 
 def test_conflicting_nodes_have_the_same_index_and_term() -> None:
@@ -58,7 +66,11 @@ def test_each_node_has_the_latest_configuration() -> None:
     before = insert(entry_tree, [1])[-1]
     changed = entry_tree.insert(before, Entry(1, configuration), at=0, server="S1")
     after = entry_tree.insert(changed, Entry(1), at=0, server="S1")
-    assert [it.latest_configuration for it in (before, changed, after)] == [None, (2, configuration), (2, configuration)]
+    assert [it.latest_configuration for it in (before, changed, after)] == [
+        None,
+        (2, configuration),
+        (2, configuration),
+    ]
 
 
 def test_long_log_is_released_without_a_crash() -> None:

@@ -43,7 +43,10 @@ def test_a_leader_with_a_log_of_a_later_term_is_found() -> None:
     trace.append("S1", no_op(5))
     trace.emit(ev.RoleChanged, "S1", LEADER, 3)
     trace.append("S1", no_op(3))
-    assert trace.found("Terms Ordered")[-1].sentence == "the log of S1 goes from term 5 back to term 3 at index 2"
+    assert (
+        trace.found("Terms Ordered")[-1].sentence
+        == "the log of S1 goes from term 5 back to term 3 at index 2"
+    )
 
 
 def test_a_leader_that_lowers_its_commit_index_is_found() -> None:
@@ -67,7 +70,10 @@ def test_a_leader_that_commits_after_a_conflicting_entry_is_found() -> None:
     trace.append_and_save("S3 S2", no_op(2), no_op(2))
     trace.emit(ev.Committed, "S3", 2)
     (violation,) = trace.found("State Machine Safety")
-    assert violation.sentence == "S3 committed the no-op of term 2 at index 1, where S1 had committed the no-op of term 1"
+    assert (
+        violation.sentence
+        == "S3 committed the no-op of term 2 at index 1, where S1 had committed the no-op of term 1"
+    )
 
 
 def test_a_replica_with_a_conflicting_entry_does_not_count() -> None:
@@ -95,7 +101,9 @@ def test_correct_events_are_not_passed_to_all_invariants() -> None:
     trace.invoke(1, Set("x", "1"))
     trace.emit(ev.ConfigurationChanged, "S1", 0, Configuration(tuple(trace.names)))
     fast_path = trace.monitor._dispatch[ev.Synced].__self__  # type: ignore[attr-defined]
-    fast_path.check_all = lambda _position, event: pytest.fail(f"{event} was passed to all invariants")
+    fast_path.check_all = lambda _position, event: pytest.fail(
+        f"{event} was passed to all invariants"
+    )
     trace.append_and_save("S1 S2 S3", put(1, 1), no_op(1))
     trace.send("S2", "S1", AppendEntriesReply(1, "S2", True, 3))
     for index in (2, 3):
@@ -111,7 +119,9 @@ RUNS = 20
 FAST_TYPES = (ev.EntriesAppended, ev.Synced, ev.Committed, ev.Applied, AppendEntriesReply)
 
 
-def compare(events: Sequence[ev.Event], config: Config, server_ids: Sequence[str] = SERVERS) -> None:
+def compare(
+    events: Sequence[ev.Event], config: Config, server_ids: Sequence[str] = SERVERS
+) -> None:
     fast, full = Monitor(server_ids, config), monitor_without_fast_path(server_ids, config)
     for monitor in (fast, full):
         monitor.absorb(events)
@@ -134,7 +144,9 @@ def places_of(event_type: type) -> list[tuple[Sequence[ev.Event], int]]:
     """The random runs with an event of this type, each with the positions of the first few."""
     places = []
     for run in map(events_of, range(RUNS)):
-        places += [(run, position) for position, event in enumerate(run) if type_of(event) is event_type][:40]
+        places += [
+            (run, position) for position, event in enumerate(run) if type_of(event) is event_type
+        ][:40]
     return places
 
 
@@ -154,7 +166,14 @@ def test_changed_events_of_every_type_have_the_same_result(event_type: type) -> 
     for seed in range(60 if event_type in FAST_TYPES else 5):
         random = Random(f"{event_type.__name__} {seed}")
         run, position = random.choice(places_of(event_type))
-        compare([*run[:position], random_events().change(run[position], random), *run[position + 1 : position + 50]], Config())
+        compare(
+            [
+                *run[:position],
+                random_events().change(run[position], random),
+                *run[position + 1 : position + 50],
+            ],
+            Config(),
+        )
 
 
 @pytest.mark.parametrize("bug", PLANTED_BUGS.values(), ids=lambda bug: bug.number)
@@ -166,5 +185,9 @@ def test_planted_bugs_have_the_same_result(bug: PlantedBug) -> None:
 @pytest.mark.parametrize("gap", [3, 20, 50])
 @pytest.mark.parametrize("seed", range(6))
 def test_incomplete_traces_have_the_same_result(seed: int, gap: int) -> None:
-    events = [event for number, event in enumerate(events_of(seed)) if number % gap or isinstance(event, ev.Created)]
+    events = [
+        event
+        for number, event in enumerate(events_of(seed))
+        if number % gap or isinstance(event, ev.Created)
+    ]
     compare(events, Config())

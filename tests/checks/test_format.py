@@ -10,4 +10,9 @@ def test_long_values_are_shortened() -> None:
 
 
 def test_names_are_joined() -> None:
-    assert [join_with_and(["S1", "S2", "S3"][:count]) for count in range(4)] == ["nobody", "S1", "S1 and S2", "S1, S2 and S3"]
+    assert [join_with_and(["S1", "S2", "S3"][:count]) for count in range(4)] == [
+        "nobody",
+        "S1",
+        "S1 and S2",
+        "S1, S2 and S3",
+    ]

@@ -1,4 +1,6 @@
-"""The lease policy, and that invariants, `history`, the lab, fuzzing and the EDN export all follow it."""
+"""The lease policy, and that invariants, `history`, the lab, fuzzing and the EDN export all follow
+it.
+"""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -18,7 +20,14 @@ from raftcore.fuzz.runner import replay
 from raftcore.recording import Recording
 from raftcore.vocabulary.actions import SetTimers, TimeOut
 from raftcore.vocabulary.commands import Get, ReadMode
-from raftcore.vocabulary.events import Acted, ClockRateChanged, Completed, ConfigChanged, Created, TimerSet
+from raftcore.vocabulary.events import (
+    Acted,
+    ClockRateChanged,
+    Completed,
+    ConfigChanged,
+    Created,
+    TimerSet,
+)
 from widgets.play.frame import Frame
 from widgets.play.run_checker import LINEARIZABLE, RunChecker
 from widgets.views.checks.checks_panel import ChecksPanel
@@ -37,7 +46,9 @@ LEASES = Config(
 
 
 def stale_lease_read(slow: float, fast: float) -> Cluster:
-    """An isolated leader with a slow clock answers a read after another leader has committed a write."""
+    """An isolated leader with a slow clock answers a read after another leader has committed a
+    write.
+    """
     cluster = Cluster(3, 8, LEASES)
     cluster.run_for(3_000)
     old = cluster.leader
@@ -68,13 +79,17 @@ def verdicts(cluster: Cluster, folder: Path, rules: AnyRules = None) -> dict[str
         "recorded history": check(history(loaded), KEY_VALUE).verdict is Verdict.LINEARIZABLE,
         "EDN": check(read_edn(folder / "run.edn"), KEY_VALUE).verdict is Verdict.LINEARIZABLE,
         "lab": not RunChecker(cluster).report_at(len(cluster.trace), paused=True).violations,
-        "lab of the recording": not RunChecker(loaded).report_at(len(cluster.trace), paused=True).violations,
+        "lab of the recording": not RunChecker(loaded)
+        .report_at(len(cluster.trace), paused=True)
+        .violations,
         "hunt": replay(cluster.scenario, rules, "Linearizability", cluster.now_ms) is None,
     }
 
 
 @pytest.mark.parametrize("slow, fast", [(0.7736, 1.0), (1 / 1.1, 1.1)])
-def test_lease_reads_are_not_checked_while_clocks_differ_too_much(slow: float, fast: float, tmp_path: Path) -> None:
+def test_lease_reads_are_not_checked_while_clocks_differ_too_much(
+    slow: float, fast: float, tmp_path: Path
+) -> None:
     cluster = stale_lease_read(slow, fast)
     read = history(cluster)[-1]
     assert (read.command, read.value, read.stale) == (Get("x"), None, True)
@@ -83,7 +98,9 @@ def test_lease_reads_are_not_checked_while_clocks_differ_too_much(slow: float, f
 
 
 @pytest.mark.parametrize("number", ["27a", "27b", "27c", "27d", "28", "38"])
-def test_every_part_finds_a_wrong_lease_while_clocks_are_within_the_drift(number: str, tmp_path: Path) -> None:
+def test_every_part_finds_a_wrong_lease_while_clocks_are_within_the_drift(
+    number: str, tmp_path: Path
+) -> None:
     bug = PLANTED_BUGS[number]
     cluster = bug.reproduce()
     said = verdicts(cluster, tmp_path, bug.rules)
@@ -103,7 +120,10 @@ def test_reads_before_a_clock_was_changed_are_still_checked(tmp_path: Path) -> N
 
 
 class Clocks:
-    """The clocks and timers of three servers. hold: whether leases were guaranteed during the last for_ms."""
+    """The clocks and timers of three servers.
+
+    hold: whether leases were guaranteed during the last for_ms.
+    """
 
     def __init__(self, config: Config = LEASES) -> None:
         self.leases = LeasePolicy(("S1", "S2", "S3"), config)
@@ -125,7 +145,9 @@ class Clocks:
         self.leases.absorb(Acted(self.now_ms, SetTimers(self.now_ms, {server: remaining_ms})))
 
     def change_timeouts(self, shortest_ms: float) -> None:
-        self.leases.absorb(ConfigChanged(self.now_ms, Config(election_timeout_ms=(shortest_ms, 9_000.0))))
+        self.leases.absorb(
+            ConfigChanged(self.now_ms, Config(election_timeout_ms=(shortest_ms, 9_000.0)))
+        )
 
     def hold(self, for_ms: float = 0.0) -> bool:
         return self.leases.held_since(self.now_ms - for_ms)
@@ -145,19 +167,43 @@ LEASE_MS = 300 / 1.1
         (lambda it: (it.rate("S1", 1.06), it.rate("S1", 1), it.rate("S2", 0.95)), True),
         (lambda it: (it.rate("S1", 1.2), it.rate("S1", 1)), False),
         (lambda it: (*(it.rate(name, 1.1) for name in ("S1", "S2", "S3")), it.create("S4")), True),
-        (lambda it: (*(it.rate(name, rate) for rate in (1.1, 1.2) for name in ("S1", "S2", "S3")), it.create("S4")), False),
+        (
+            lambda it: (
+                *(it.rate(name, rate) for rate in (1.1, 1.2) for name in ("S1", "S2", "S3")),
+                it.create("S4"),
+            ),
+            False,
+        ),
         (lambda it: it.time_out("S1"), False),
     ],
-    ids=["true", "faster", "slower", "too fast", "two apart", "one after the other", "for a while", "new", "new and too slow", "jump"],
+    ids=[
+        "true",
+        "faster",
+        "slower",
+        "too fast",
+        "two apart",
+        "one after the other",
+        "for a while",
+        "new",
+        "new and too slow",
+        "jump",
+    ],
 )
-def test_leases_hold_while_clocks_are_within_the_drift(happens: Callable[[Clocks], object], holds: bool) -> None:
+def test_leases_hold_while_clocks_are_within_the_drift(
+    happens: Callable[[Clocks], object], holds: bool
+) -> None:
     clocks = Clocks()
     happens(clocks)
     assert clocks.hold() is holds
 
 
-@pytest.mark.parametrize("waited_ms, rate, holds", [(299, 1.0, False), (300, 1.0, True), (299, 1.1, True), (300, 0.95, False)])
-def test_a_forced_timeout_after_the_shortest_election_timeout_is_harmless(waited_ms: float, rate: float, holds: bool) -> None:
+@pytest.mark.parametrize(
+    "waited_ms, rate, holds",
+    [(299, 1.0, False), (300, 1.0, True), (299, 1.1, True), (300, 0.95, False)],
+)
+def test_a_forced_timeout_after_the_shortest_election_timeout_is_harmless(
+    waited_ms: float, rate: float, holds: bool
+) -> None:
     clocks = Clocks()
     clocks.rate("S1", rate)
     clocks.set_timer("S1")
@@ -167,8 +213,12 @@ def test_a_forced_timeout_after_the_shortest_election_timeout_is_harmless(waited
     assert clocks.hold() is holds
 
 
-@pytest.mark.parametrize("remaining_ms, holds", [(0, False), (199, False), (200, True), (900, True)])
-def test_a_timer_that_was_set_counts_as_a_forced_timeout_at_its_end(remaining_ms: float, holds: bool) -> None:
+@pytest.mark.parametrize(
+    "remaining_ms, holds", [(0, False), (199, False), (200, True), (900, True)]
+)
+def test_a_timer_that_was_set_counts_as_a_forced_timeout_at_its_end(
+    remaining_ms: float, holds: bool
+) -> None:
     clocks = Clocks()
     clocks.set_timer("S1")
     clocks.now_ms += 100
@@ -178,11 +228,17 @@ def test_a_timer_that_was_set_counts_as_a_forced_timeout_at_its_end(remaining_ms
 
 @pytest.mark.parametrize(
     "trouble",
-    [lambda it: it.time_out("S1"), lambda it: it.let_run("S1", 20), lambda it: (it.rate("S1", 2), it.rate("S1", 1))],
+    [
+        lambda it: it.time_out("S1"),
+        lambda it: it.let_run("S1", 20),
+        lambda it: (it.rate("S1", 2), it.rate("S1", 1)),
+    ],
     ids=["jump", "timer", "rate"],
 )
 @pytest.mark.parametrize("rate", [1.0, 1 / 1.1])
-def test_leases_hold_again_after_all_earlier_ones_have_expired(trouble: Callable[[Clocks], object], rate: float) -> None:
+def test_leases_hold_again_after_all_earlier_ones_have_expired(
+    trouble: Callable[[Clocks], object], rate: float
+) -> None:
     clocks = Clocks()
     clocks.rate("S2", rate)
     trouble(clocks)
@@ -251,7 +307,9 @@ def test_longer_timeouts_delay_the_time_when_leases_hold_again() -> None:
 
 def pause_at(cluster: Cluster, position: int) -> dict:
     checked = RunChecker(cluster).report_at(position, paused=True)
-    return ChecksPanel().view_state(Frame(view=cluster.trace.view_after(position), check_report=checked))
+    return ChecksPanel().view_state(
+        Frame(view=cluster.trace.view_after(position), check_report=checked)
+    )
 
 
 def test_the_lab_reports_unchecked_lease_reads_and_what_they_would_contradict() -> None:
@@ -263,8 +321,10 @@ def test_the_lab_reports_unchecked_lease_reads_and_what_they_would_contradict() 
     said = picture["unchecked"]
     assert said["title"] == "1 lease read is not checked"
     assert said["sentence"] == (
-        f"the clock of {old} ran at rate 0.5 and that of {other} at rate 1, which differ by more than max_clock_drift=0.1 (thesis 6.4.1). "
-        f"It would violate {LINEARIZABLE}: C2 GET x → absent contradicts earlier answers: no order of the operations on x, each at a "
+        f"the clock of {old} ran at rate 0.5 and that of {other} at rate 1, "
+        "which differ by more than max_clock_drift=0.1 (thesis 6.4.1). "
+        f"It would violate {LINEARIZABLE}: C2 GET x → absent contradicts earlier answers: "
+        "no order of the operations on x, each at a "
         "moment between its call and its answer, explains them all."
     )
     answer = said["events"][-1]
@@ -293,7 +353,8 @@ def test_a_forced_election_is_the_reason() -> None:
     clocks.now_ms += 120
     clocks.time_out("S2")
     assert clocks.leases.violated_because == (
-        "S2 was forced to start an election 120 ms after its timer was set, before the shortest election timeout of 300 ms"
+        "S2 was forced to start an election 120 ms after its timer was set, "
+        "before the shortest election timeout of 300 ms"
     )
 
 
@@ -304,12 +365,19 @@ def test_a_generated_test_follows_the_policy() -> None:
     cluster = stale_lease_read(0.7736, 1.0)
     broken = Violation("Linearizability", cluster.now_ms, "", (), ())
     names: dict[str, Callable[[], None]] = {}
-    exec(Counterexample(8, cluster.scenario, broken, len(cluster.scenario.actions), CORRECT).as_test(), names)
+    exec(
+        Counterexample(
+            8, cluster.scenario, broken, len(cluster.scenario.actions), CORRECT
+        ).as_test(),
+        names,
+    )
     names["test_the_run_with_seed_8"]()
 
 
 @pytest.mark.parametrize("at_ms, guaranteed", [(249.0, False), (250.0, True)])
-def test_timer_that_could_have_run_out_by_itself_breaks_no_lease(at_ms: float, guaranteed: bool) -> None:
+def test_timer_that_could_have_run_out_by_itself_breaks_no_lease(
+    at_ms: float, guaranteed: bool
+) -> None:
     policy = LeasePolicy(("S1",), Config())
     policy.absorb(TimerSet(100.0, "S1", 300.0))
     policy.absorb(Acted(at_ms, TimeOut(at_ms, "S1")))

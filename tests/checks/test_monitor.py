@@ -20,10 +20,24 @@ VOTES_TWICE = Rules(answer_request_vote=vote_twice)
 
 def test_every_invariant_has_a_name_a_section_and_a_docstring() -> None:
     assert [invariant.name for invariant in INVARIANTS] == [
-        "Election Safety", "Elected by Majority", "Leader Append-Only", "Log Matching", "Leader Completeness", "State Machine Safety",
-        "Commit Only Own Term", "Committed Is Durable", "Vote Once", "Monotonic Term", "Monotonic Commit", "Monotonic Match",
-        "Terms Ordered", "Legal Transitions", "Configuration Follows Log", "Joint Quorum", "Client Integrity",
-    ]  # fmt: skip
+        "Election Safety",
+        "Elected by Majority",
+        "Leader Append-Only",
+        "Log Matching",
+        "Leader Completeness",
+        "State Machine Safety",
+        "Commit Only Own Term",
+        "Committed Is Durable",
+        "Vote Once",
+        "Monotonic Term",
+        "Monotonic Commit",
+        "Monotonic Match",
+        "Terms Ordered",
+        "Legal Transitions",
+        "Configuration Follows Log",
+        "Joint Quorum",
+        "Client Integrity",
+    ]
     assert all(invariant.section and invariant.__doc__ for invariant in INVARIANTS)
 
 
@@ -31,7 +45,9 @@ def test_every_invariant_has_a_name_a_section_and_a_docstring() -> None:
 
 
 def test_a_cluster_reports_violations_and_continues() -> None:
-    cluster = Cluster(3, seed=1, rules=VOTES_TWICE, config=Config(pre_vote=False, leader_guard=False))
+    cluster = Cluster(
+        3, seed=1, rules=VOTES_TWICE, config=Config(pre_vote=False, leader_guard=False)
+    )
     cluster.time_out("S1")
     cluster.time_out("S2")
     cluster.run_for(100)
@@ -86,7 +102,9 @@ def test_only_the_first_violations_of_each_property_are_kept() -> None:
     trace = TraceBuilder()
     for term in range(100, 0, -1):
         trace.follow(term, "S1")
-    assert [violation.at_ms for violation in trace.violations] == [2.0 + number for number in range(MAX_VIOLATIONS_PER_PROPERTY)]
+    assert [violation.at_ms for violation in trace.violations] == [
+        2.0 + number for number in range(MAX_VIOLATIONS_PER_PROPERTY)
+    ]
     trace.emit(ev.Committed, "S2", 3)
     assert trace.violated == ["Monotonic Term", "Commit Only Own Term", "Monotonic Commit"]
 
@@ -95,7 +113,10 @@ def test_a_violation_as_text() -> None:
     trace = TraceBuilder()
     trace.follow(2, "S1")
     trace.follow(1, "S1")
-    assert str(trace.violations[0]) == "Monotonic Term (§5.1), at 2.0 ms: S1 went back from term 2 to term 1"
+    assert (
+        str(trace.violations[0])
+        == "Monotonic Term (§5.1), at 2.0 ms: S1 went back from term 2 to term 1"
+    )
 
 
 @pytest.mark.parametrize("seed", range(6))
@@ -104,7 +125,9 @@ def test_an_incomplete_trace_raises_no_error(seed: int) -> None:
     for gap in (2, 3, 5):
         monitor = Monitor(run.trace.server_ids, run.config)
         created = [event for event in run.trace if isinstance(event, ev.Created)]
-        monitor.absorb([*created, *(event for number, event in enumerate(run.trace) if number % gap)])
+        monitor.absorb(
+            [*created, *(event for number, event in enumerate(run.trace) if number % gap)]
+        )
         assert monitor.violations
 
 
@@ -116,9 +139,19 @@ def test_check_trace_finds_the_same() -> None:
 
 
 def test_check_trace_uses_the_configuration_of_the_run() -> None:
-    read = [ev.Invoked(2.0, "C2", 1, Get("x")), ev.Completed(3.0, "C2", 1, Get("x"), True, None, 0, 1, 1.0)]
-    events = [ev.Committed(1.0, "S1", 0), ev.Completed(1.0, "C1", 1, Get("x"), True, None, 1, 1, 1.0), *read]
-    assert len(check_trace(Trace(["S1"], events))) == len(check_trace(Trace(["S1"], events), Config(reads=ReadMode.STALE))) + 1
+    read = [
+        ev.Invoked(2.0, "C2", 1, Get("x")),
+        ev.Completed(3.0, "C2", 1, Get("x"), True, None, 0, 1, 1.0),
+    ]
+    events = [
+        ev.Committed(1.0, "S1", 0),
+        ev.Completed(1.0, "C1", 1, Get("x"), True, None, 1, 1, 1.0),
+        *read,
+    ]
+    assert (
+        len(check_trace(Trace(["S1"], events)))
+        == len(check_trace(Trace(["S1"], events), Config(reads=ReadMode.STALE))) + 1
+    )
 
 
 def test_logs_share_their_entries() -> None:
@@ -142,9 +175,15 @@ def test_why_not_converged() -> None:
     cluster.client("C1").set("x", "1")
     cluster.run_for(100)
     log_end = cluster.view.servers[cluster.leader].log.last_index
-    assert f"{follower} has applied index 1, but the log of {cluster.leader} ends at {log_end}" == why_not_converged(cluster.view)
+    assert (
+        f"{follower} has applied index 1, but the log of {cluster.leader} ends at {log_end}"
+        == why_not_converged(cluster.view)
+    )
     cluster.run_for(1_000)
-    assert why_not_converged(cluster.view) == f"{follower} does not follow {cluster.leader}, the leader of term 1"
+    assert (
+        why_not_converged(cluster.view)
+        == f"{follower} does not follow {cluster.leader}, the leader of term 1"
+    )
     cluster.crash(follower)
     assert why_not_converged(cluster.view) == ""
     cluster.restart(follower)

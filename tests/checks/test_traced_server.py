@@ -12,7 +12,9 @@ BASES = range(SIZE + 1)
 
 
 def server_with_base(base_index: int) -> tuple[TracedServer, list[EntryNode]]:
-    """A server whose log has five synced entries, the first of them in a snapshot, and the nodes of all entries from index 0 on."""
+    """A server whose log has five synced entries, the first of them in a snapshot, and the nodes of
+    all entries from index 0 on.
+    """
     tree = EntryTree()
     nodes = [tree.root]
     for index in range(1, SIZE + 1):
@@ -33,7 +35,11 @@ def log_of(server: TracedServer) -> tuple[int, list[int], int]:
 def test_entries_are_found_by_their_index(base: int) -> None:
     server, nodes = server_with_base(base)
     assert log_of(server) == (base, [*range(base + 1, SIZE + 1)], SIZE)
-    assert [server.node_at(index) for index in range(SIZE + 2)] == [*[None] * base, *nodes[base:], None]
+    assert [server.node_at(index) for index in range(SIZE + 2)] == [
+        *[None] * base,
+        *nodes[base:],
+        None,
+    ]
 
 
 @pytest.mark.parametrize("base", BASES)
@@ -47,11 +53,15 @@ def test_truncation_keeps_the_snapshot(base: int) -> None:
 
 
 @pytest.mark.parametrize("base", BASES)
-def test_a_later_snapshot_keeps_the_entries_after_it_and_an_earlier_one_replaces_the_log(base: int) -> None:
+def test_a_later_snapshot_keeps_the_entries_after_it_and_an_earlier_one_replaces_the_log(
+    base: int,
+) -> None:
     for later in BASES:
         server, nodes = server_with_base(base)
         server.compact(nodes[later])
-        assert log_of(server) == ((later, [*range(later + 1, SIZE + 1)], SIZE) if later >= base else (later, [], later))
+        assert log_of(server) == (
+            (later, [*range(later + 1, SIZE + 1)], SIZE) if later >= base else (later, [], later)
+        )
         committed = EntryNode(SIZE, Entry(9), None)
         server.compact(committed)
         assert server.base is server.last is committed
@@ -63,7 +73,11 @@ def test_new_entries_replace_those_after_their_parent(base: int) -> None:
         server, nodes = server_with_base(base)
         new = EntryNode(parent + 1, Entry(9), nodes[parent])
         server.append(nodes[parent], [new])
-        assert log_of(server) == (min(base, parent), [*range(min(base, parent) + 1, parent + 2)], parent + 1)
+        assert log_of(server) == (
+            min(base, parent),
+            [*range(min(base, parent) + 1, parent + 2)],
+            parent + 1,
+        )
         assert server.last is server.entries[-1] is new
         server.append(new, [])
         assert server.last is new

@@ -21,7 +21,8 @@ def test_a_property_is_exercised_once_its_premise_has_occurred() -> None:
     trace = TraceBuilder()
     assert names(trace) == set()
     trace.elect("S1", 1, by="S2")
-    assert {"Election Safety", "Vote Once"} & names(trace) == {"Election Safety"}  # the trace has no VoteGranted
+    # the trace has no VoteGranted
+    assert {"Election Safety", "Vote Once"} & names(trace) == {"Election Safety"}
     trace = TraceBuilder()
     trace.lead()
     assert "Committed Is Durable" in names(trace)
@@ -41,7 +42,16 @@ def test_a_single_server_exercises_few_properties() -> None:
     cluster.client("C1").set("x", "1")
     properties = set(exercised(INVARIANTS, cluster.situations))
     assert {"Election Safety", "Client Integrity", "Terms Ordered"} <= properties
-    assert not {"Log Matching", "Vote Once", "Monotonic Match", "State Machine Safety", "Leader Completeness"} & properties
+    assert (
+        not {
+            "Log Matching",
+            "Vote Once",
+            "Monotonic Match",
+            "State Machine Safety",
+            "Leader Completeness",
+        }
+        & properties
+    )
 
 
 def test_a_cluster_without_checks_has_no_situations() -> None:
@@ -54,10 +64,16 @@ def test_a_cluster_without_checks_has_no_situations() -> None:
 
 
 def test_liveness_is_checked_only_where_raft_guarantees_it() -> None:
-    results = [run_seed(seed, faults=FaultMix.only(["bit_flips", "crashes"]), size=3) for seed in range(8)]
+    results = [
+        run_seed(seed, faults=FaultMix.only(["bit_flips", "crashes"]), size=3) for seed in range(8)
+    ]
     checked = ["Convergence" in result.properties for result in results]
     assert {True, False} == set(checked)  # where bits rotted in too many logs, nothing is promised
-    assert all("Answered" not in result.properties for result, was in zip(results, checked, strict=True) if not was)
+    assert all(
+        "Answered" not in result.properties
+        for result, was in zip(results, checked, strict=True)
+        if not was
+    )
 
 
 def never(*_: object) -> None:

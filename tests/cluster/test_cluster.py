@@ -94,7 +94,12 @@ def test_a_condition_that_never_holds_raises_an_error_and_the_run_can_continue()
     def pigs_fly(_view: object) -> bool:
         return False
 
-    with pytest.raises(ConditionNotReached, match=r"the condition \(pigs_fly\) did not hold within 500 ms; .* Heal links, restart servers"):
+    with pytest.raises(
+        ConditionNotReached,
+        match=(
+            r"the condition \(pigs_fly\) did not hold within 500 ms; .* Heal links, restart servers"
+        ),
+    ):
         cluster.run_until(pigs_fly, limit_ms=500)
     assert cluster.now_ms <= 500
     cluster.run_for(2_000)
@@ -116,7 +121,11 @@ def test_a_crashed_leader_is_replaced_and_restarts_as_a_follower() -> None:
     cluster.restart(leader)
     cluster.run_for(500)
     server = cluster.view.servers[leader]
-    assert (server.role, server.leader, dict(server.kv_store)) == (Role.FOLLOWER, cluster.leader, {"x": "1", "y": "2"})
+    assert (server.role, server.leader, dict(server.kv_store)) == (
+        Role.FOLLOWER,
+        cluster.leader,
+        {"x": "1", "y": "2"},
+    )
 
 
 def test_the_restart_event_shows_which_entries_were_lost() -> None:
@@ -131,7 +140,9 @@ def test_the_restart_event_shows_which_entries_were_lost() -> None:
     cluster.restart(leader)
 
     told = [event for event in cluster.trace if isinstance(event, Restarted)]
-    assert [(event.server, event.kept_index, event.entries) for event in told] == [(leader, kept, ())]
+    assert [(event.server, event.kept_index, event.entries) for event in told] == [
+        (leader, kept, ())
+    ]
     assert cluster.view.servers[leader].log.last_index == kept
 
 
@@ -162,7 +173,10 @@ def test_a_paused_server_processes_its_messages_when_it_resumes() -> None:
     cluster.run_for(100)
     assert dict(cluster.view.servers[follower].kv_store) == {"x": "1"}
     assert cluster.view.servers[follower].current_term == cluster.view.servers[leader].current_term
-    assert [type(event) for event in cluster.trace if isinstance(event, Paused | Resumed)] == [Paused, Resumed]
+    assert [type(event) for event in cluster.trace if isinstance(event, Paused | Resumed)] == [
+        Paused,
+        Resumed,
+    ]
 
 
 def test_a_server_that_is_timed_out_starts_an_election() -> None:
@@ -217,9 +231,16 @@ def test_a_partition_cuts_exactly_the_links_between_groups() -> None:
     assert down == apart - {("C1", "C2"), ("C2", "C1")}  # clients have no links with each other
     cluster.partition({"S1", "S2", "S3"})
     down = {
-        ends for ends, link in cluster.view.links.items() if not link.up and not ends[0].startswith("C") and not ends[1].startswith("C")
+        ends
+        for ends, link in cluster.view.links.items()
+        if not link.up and not ends[0].startswith("C") and not ends[1].startswith("C")
     }
-    assert down == {(one, other) for one in cluster.server_ids for other in cluster.server_ids if (one > "S3") != (other > "S3")}
+    assert down == {
+        (one, other)
+        for one in cluster.server_ids
+        for other in cluster.server_ids
+        if (one > "S3") != (other > "S3")
+    }
 
 
 def test_a_client_that_the_next_partition_does_not_name_reaches_every_server() -> None:
@@ -244,9 +265,16 @@ def test_cut_and_mend_work_both_ways_and_leave_other_faults_alone() -> None:
     cluster.set_link("S1", "S2", loss=0.5)
     cluster.cut("S1", "S2")
     cluster.cut("S1", "S2")
-    assert [event.link.up for event in cluster.trace if isinstance(event, LinkChanged)] == [True, False, False]
+    assert [event.link.up for event in cluster.trace if isinstance(event, LinkChanged)] == [
+        True,
+        False,
+        False,
+    ]
     cluster.mend("S1", "S2")
-    assert dict(cluster.view.links) == {("S1", "S2"): Link((10.0, 20.0), loss=0.5), ("S2", "S1"): Link((10.0, 20.0))}
+    assert dict(cluster.view.links) == {
+        ("S1", "S2"): Link((10.0, 20.0), loss=0.5),
+        ("S2", "S1"): Link((10.0, 20.0)),
+    }
 
 
 def test_a_leader_can_send_over_one_way_links_without_receiving_replies() -> None:
@@ -283,8 +311,14 @@ def test_the_scenario_contains_applied_actions_but_no_refused_ones() -> None:
     cluster.run_for(10)
     cluster.restart("S1")
     cluster.submit("C1", Set("x", "1"))
-    assert cluster.scenario.actions == (act.Crash(10.0, "S1"), act.Restart(20.0, "S1"), act.Submit(20.0, "C1", Set("x", "1")))
-    assert [event.action for event in cluster.trace if isinstance(event, Acted)] == list(cluster.scenario.actions)
+    assert cluster.scenario.actions == (
+        act.Crash(10.0, "S1"),
+        act.Restart(20.0, "S1"),
+        act.Submit(20.0, "C1", Set("x", "1")),
+    )
+    assert [event.action for event in cluster.trace if isinstance(event, Acted)] == list(
+        cluster.scenario.actions
+    )
 
 
 def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:

@@ -19,7 +19,12 @@ from raftcore.vocabulary.messages import RequestVoteReply
 
 
 def everything_done() -> Cluster:
-    cluster = Cluster(3, seed=7, config=Config(reads=ReadMode.LEASE, sync_ms=2), rules={"S3": Rules(hears_leader=stickiness.hears_leader)})
+    cluster = Cluster(
+        3,
+        seed=7,
+        config=Config(reads=ReadMode.LEASE, sync_ms=2),
+        rules={"S3": Rules(hears_leader=stickiness.hears_leader)},
+    )
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", 'it\'s "1"')
     cluster.submit("C2", Get("x y", ReadMode.STALE), through="S2")
@@ -38,19 +43,27 @@ def everything_done() -> Cluster:
     cluster.restart("S3")
     cluster.run_until(lambda view: view.leader)
     cluster.take_snapshot(cluster.leader)
-    cluster.run_until(lambda view: view.servers[view.leader].commit_index == view.servers[view.leader].log.last_index)
+    cluster.run_until(
+        lambda view: (
+            view.servers[view.leader].commit_index == view.servers[view.leader].log.last_index
+        )
+    )
     cluster.add_server()
     cluster.run_for(1_000)
     for server in ("S1", "S2"):
         cluster.pause(server)
         cluster.isolate(server)
         cluster.resume(server)
-    cluster.time_out(next(name for name in ("S1", "S2") if cluster.view.servers[name].role is not Role.LEADER))
+    cluster.time_out(
+        next(name for name in ("S1", "S2") if cluster.view.servers[name].role is not Role.LEADER)
+    )
     cluster.heal()
     cluster.run_for(3_000)
     cluster.transfer_leadership(next(name for name in ("S1", "S2") if name != cluster.leader))
     cluster.run_for(777.7)
-    cluster.set_timers({name: 100 for name, server in cluster.view.servers.items() if server.role is Role.FOLLOWER})
+    cluster.set_timers(
+        {name: 100 for name, server in cluster.view.servers.items() if server.role is Role.FOLLOWER}
+    )
     act_on_messages(cluster)
     return cluster
 
@@ -130,7 +143,9 @@ def test_generated_test_of_a_run_between_two_events_of_one_moment_passes() -> No
     """The answers of the followers arrive together, and the second one commits the entry."""
     cluster = Cluster(5, seed=1, config=Config(delay_ms=(10, 10)))
     leader = cluster.run_until_elected()
-    cluster.run_until(lambda view: any(it.match_index for it in view.servers[leader].progress.values()))
+    cluster.run_until(
+        lambda view: any(it.match_index for it in view.servers[leader].progress.values())
+    )
     assert cluster.view.servers[leader].commit_index == 0
     assert f"assert {leader.lower()}.commit_index == 1" in assertions(cluster)
 
@@ -147,7 +162,10 @@ def test_generated_test_shows_two_leaders() -> None:
     cluster.run_until(lambda view: view.leader)
     cluster.isolate(cluster.leader)
     cluster.run_for(900)
-    assert "assert {server.id: server.current_term for server in view.leaders} == {'S2': 2, 'S4': 1}" in assertions(cluster)
+    assert (
+        "assert {server.id: server.current_term for server in view.leaders} == {'S2': 2, 'S4': 1}"
+        in assertions(cluster)
+    )
 
 
 def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() -> None:
@@ -171,7 +189,14 @@ def test_assertions_do_not_grow_with_the_run() -> None:
 
 
 def test_generated_code_names_the_rules_to_define() -> None:
-    cluster = Cluster(3, rules=Rules(answer_request_vote=lambda me, _ask: RequestVoteReply(me.current_term, me.id, vote_granted=False)))
+    cluster = Cluster(
+        3,
+        rules=Rules(
+            answer_request_vote=lambda me, _ask: RequestVoteReply(
+                me.current_term, me.id, vote_granted=False
+            )
+        ),
+    )
     assert "# The rule answer_request_vote was" in cluster.as_code()
 
 
@@ -184,7 +209,9 @@ def Rules(me):
 """
 
 
-def test_generated_code_renames_rules_whose_names_it_uses_itself(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_generated_code_renames_rules_whose_names_it_uses_itself(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     (tmp_path / "own_rules.py").write_text(OWN_RULES)
     monkeypatch.syspath_prepend(tmp_path)
     own = import_module("own_rules")
@@ -197,10 +224,16 @@ def test_generated_code_renames_rules_whose_names_it_uses_itself(tmp_path: Path,
 
 @pytest.mark.parametrize(
     "function",
-    ["raftcore._support.atomic_files:os.system", "raftcore._support.atomic_files:Path", "raftcore.custom_rules.errors:safe_repr"],
+    [
+        "raftcore._support.atomic_files:os.system",
+        "raftcore._support.atomic_files:Path",
+        "raftcore.custom_rules.errors:safe_repr",
+    ],
 )
 def test_a_name_that_leads_out_of_the_package_is_neither_pasted_nor_imported(function: str) -> None:
-    scenario = replace(Cluster(3).scenario, rules=(CustomRule(None, "start_election", function, importable=True),))
+    scenario = replace(
+        Cluster(3).scenario, rules=(CustomRule(None, "start_election", function, importable=True),)
+    )
     code = as_code(scenario, 500.0)
     assert "from raftcore." not in code
     assert "Rules(start_election=my_start_election)" in code
@@ -209,6 +242,8 @@ def test_a_name_that_leads_out_of_the_package_is_neither_pasted_nor_imported(fun
 
 
 def test_a_class_is_not_imported_as_a_rule() -> None:
-    rule = CustomRule(None, "start_election", "raftcore.vocabulary.keywords:KeywordsOnly", importable=True)
+    rule = CustomRule(
+        None, "start_election", "raftcore.vocabulary.keywords:KeywordsOnly", importable=True
+    )
     with pytest.raises(UnknownRulesError, match="not a function defined there"):
         Cluster.from_scenario(replace(Cluster(3).scenario, rules=(rule,)))

@@ -92,7 +92,11 @@ def test_snapshots_keep_the_log_short_and_replace_entries_for_a_slow_follower(on
     cluster.crash(laggard)
     for number in range(60):
         cluster.client("C1").set("x", str(number))
-    longest = max(len(cluster._world.servers[name].node.state.log.entries) for name in cluster.server_ids if name != laggard)
+    longest = max(
+        len(cluster._world.servers[name].node.state.log.entries)
+        for name in cluster.server_ids
+        if name != laggard
+    )
     cluster.restart(laggard)
     cluster.run_for(1_000)
 
@@ -118,7 +122,9 @@ CASES = [
 
 
 @pytest.mark.parametrize("mode, rate, old_value", CASES)
-def test_a_stale_read_or_a_lease_with_a_slow_clock_misses_a_write(mode: ReadMode, rate: float, old_value: bool) -> None:
+def test_a_stale_read_or_a_lease_with_a_slow_clock_misses_a_write(
+    mode: ReadMode, rate: float, old_value: bool
+) -> None:
     cluster, old, _ = led(Config(reads=mode))
     cluster.set_clock_rate(old, rate)
     cluster.run_for(110)  # a heartbeat more, by which the lease is counted

@@ -1,4 +1,6 @@
-"""The same scenario gives the same trace, byte for byte: in another process, after a replay, with or without events."""
+"""The same scenario gives the same trace, byte for byte: in another process, after a replay, with
+or without events.
+"""
 
 import os
 import subprocess
@@ -37,7 +39,14 @@ def test_processes_with_other_hash_seeds_make_the_same_traces() -> None:
     outputs = []
     for hash_seed in ("0", "1", "4242"):
         environment = os.environ | {"PYTHONHASHSEED": hash_seed}
-        done = subprocess.run([sys.executable, "-c", PROGRAM], env=environment, cwd=ROOT, capture_output=True, text=True, check=True)
+        done = subprocess.run(
+            [sys.executable, "-c", PROGRAM],
+            env=environment,
+            cwd=ROOT,
+            capture_output=True,
+            text=True,
+            check=True,
+        )
         outputs.append(done.stdout)
     assert len(outputs[0].splitlines()) == 8
     assert outputs[0] == outputs[1] == outputs[2]
@@ -45,7 +54,9 @@ def test_processes_with_other_hash_seeds_make_the_same_traces() -> None:
 
 @pytest.mark.parametrize("seed", range(40))
 def test_a_scenario_repeats_a_run_with_actions(seed: int) -> None:
-    """Among them actions between two events of one instant, refused ones, and links and syncs that take no time."""
+    """Among them actions between two events of one instant, refused ones, and links and syncs that
+    take no time.
+    """
     run = RandomRun(seed)
     random = Random(seed)
     for _ in range(12):
@@ -57,7 +68,9 @@ def test_a_scenario_repeats_a_run_with_actions(seed: int) -> None:
     assert replayed(cluster.scenario, cluster.now_ms).trace.to_bytes() == cluster.trace.to_bytes()
 
 
-@pytest.mark.parametrize("config", [Config(delay_ms=(0, 0), sync_ms=0), Config(delay_ms=(5, 5), sync_ms=5)])
+@pytest.mark.parametrize(
+    "config", [Config(delay_ms=(0, 0), sync_ms=0), Config(delay_ms=(5, 5), sync_ms=5)]
+)
 def test_actions_between_events_of_one_instant_come_last_in_it(config: Config) -> None:
     cluster = Cluster(3, 5, config)
     for number in range(400):
@@ -99,14 +112,22 @@ def test_refused_actions_and_reads_of_the_state_change_nothing() -> None:
 def test_a_run_without_a_trace_is_the_same(seed: int) -> None:
     watched = run_of(seed)
     scenario = watched.scenario
-    unwatched = Cluster(scenario.size, seed, scenario.config, trace=False, logs=scenario.logs, term=scenario.term)
+    unwatched = Cluster(
+        scenario.size, seed, scenario.config, trace=False, logs=scenario.logs, term=scenario.term
+    )
     for action in watched.scenario.actions:
         unwatched.act(action)
     unwatched.run_for(watched.now_ms)
     for name, server in watched._world.servers.items():
         other = unwatched._world.servers[name]
-        assert (other.alive, other.node.state.log.entries) == (server.alive, server.node.state.log.entries)
-        assert (other.node.state.role, other.node.state.current_term) == (server.node.state.role, server.node.state.current_term)
+        assert (other.alive, other.node.state.log.entries) == (
+            server.alive,
+            server.node.state.log.entries,
+        )
+        assert (other.node.state.role, other.node.state.current_term) == (
+            server.node.state.role,
+            server.node.state.current_term,
+        )
         assert other._machine.kv_store == server._machine.kv_store
 
 
@@ -128,7 +149,9 @@ def delays_by_link(cluster: Cluster) -> dict[tuple[str, str], list[float]]:
     delays: dict[tuple[str, str], list[float]] = {}
     for event in cluster.trace:
         if isinstance(event, MessageSent) and not event.copy_of:
-            delays.setdefault((event.source, event.target), []).append(event.deliver_at_ms - event.at_ms)
+            delays.setdefault((event.source, event.target), []).append(
+                event.deliver_at_ms - event.at_ms
+            )
     return delays
 
 
@@ -145,7 +168,11 @@ def test_scheduled_and_immediate_actions_of_one_time_keep_their_order() -> None:
     cluster.run_for(1)
     cluster.crash("S1")
     cluster.run_for(500)
-    assert [type(action) for action in cluster.scenario.actions] == [act.Crash, act.Restart, act.Crash]
+    assert [type(action) for action in cluster.scenario.actions] == [
+        act.Crash,
+        act.Restart,
+        act.Crash,
+    ]
     assert replayed(cluster.scenario, 600).trace.to_bytes() == cluster.trace.to_bytes()
 
 
@@ -159,7 +186,11 @@ def test_a_fork_continues_with_what_was_scheduled_before_it() -> None:
     cluster.crash("S2")
     cluster.run_to(600)
     fork = cluster.fork(350)
-    for run, taken in ((fork, (crash, restart)), (fork.fork(200), (crash, restart)), (fork.fork(50), ())):
+    for run, taken in (
+        (fork, (crash, restart)),
+        (fork.fork(200), (crash, restart)),
+        (fork.fork(50), ()),
+    ):
         run.run_to(600)
         assert run.scenario.actions == taken
     assert cluster.fork().trace.to_bytes() == cluster.trace.to_bytes()
@@ -188,7 +219,9 @@ def test_what_was_refused_later_may_be_possible_in_a_fork() -> None:
 
 def test_a_fork_of_a_repeated_run_leaves_out_what_was_done_later() -> None:
     """A scenario does not say when its actions were scheduled."""
-    repeated = replayed(Scenario(size=3, seed=4, actions=(act.Crash(100.0, "S1"), act.Restart(300.0, "S1"))), 500)
+    repeated = replayed(
+        Scenario(size=3, seed=4, actions=(act.Crash(100.0, "S1"), act.Restart(300.0, "S1"))), 500
+    )
     fork = repeated.fork(200)
     fork.run_to(500)
     assert fork.scenario.actions == (act.Crash(100.0, "S1"),)

@@ -1,4 +1,6 @@
-"""Commands that fail: a compare-and-set that finds another value, and an append that is too long."""
+"""Commands that fail: a compare-and-set that finds another value, and an append that
+is too long.
+"""
 
 import pytest
 from helpers.client_harness import ClientHarness, in_session
@@ -20,13 +22,17 @@ def test_a_failed_command_is_not_retried(command: Command, reason: Reason) -> No
     harness.redirect("S1", "S3")
     harness.run_to(40)
     harness.answer("S3", ok=False, value="5", index=7, reason=reason)
-    assert operation.answer == Completed(40.0, "C1", 1, command, False, "5", 7, attempts=2, latency_ms=40.0)
+    assert operation.answer == Completed(
+        40.0, "C1", 1, command, False, "5", 7, attempts=2, latency_ms=40.0
+    )
     harness.run_to(5_000)
     assert harness.servers() == ["S1", "S3"]
 
 
 @pytest.mark.parametrize("command, reason", CAN_FAIL)
-def test_without_a_session_a_retried_command_that_fails_has_an_unknown_outcome(command: Command, reason: Reason) -> None:
+def test_without_a_session_a_retried_command_that_fails_has_an_unknown_outcome(
+    command: Command, reason: Reason
+) -> None:
     harness = ClientHarness()
     operation = harness.submit(command=command)
     harness.run_to(350)
@@ -34,7 +40,9 @@ def test_without_a_session_a_retried_command_that_fails_has_an_unknown_outcome(c
         harness.redirect("S2", None)
     harness.run_to(450)
     harness.answer("S3", ok=False, value="5", index=7, reason=reason)
-    assert operation.answer == Completed(450.0, "C1", 1, command, None, None, 0, attempts=3, latency_ms=450.0)
+    assert operation.answer == Completed(
+        450.0, "C1", 1, command, None, None, 0, attempts=3, latency_ms=450.0
+    )
     again = harness.submit(command=command)
     harness.answer("S3", 2, ok=False, value="5", index=8, reason=reason)
     assert again.answer
@@ -42,8 +50,12 @@ def test_without_a_session_a_retried_command_that_fails_has_an_unknown_outcome(c
 
 
 @pytest.mark.parametrize("command, reason", CAN_FAIL)
-def test_a_duplicated_refusal_does_not_count_for_a_later_attempt(command: Command, reason: Reason) -> None:
-    """S1 leads when it is asked for the second time, and takes the command in; and then S2 leads."""
+def test_a_duplicated_refusal_does_not_count_for_a_later_attempt(
+    command: Command, reason: Reason
+) -> None:
+    """S1 leads when it is asked for the second time, and takes the command in; and
+    then S2 leads.
+    """
     harness = ClientHarness()
     operation = harness.submit(command=command)
     harness.redirect("S1", "S2")
@@ -77,23 +89,51 @@ def test_in_a_session_a_failed_command_was_never_applied(command: Command, reaso
             ClientReply("C1", 1, "S1", False, "5", 7, None, Reason.MISMATCH),
             "answers failed, the key holds something else, value 5, index 7",
         ),
-        (ClientReply("C1", 1, "S1", False, None, 7, None, Reason.TOO_LARGE), "answers failed, the value would be too large, index 7"),
-        (ClientReply("C1", 1, "S1", False, reason=Reason.OVERTAKEN), "overtaken by a later command: the outcome is unknown"),
-        (ClientReply("C1", 1, "S1", False, reason=Reason.SESSION_EXPIRED), "session expired: the outcome is unknown"),
-        (ClientReply("C1", 1, "S1", False, leader_id="S2", reason=Reason.NOT_LEADER), "not the leader: ask S2"),
-        (ClientReply("C1", 1, "S1", False, reason=Reason.NOT_LEADER), "not the leader: try again later"),
-        (ClientReply("C1", 1, "S1", False, reason=Reason.TRANSFERRING), "leadership is being transferred: try again later"),
+        (
+            ClientReply("C1", 1, "S1", False, None, 7, None, Reason.TOO_LARGE),
+            "answers failed, the value would be too large, index 7",
+        ),
+        (
+            ClientReply("C1", 1, "S1", False, reason=Reason.OVERTAKEN),
+            "overtaken by a later command: the outcome is unknown",
+        ),
+        (
+            ClientReply("C1", 1, "S1", False, reason=Reason.SESSION_EXPIRED),
+            "session expired: the outcome is unknown",
+        ),
+        (
+            ClientReply("C1", 1, "S1", False, leader_id="S2", reason=Reason.NOT_LEADER),
+            "not the leader: ask S2",
+        ),
+        (
+            ClientReply("C1", 1, "S1", False, reason=Reason.NOT_LEADER),
+            "not the leader: try again later",
+        ),
+        (
+            ClientReply("C1", 1, "S1", False, reason=Reason.TRANSFERRING),
+            "leadership is being transferred: try again later",
+        ),
     ],
 )
-def test_a_reply_is_an_answer_an_unknown_outcome_or_a_redirect(reply: ClientReply, said: str) -> None:
+def test_a_reply_is_an_answer_an_unknown_outcome_or_a_redirect(
+    reply: ClientReply, said: str
+) -> None:
     assert message_text(reply) == said
 
 
 @pytest.mark.parametrize(
     "command, value, said",
     [
-        (Cas("x", "1", "2"), "5", "C1 change x from 1 to 2 → failed, the key holds something else: 5, index 4, 9 ms"),
-        (Append("x", "1"), None, "C1 append 1 to x → failed, the value would be too large, index 4, 9 ms"),
+        (
+            Cas("x", "1", "2"),
+            "5",
+            "C1 change x from 1 to 2 → failed, the key holds something else: 5, index 4, 9 ms",
+        ),
+        (
+            Append("x", "1"),
+            None,
+            "C1 append 1 to x → failed, the value would be too large, index 4, 9 ms",
+        ),
     ],
 )
 def test_a_failed_command_has_a_reason(command: Command, value: str | None, said: str) -> None:

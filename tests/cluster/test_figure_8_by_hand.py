@@ -1,4 +1,6 @@
-"""The paper's Figure 8, acted out by hand: a person holds and releases single messages, and lets election timers run out."""
+"""The paper's Figure 8, acted out by hand: a person holds and releases single messages, and lets
+election timers run out.
+"""
 
 from functools import cache
 
@@ -20,13 +22,22 @@ FIGURE_2 = Config(
 
 def terms(view: ClusterView) -> dict[str, list[int]]:
     """The logs, each as the terms of its entries."""
-    return {name: [server.log[index].term for index in range(1, server.log.last_index + 1)] for name, server in view.servers.items()}
+    return {
+        name: [server.log[index].term for index in range(1, server.log.last_index + 1)]
+        for name, server in view.servers.items()
+    }
 
 
 def entries_from(view: ClusterView, leader: str) -> list[MessageSent]:
     """The leader's messages with entries, without those that are held."""
-    flying = [sent for number, sent in view.messages.items() if number not in view.held_ms and sent.source == leader]
-    return [sent for sent in flying if isinstance(sent.message, AppendEntries) and sent.message.entries]
+    flying = [
+        sent
+        for number, sent in view.messages.items()
+        if number not in view.held_ms and sent.source == leader
+    ]
+    return [
+        sent for sent in flying if isinstance(sent.message, AppendEntries) and sent.message.entries
+    ]
 
 
 def elect(cluster: Cluster, name: str, term: int) -> None:
@@ -54,7 +65,10 @@ def release(cluster: Cluster, source: str, *targets: str) -> None:
 
 @cache
 def acted_out_to_c() -> Cluster:
-    """The paper's (a) to (c). Instead of commands, the entries are the no-ops with which leaders begin their terms (§8)."""
+    """The paper's (a) to (c).
+
+    Instead of commands, the entries are the no-ops with which leaders begin their terms (§8).
+    """
     cluster = Cluster(5, seed=1, config=FIGURE_2, checks="full")
     elect(cluster, "S3", 1)
     cluster.run_for(100)
@@ -66,21 +80,30 @@ def acted_out_to_c() -> Cluster:
     assert terms(cluster.view) == {"S1": [1, 2], "S2": [1, 2], "S3": [1], "S4": [1], "S5": [1]}
     cluster.crash("S1")
 
-    elect(cluster, "S5", 3)  # (b) S5 is elected by S3, S4 and itself, and accepts another entry at index 2
+    # (b) S5 is elected by S3, S4 and itself, and accepts another entry at index 2
+    elect(cluster, "S5", 3)
     hold_entries(cluster, "S5")
     cluster.run_for(50)
     assert terms(cluster.view) == {"S1": [1, 2], "S2": [1, 2], "S3": [1], "S4": [1], "S5": [1, 3]}
     cluster.crash("S5")
 
-    cluster.cut("S1", "S4")  # (c) S1 is elected again. S3 receives the entry of term 2, and nobody that of term 4
+    # (c) S1 is elected again. S3 receives the entry of term 2, and nobody that of term 4
+    cluster.cut("S1", "S4")
     cluster.restart("S1")
     elect(cluster, "S1", 4)
     hold_entries(cluster, "S1", but_to="S3")
     cluster.run_until(lambda view: view.servers["S3"].log.last_index == 2, limit_ms=100)
-    while acknowledged(cluster.view) != {"S2": 2, "S3": 2}:  # S2 acknowledges it with the next heartbeat
+    # S2 acknowledges it with the next heartbeat
+    while acknowledged(cluster.view) != {"S2": 2, "S3": 2}:
         cluster.run_until(lambda view: entries_from(view, "S1"))
         hold_entries(cluster, "S1")
-    assert terms(cluster.view) == {"S1": [1, 2, 4], "S2": [1, 2], "S3": [1, 2], "S4": [1], "S5": [1, 3]}
+    assert terms(cluster.view) == {
+        "S1": [1, 2, 4],
+        "S2": [1, 2],
+        "S3": [1, 2],
+        "S4": [1],
+        "S5": [1, 3],
+    }
     return cluster
 
 

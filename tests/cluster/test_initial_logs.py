@@ -27,7 +27,12 @@ from raftcore.vocabulary.events import VoteDenied
 FIGURES = {
     "6": ["1 1 1 2 3 3 3 3", "1 1 1 2 3", "1 1 1 2 3 3 3 3", "1 1", "1 1 1 2 3 3 3"],
     "7": [
-        "1 1 1 4 4 5 5 6 6 6", "1 1 1 4 4 5 5 6 6", "1 1 1 4", "1 1 1 4 4 5 5 6 6 6 6", "1 1 1 4 4 5 5 6 6 6 7 7", "1 1 1 4 4 4 4",
+        "1 1 1 4 4 5 5 6 6 6",
+        "1 1 1 4 4 5 5 6 6",
+        "1 1 1 4",
+        "1 1 1 4 4 5 5 6 6 6 6",
+        "1 1 1 4 4 5 5 6 6 6 7 7",
+        "1 1 1 4 4 4 4",
         "1 1 1 2 2 2 3 3 3 3 3",
     ],
     "8a": ["1 2", "1 2", "1", "1", "1"],
@@ -35,7 +40,7 @@ FIGURES = {
     "8c": ["1 2 4", "1 2", "1 2", "1", "1 3"],
     "8d": ["1 3", "1 3", "1 3", "1 3", "1 3"],
     "8e": ["1 2 4", "1 2 4", "1 2 4", "1", "1 3"],
-}  # fmt: skip
+}
 
 
 def drawn(figure: str, **more: object) -> Cluster:
@@ -44,7 +49,10 @@ def drawn(figure: str, **more: object) -> Cluster:
 
 
 def logs_of(cluster: Cluster) -> list[str]:
-    return [terms_of(server.log[index] for index in range(1, server.log.last_index + 1)) for server in cluster.view.servers.values()]
+    return [
+        terms_of(server.log[index] for index in range(1, server.log.last_index + 1))
+        for server in cluster.view.servers.values()
+    ]
 
 
 @pytest.mark.parametrize("figure", FIGURES)
@@ -54,8 +62,17 @@ def test_every_figure_is_the_state_at_0_ms_and_leads_to_equal_logs(figure: str) 
     assert logs_of(cluster) == FIGURES[figure]
     latest = max(int(log[-1]) for log in FIGURES[figure])
     for server in cluster.view.servers.values():
-        assert (server.role, server.current_term, server.voted_for, server.leader) == (Role.FOLLOWER, latest, None, None)
-        assert (server.synced_index, server.commit_index, server.last_applied) == (server.log.last_index, 0, 0)
+        assert (server.role, server.current_term, server.voted_for, server.leader) == (
+            Role.FOLLOWER,
+            latest,
+            None,
+            None,
+        )
+        assert (server.synced_index, server.commit_index, server.last_applied) == (
+            server.log.last_index,
+            0,
+            0,
+        )
     cluster.run_for(3_000)
     assert len(set(logs_of(cluster))) == 1
     assert cluster.violations == ()
@@ -63,7 +80,13 @@ def test_every_figure_is_the_state_at_0_ms_and_leads_to_equal_logs(figure: str) 
 
 def elect(cluster: Cluster, name: str) -> None:
     """Let this server's election timer run out first, after all have forgotten the last leader."""
-    cluster.set_timers({other: 155 if other == name else 290 for other in cluster.server_ids if cluster.view.servers[other].alive})
+    cluster.set_timers(
+        {
+            other: 155 if other == name else 290
+            for other in cluster.server_ids
+            if cluster.view.servers[other].alive
+        }
+    )
     cluster.run_for(250)
 
 
@@ -71,13 +94,18 @@ def test_figure_7_followers_get_the_log_of_the_leader_at_the_top() -> None:
     cluster = drawn("7")
     elect(cluster, "S1")
     assert cluster.leader == "S1"
-    assert {event.server for event in cluster.trace if isinstance(event, VoteDenied)} == {"S4", "S5"}
+    assert {event.server for event in cluster.trace if isinstance(event, VoteDenied)} == {
+        "S4",
+        "S5",
+    }
     cluster.run_for(500)
     assert set(logs_of(cluster)) == {"1 1 1 4 4 5 5 6 6 6 8"}
 
 
 @pytest.mark.parametrize("figure, leader, log", [("8c", "S5", "1 3 5"), ("8e", None, "1 2 4")])
-def test_figure_8_only_an_entry_of_the_leaders_own_term_keeps_the_one_of_term_2(figure: str, leader: str | None, log: str) -> None:
+def test_figure_8_only_an_entry_of_the_leaders_own_term_keeps_the_one_of_term_2(
+    figure: str, leader: str | None, log: str
+) -> None:
     cluster = drawn(figure)
     cluster.crash("S1")
     elect(cluster, "S5")
@@ -106,11 +134,26 @@ def test_servers_without_a_log_and_new_ones_start_empty() -> None:
 @pytest.mark.parametrize(
     "given, sentence",
     [
-        ({"logs": {"S1": "1 4 1"}}, "the log of S1 goes from term 4 back to term 1 at index 3; terms never decrease"),
+        (
+            {"logs": {"S1": "1 4 1"}},
+            "the log of S1 goes from term 4 back to term 1 at index 3; terms never decrease",
+        ),
         ({"logs": {"S2": "1 4"}, "term": 3}, "term=3 is earlier than term 4 in the log of S2"),
-        ({"logs": {"S1": "1 1 4", "S2": "1 4"}}, "S1 and S2 have different logs before their first entry of term 4: '1 1' and '1'"),
-        ({"logs": {"S1": "1 2 3", "S3": "1 1 3"}}, "S1 and S3 have different logs before their first entry of term 3: '1 2' and '1 1'"),
-        ({"logs": {"S1": "2", "S2": "1 2"}}, "before their first entry of term 2: an empty one and '1'. One leader appends all entries"),
+        (
+            {"logs": {"S1": "1 1 4", "S2": "1 4"}},
+            "S1 and S2 have different logs before their first entry of term 4: '1 1' and '1'",
+        ),
+        (
+            {"logs": {"S1": "1 2 3", "S3": "1 1 3"}},
+            "S1 and S3 have different logs before their first entry of term 3: '1 2' and '1 1'",
+        ),
+        (
+            {"logs": {"S1": "2", "S2": "1 2"}},
+            (
+                "before their first entry of term 2: an empty one and '1'. "
+                "One leader appends all entries"
+            ),
+        ),
         ({"logs": {"S6": "1"}}, "a log of 'S6', and the cluster has S1 to S5; a larger size"),
         ({"logs": {"C1": "1"}}, "a log of 'C1', and the cluster has"),
         ({"logs": {5: "1"}}, "a log of 5, and the cluster has"),
@@ -145,7 +188,9 @@ def test_a_run_is_repeated_with_its_logs(tmp_path: Path) -> None:
     assert loaded.view == cluster.view
     assert not len(loaded.violations)
     before = loaded.log[loaded.log.appended_at_ms == 0]
-    assert [" ".join(map(str, of_one.term)) for _, of_one in before.groupby("server", observed=True)] == FIGURES["7"]
+    assert [
+        " ".join(map(str, of_one.term)) for _, of_one in before.groupby("server", observed=True)
+    ] == FIGURES["7"]
 
 
 def test_clients_may_read_what_the_logs_contain(tmp_path: Path) -> None:
@@ -169,7 +214,11 @@ class Forgetful(Server):
 
 def test_a_server_that_refuses_its_disk_stays_down() -> None:
     cluster = Cluster(3, logs={"S1": "1"}, rules=Rulebook(server=Forgetful))
-    assert [server.halted for server in cluster.view.servers.values()] == ["this server reads no log", "", ""]
+    assert [server.halted for server in cluster.view.servers.values()] == [
+        "this server reads no log",
+        "",
+        "",
+    ]
     cluster.run_for(1_000)
     assert cluster.leader in ("S2", "S3")
 
@@ -195,4 +244,9 @@ def test_shrinking_leaves_out_logs_that_do_not_matter() -> None:
 
 @pytest.mark.parametrize("seed", range(6))
 def test_random_runs_from_random_logs_are_correct(seed: int) -> None:
-    assert run_seed(seed, faults=FaultMix.only(["initial_logs", "crashes", "partitions", "timeouts"])).failure is None
+    assert (
+        run_seed(
+            seed, faults=FaultMix.only(["initial_logs", "crashes", "partitions", "timeouts"])
+        ).failure
+        is None
+    )

@@ -14,8 +14,15 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def with_entries_in_flight() -> tuple[Cluster, int]:
-    """A cluster whose leader S1 has just sent a command to both followers, and the id of the message to S2."""
-    cluster = Cluster(3, seed=1, config=Config(election_timeout_ms=(1_000, 2_000), pre_vote=False, leader_guard=False), checks="full")
+    """A cluster whose leader S1 has just sent a command to both followers, and the id of the
+    message to S2.
+    """
+    cluster = Cluster(
+        3,
+        seed=1,
+        config=Config(election_timeout_ms=(1_000, 2_000), pre_vote=False, leader_guard=False),
+        checks="full",
+    )
     cluster.time_out("S1")
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", "1")
@@ -26,11 +33,19 @@ def with_entries_in_flight() -> tuple[Cluster, int]:
 
 
 def entries_to(view: Any, target: str) -> list[int]:
-    return [it.id for it in view.messages.values() if it.target == target and isinstance(it.message, AppendEntries) and it.message.entries]
+    return [
+        it.id
+        for it in view.messages.values()
+        if it.target == target and isinstance(it.message, AppendEntries) and it.message.entries
+    ]
 
 
 def ends_of(cluster: Cluster, message: int) -> list[Event]:
-    return [event for event in cluster.trace if isinstance(event, MessageDelivered | MessageDropped) and event.id == message]
+    return [
+        event
+        for event in cluster.trace
+        if isinstance(event, MessageDelivered | MessageDropped) and event.id == message
+    ]
 
 
 def test_a_dropped_message_is_lost_now() -> None:
@@ -66,7 +81,11 @@ def test_messages_are_released_in_any_order() -> None:
     later = max(entries_to(cluster.view, "S2"))
     cluster.release_message(later)  # which nobody held
     cluster.release_message(first)
-    assert [end.id for end in cluster.trace if isinstance(end, MessageDelivered) and end.id in (first, later)] == [later, first]
+    assert [
+        end.id
+        for end in cluster.trace
+        if isinstance(end, MessageDelivered) and end.id in (first, later)
+    ] == [later, first]
     assert cluster.violations == ()
 
 
@@ -126,11 +145,17 @@ def test_a_copy_takes_as_long_as_its_original() -> None:
 
 
 def test_a_copy_of_an_old_reply_violates_nothing() -> None:
-    """Invariants concern what a server sends; by the time of the copy, it may have removed the entries that it acknowledged."""
+    """Invariants concern what a server sends; by the time of the copy, it may have removed the
+    entries that it acknowledged.
+    """
     cluster, _ = with_entries_in_flight()
     cluster.partition({"S1", "S2"}, {"S3"})
-    cluster.run_until(lambda view: any(it.source == "S2" and it.target == "S1" for it in view.messages.values()))
-    reply = next(it.id for it in cluster.view.messages.values() if (it.source, it.target) == ("S2", "S1"))
+    cluster.run_until(
+        lambda view: any(it.source == "S2" and it.target == "S1" for it in view.messages.values())
+    )
+    reply = next(
+        it.id for it in cluster.view.messages.values() if (it.source, it.target) == ("S2", "S1")
+    )
     cluster.hold_message(reply)
     cluster.crash("S2")
     cluster.duplicate_message(reply)
@@ -143,10 +168,22 @@ def test_a_copy_of_an_old_reply_violates_nothing() -> None:
 
 
 REFUSED: dict[str, tuple[Callable[[Cluster, int], object], str]] = {
-    "held twice": (lambda cluster, held: cluster.hold_message(held), "is held already; release it, or drop it"),
-    "delayed while held": (lambda cluster, held: cluster.delay_message(held, 5), "is held already; release it, or drop it"),
-    "delivered": (lambda cluster, _: cluster.drop_message(1), r"message 1 from S1 to S\d was delivered at \d+ ms; view.messages has those"),
-    "from the future": (lambda cluster, _: cluster.release_message(10**6), "there is no message 1000000 yet"),
+    "held twice": (
+        lambda cluster, held: cluster.hold_message(held),
+        "is held already; release it, or drop it",
+    ),
+    "delayed while held": (
+        lambda cluster, held: cluster.delay_message(held, 5),
+        "is held already; release it, or drop it",
+    ),
+    "delivered": (
+        lambda cluster, _: cluster.drop_message(1),
+        r"message 1 from S1 to S\d was delivered at \d+ ms; view.messages has those",
+    ),
+    "from the future": (
+        lambda cluster, _: cluster.release_message(10**6),
+        "there is no message 1000000 yet",
+    ),
 }
 
 
@@ -164,7 +201,9 @@ def test_an_action_on_a_message_that_can_not_be_is_refused(name: str) -> None:
 def test_a_dropped_message_is_named_with_the_reason() -> None:
     cluster, message = with_entries_in_flight()
     cluster.drop_message(message)
-    with pytest.raises(ControlError, match=rf"message {message} from S1 to S2 was dropped \(lost\) at \d+ ms"):
+    with pytest.raises(
+        ControlError, match=rf"message {message} from S1 to S2 was dropped \(lost\) at \d+ ms"
+    ):
         cluster.hold_message(message)
 
 
@@ -179,7 +218,11 @@ def run_with_all_actions() -> Cluster:
     cluster, message = with_entries_in_flight()
     cluster.set_link("S1", "S3", loss=0.4, duplication=0.4)
     cluster.hold_message(message)
-    for act in (cluster.duplicate_message, cluster.drop_message, lambda it: cluster.delay_message(it, 40)):
+    for act in (
+        cluster.duplicate_message,
+        cluster.drop_message,
+        lambda it: cluster.delay_message(it, 40),
+    ):
         cluster.run_until(lambda view: len(view.messages) > len(view.held_ms))
         act(max(set(cluster.view.messages) - set(cluster.view.held_ms)))
         cluster.run_for(33)
@@ -203,10 +246,16 @@ def test_a_run_without_a_trace_has_the_same_raft_state() -> None:
     untraced.run_to(cluster.now_ms)
     for name in cluster.server_ids:
         one, other = (it._world.servers[name].node.state for it in (cluster, untraced))
-        assert (one.current_term, one.role, one.commit_index) == (other.current_term, other.role, other.commit_index)
+        assert (one.current_term, one.role, one.commit_index) == (
+            other.current_term,
+            other.role,
+            other.commit_index,
+        )
         assert one.log.entries == other.log.entries
 
 
 def test_a_cluster_without_a_trace_says_that_its_messages_have_no_ids() -> None:
-    with pytest.raises(ControlError, match="have no ids, because it keeps no trace; create it without trace=False"):
+    with pytest.raises(
+        ControlError, match="have no ids, because it keeps no trace; create it without trace=False"
+    ):
         Cluster(3, trace=False).hold_message(1)

@@ -1,4 +1,6 @@
-"""The simulated network: order, loss, duplication and reordering, each with its own random stream."""
+"""The simulated network: order, loss, duplication and reordering, each with its own
+random stream.
+"""
 
 import pytest
 from msgspec.structs import replace
@@ -16,21 +18,37 @@ HEALTHY = Link((10.0, 20.0))
 class Net:
     """A network of S1 and S2; `arrived` holds (time, number) of what S2 got."""
 
-    def __init__(self, seed: int = 1, traced: bool = True, late_replies_ms: tuple[float, ...] = ()) -> None:
+    def __init__(
+        self, seed: int = 1, traced: bool = True, late_replies_ms: tuple[float, ...] = ()
+    ) -> None:
         self.clock = VirtualClock()
         self.events: list[Event] = []
         self.arrived: list[tuple[float, int]] = []
-        self.transport = SimNetwork(self.clock, seed, HEALTHY, self.events.append if traced else None, late_replies_ms=late_replies_ms)
+        self.transport = SimNetwork(
+            self.clock,
+            seed,
+            HEALTHY,
+            self.events.append if traced else None,
+            late_replies_ms=late_replies_ms,
+        )
         self.transport.join("S1", lambda _message: None)
-        self.transport.join("S2", lambda message: self.arrived.append((self.clock.now_ms, message.term)))
+        self.transport.join(
+            "S2", lambda message: self.arrived.append((self.clock.now_ms, message.term))
+        )
 
     def become(self, source: str = "S1", target: str = "S2", **changes: object) -> None:
-        self.transport.set_link(source, target, replace(self.transport.link(source, target), **changes))
+        self.transport.set_link(
+            source, target, replace(self.transport.link(source, target), **changes)
+        )
 
-    def send(self, count: int = 200, every_ms: float = 1.0, source: str = "S1", target: str = "S2") -> None:
+    def send(
+        self, count: int = 200, every_ms: float = 1.0, source: str = "S1", target: str = "S2"
+    ) -> None:
         """Send numbered messages, and wait for all of them."""
         for number in range(1, count + 1):
-            self.clock.call_at(self.clock.now_ms + number * every_ms, self._send_one, (source, target, number))
+            self.clock.call_at(
+                self.clock.now_ms + number * every_ms, self._send_one, (source, target, number)
+            )
         self.clock.run(1e6, 1_000_000)
 
     def _send_one(self, letter: tuple[str, str, int]) -> None:
@@ -79,7 +97,10 @@ def test_deliveries_are_the_same_without_events() -> None:
 
 
 def test_later_messages_overtake_late_replies() -> None:
-    looked_at, unseen = Net(late_replies_ms=(0, 0, 50)), Net(traced=False, late_replies_ms=(0, 0, 50))
+    looked_at, unseen = (
+        Net(late_replies_ms=(0, 0, 50)),
+        Net(traced=False, late_replies_ms=(0, 0, 50)),
+    )
     for net in (looked_at, unseen):
         net.send()
     assert looked_at.arrived == unseen.arrived
@@ -124,7 +145,11 @@ def test_only_reordered_messages_are_overtaken() -> None:
     numbers = net.numbers()
     assert sorted(numbers) == list(range(1, 201))
     assert numbers != sorted(numbers)
-    late = {numbers[i] for i in range(len(numbers)) if any(before > numbers[i] for before in numbers[:i])}
+    late = {
+        numbers[i]
+        for i in range(len(numbers))
+        if any(before > numbers[i] for before in numbers[:i])
+    }
     in_time = [number for number in numbers if number not in late]
     assert in_time == sorted(in_time)
     assert len(late) < 40
@@ -169,7 +194,9 @@ def test_a_message_to_a_server_that_is_down_is_dropped_when_it_arrives() -> None
     net = Net()
     net.transport.join("S2", None)
     net.send(1)
-    assert [(event.reason, event.at_ms > 10) for event in net.of(MessageDropped)] == [(Reason.SERVER_DOWN, True)]
+    assert [(event.reason, event.at_ms > 10) for event in net.of(MessageDropped)] == [
+        (Reason.SERVER_DOWN, True)
+    ]
 
 
 @pytest.mark.parametrize("fault", ["loss", "duplication", "reordering"])
@@ -181,7 +208,11 @@ def test_a_fault_on_one_link_changes_no_delay_anywhere_else(fault: str) -> None:
         net.send()
         net.send(source="S2", target="S1")
     flights = [
-        {(event.source, event.message.term): event.deliver_at_ms - event.at_ms for event in net.of(MessageSent) if not event.copy_of}
+        {
+            (event.source, event.message.term): event.deliver_at_ms - event.at_ms
+            for event in net.of(MessageSent)
+            if not event.copy_of
+        }
         for net in (calm, troubled)
     ]
     back = [{key: delay for key, delay in flight.items() if key[0] == "S2"} for flight in flights]

@@ -42,36 +42,93 @@ def there_is_a_learner(cluster: Cluster) -> None:
     cluster.run_for(500)
 
 
-REFUSED: list[tuple[Callable[[Cluster], object] | None, Callable[[Cluster], object], type[RaftLabError], str]] = [
-    (None, lambda cluster: cluster.change_membership(()), ControlError, "without voters can't decide anything"),
+REFUSED: list[
+    tuple[Callable[[Cluster], object] | None, Callable[[Cluster], object], type[RaftLabError], str]
+] = [
+    (
+        None,
+        lambda cluster: cluster.change_membership(()),
+        ControlError,
+        "without voters can't decide anything",
+    ),
     (
         None,
         lambda cluster: cluster.change_membership({"S1", "S2"}, {"S2", "S3"}),
         ControlError,
         "S2 can't be a voter and a learner at once",
     ),
-    (None, lambda cluster: cluster.change_membership({"S1", "S9"}), ServerNotFound, "no server 'S9'"),
-    (None, lambda cluster: cluster.change_membership({"S1", "S2", "S3"}), ControlError, "voters and learners already"),
+    (
+        None,
+        lambda cluster: cluster.change_membership({"S1", "S9"}),
+        ServerNotFound,
+        "no server 'S9'",
+    ),
+    (
+        None,
+        lambda cluster: cluster.change_membership({"S1", "S2", "S3"}),
+        ControlError,
+        "voters and learners already",
+    ),
     (None, lambda cluster: cluster.add_server("S2"), ControlError, "S2 is a voter already"),
     (None, lambda cluster: cluster.add_server("X"), ConfigError, "can't be a server's name"),
     (None, lambda cluster: cluster.create_server(["S6"]), ConfigError, "can't be a server's name"),  # type: ignore[arg-type]
     (None, lambda cluster: cluster.create_server("S2"), ControlError, "S2 exists already"),
-    (a_change_is_under_way, lambda cluster: cluster.remove_server("S1"), ControlError, "another membership change is in progress"),
-    (a_change_is_under_way, lambda cluster: cluster.add_server(), ControlError, "another membership change is in progress"),
-    (there_is_a_learner, lambda cluster: cluster.transfer_leadership("S4"), ControlError, "S4 is a learner"),
-    (None, lambda cluster: cluster.transfer_leadership(cluster.leader or ""), ControlError, "is the leader already"),
+    (
+        a_change_is_under_way,
+        lambda cluster: cluster.remove_server("S1"),
+        ControlError,
+        "another membership change is in progress",
+    ),
+    (
+        a_change_is_under_way,
+        lambda cluster: cluster.add_server(),
+        ControlError,
+        "another membership change is in progress",
+    ),
+    (
+        there_is_a_learner,
+        lambda cluster: cluster.transfer_leadership("S4"),
+        ControlError,
+        "S4 is a learner",
+    ),
+    (
+        None,
+        lambda cluster: cluster.transfer_leadership(cluster.leader or ""),
+        ControlError,
+        "is the leader already",
+    ),
     (None, lambda cluster: cluster.transfer_leadership("S7"), ServerNotFound, "no server 'S7'"),
-    (lambda cluster: cluster.create_server(), lambda cluster: cluster.take_snapshot("S4"), ControlError, "applied nothing"),
+    (
+        lambda cluster: cluster.create_server(),
+        lambda cluster: cluster.take_snapshot("S4"),
+        ControlError,
+        "applied nothing",
+    ),
     (None, lambda cluster: cluster.set_clock_rate("S1", 0), ConfigError, "rate=0"),
     (None, lambda cluster: cluster.set_disk("S1", sync_ms=-1), ConfigError, "sync_ms=-1"),
-    (None, lambda cluster: cluster.set_disk("S1", capacity_bytes=0.5), ConfigError, "capacity_bytes=0.5"),  # type: ignore[arg-type]
-    (lambda cluster: cluster.create_server(), lambda cluster: cluster.flip_bit("S4"), ControlError, "keeps nothing yet"),
+    (
+        None,
+        lambda cluster: cluster.set_disk("S1", capacity_bytes=0.5),
+        ConfigError,
+        "capacity_bytes=0.5",
+    ),  # type: ignore[arg-type]
+    (
+        lambda cluster: cluster.create_server(),
+        lambda cluster: cluster.flip_bit("S4"),
+        ControlError,
+        "keeps nothing yet",
+    ),
 ]
 
 
-@pytest.mark.parametrize("prepare, act, error, sentence", REFUSED, ids=[sentence for *_, sentence in REFUSED])
+@pytest.mark.parametrize(
+    "prepare, act, error, sentence", REFUSED, ids=[sentence for *_, sentence in REFUSED]
+)
 def test_an_impossible_action_is_refused_and_changes_nothing(
-    prepare: Callable[[Cluster], object] | None, act: Callable[[Cluster], object], error: type[RaftLabError], sentence: str
+    prepare: Callable[[Cluster], object] | None,
+    act: Callable[[Cluster], object],
+    error: type[RaftLabError],
+    sentence: str,
 ) -> None:
     cluster = led()
     if prepare:
@@ -79,7 +136,11 @@ def test_an_impossible_action_is_refused_and_changes_nothing(
     before, scenario, events = cluster.view, cluster.scenario, len(cluster.trace)
     with pytest.raises(error, match=sentence):
         act(cluster)
-    assert (cluster.view.servers, cluster.scenario, len(cluster.trace)) == (before.servers, scenario, events)
+    assert (cluster.view.servers, cluster.scenario, len(cluster.trace)) == (
+        before.servers,
+        scenario,
+        events,
+    )
 
 
 def test_the_last_voter_cannot_be_removed() -> None:
@@ -166,12 +227,19 @@ def test_a_follower_catches_up_by_a_snapshot_and_no_log_grows_meanwhile() -> Non
         cluster.submit("C1", f"SET k{number % 3} {number}")
     while cluster.view.pending:
         cluster.run_for(500)
-        longest = max(longest, *(len(server.node.state.log.entries) for server in cluster._world.servers.values()))
+        longest = max(
+            longest,
+            *(len(server.node.state.log.entries) for server in cluster._world.servers.values()),
+        )
     assert longest < 120
     cluster.restart(name)
     cluster.run_for(2_000)
-    assert [event.server for event in cluster.trace if isinstance(event, SnapshotInstalled)] == [name]
-    assert dict(cluster.view.servers[name].kv_store) == dict(cluster.view.servers[cluster.leader or ""].kv_store)
+    assert [event.server for event in cluster.trace if isinstance(event, SnapshotInstalled)] == [
+        name
+    ]
+    assert dict(cluster.view.servers[name].kv_store) == dict(
+        cluster.view.servers[cluster.leader or ""].kv_store
+    )
 
 
 # ---- what a review found
@@ -215,11 +283,16 @@ def test_a_server_created_later_has_the_same_rules() -> None:
 @pytest.mark.parametrize(
     "end, why",
     [
-        (lambda cluster, leader: cluster.partition({leader}), "is no longer the leader; ask the new one"),
+        (
+            lambda cluster, leader: cluster.partition({leader}),
+            "is no longer the leader; ask the new one",
+        ),
         (lambda cluster, leader: cluster.crash(leader), "has stopped; ask the next leader"),
     ],
 )
-def test_a_membership_change_ends_with_its_leader(end: Callable[[Cluster, str], None], why: str) -> None:
+def test_a_membership_change_ends_with_its_leader(
+    end: Callable[[Cluster, str], None], why: str
+) -> None:
     cluster = led()
     leader = cluster.leader or ""
     a_change_is_under_way(cluster)
@@ -258,7 +331,10 @@ def test_a_server_with_a_full_disk_halts_and_can_restart_when_there_is_space() -
         cluster.run_for(2_000)
         told = [event for event in cluster.trace if getattr(event, "server", "") == name]
         assert not cluster.view.servers[name].alive
-        assert all(isinstance(event, DiskChanged) for event in told[told.index(next(e for e in told if isinstance(e, Halted))) + 1 :])
+        assert all(
+            isinstance(event, DiskChanged)
+            for event in told[told.index(next(e for e in told if isinstance(e, Halted))) + 1 :]
+        )
         cluster.set_disk(name, capacity_bytes=None)
         cluster.restart(name)
         assert cluster.view.servers[name].alive

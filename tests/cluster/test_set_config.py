@@ -29,7 +29,10 @@ def led(seed: int = 1, **more: object) -> Cluster:
 def shown_links(cluster: Cluster) -> dict[tuple[str, str], Link]:
     """The state of every link between servers, as the view has it."""
     view = cluster.view
-    return {pair: view.links.get(pair, view.config.healthy_link) for pair in permutations(view.servers, 2)}
+    return {
+        pair: view.links.get(pair, view.config.healthy_link)
+        for pair in permutations(view.servers, 2)
+    }
 
 
 def test_configuration_and_view_have_the_present_values() -> None:
@@ -49,12 +52,19 @@ def test_every_link_gets_the_delay_and_the_loss_and_keeps_its_other_faults() -> 
     cluster.set_link("S1", "S4", up=True)
     cluster.set_config(loss=0.1)
     slower = Link((10.0, 20.0), loss=0.1)
-    changed = {("S1", "S2"): replace(slower, up=False), ("S1", "S3"): Link((70.0, 80.0), loss=0.1, duplication=0.5)}
-    assert shown_links(cluster) == {pair: changed.get(pair, slower) for pair in permutations(cluster.server_ids, 2)}
+    changed = {
+        ("S1", "S2"): replace(slower, up=False),
+        ("S1", "S3"): Link((70.0, 80.0), loss=0.1, duplication=0.5),
+    }
+    assert shown_links(cluster) == {
+        pair: changed.get(pair, slower) for pair in permutations(cluster.server_ids, 2)
+    }
     cluster.set_config(delay_ms=(70, 80))
     cluster.heal()
     assert set(shown_links(cluster).values()) == {Link((70.0, 80.0), loss=0.1)}
-    assert shown_links(cluster) == {pair: cluster._world.network.link(*pair) for pair in permutations(cluster.server_ids, 2)}
+    assert shown_links(cluster) == {
+        pair: cluster._world.network.link(*pair) for pair in permutations(cluster.server_ids, 2)
+    }
 
 
 def test_messages_take_the_new_delay() -> None:
@@ -122,7 +132,9 @@ def test_a_new_server_gets_the_whole_new_time_to_catch_up() -> None:
 
 
 def test_a_slow_round_of_catching_up_does_not_count_as_fast_after_a_change() -> None:
-    cluster = Cluster(1, 1, Config(max_entries_per_message=1, max_messages_in_flight=1, snapshot_every=0))
+    cluster = Cluster(
+        1, 1, Config(max_entries_per_message=1, max_messages_in_flight=1, snapshot_every=0)
+    )
     cluster.run_for(500)
     cluster.create_server("S2")
     cluster.pause("S2")
@@ -153,7 +165,11 @@ def test_all_timers_start_again() -> None:
     for server in cluster.view.servers.values():
         began_ms, ends_ms = server.timer_ms
         assert began_ms == now_ms
-        assert ends_ms - now_ms == pytest.approx(1_000) if server.id == leader else 3_000 <= ends_ms - now_ms <= 6_000
+        assert (
+            ends_ms - now_ms == pytest.approx(1_000)
+            if server.id == leader
+            else 3_000 <= ends_ms - now_ms <= 6_000
+        )
 
 
 def test_other_links_leave_the_timers_alone() -> None:
@@ -171,7 +187,10 @@ def test_a_transfer_in_progress_gets_a_new_deadline() -> None:
     cluster.set_config(**SLOW)
     leader = cluster.view.servers[cluster.leader]
     assert leader.transfer.deadline_ms == cluster.now_ms + 6_000
-    assert leader.transfer.deadline_ms == cluster._world.servers[leader.id].node.state.leader_state.transfer.deadline_ms
+    assert (
+        leader.transfer.deadline_ms
+        == cluster._world.servers[leader.id].node.state.leader_state.transfer.deadline_ms
+    )
 
 
 def test_servers_and_clients_that_come_later_use_the_new_values() -> None:
@@ -187,8 +206,14 @@ def test_servers_and_clients_that_come_later_use_the_new_values() -> None:
 @pytest.mark.parametrize(
     "values, sentence",
     [
-        ({"heartbeat_ms": 200}, "heartbeat_ms=200 must be shorter than the shortest election timeout"),
-        ({"election_timeout_ms": (40, 90)}, "heartbeat_ms=50 must be shorter than the shortest election timeout"),
+        (
+            {"heartbeat_ms": 200},
+            "heartbeat_ms=200 must be shorter than the shortest election timeout",
+        ),
+        (
+            {"election_timeout_ms": (40, 90)},
+            "heartbeat_ms=50 must be shorter than the shortest election timeout",
+        ),
         ({"election_timeout_ms": (300, 150)}, "has the longer time first"),
         ({"delay_ms": 5}, "delay_ms=5 must be a pair of numbers"),
         ({"loss": 2}, "loss=2 is not a probability"),
@@ -220,15 +245,30 @@ def test_a_run_is_repeated_with_its_changes(tmp_path) -> None:
 
 
 def test_a_file_with_contradicting_values_is_refused() -> None:
-    actions = (SetConfig(10.0, election_timeout_ms=(500.0, 900.0)), SetConfig(20.0, heartbeat_ms=400.0))
-    assert Scenario.from_json(Scenario(size=3, seed=1, actions=actions).to_json()).latest_config.heartbeat_ms == 400
-    with pytest.raises(ConfigError, match=r"action 1 \(SetConfig at 20.0 ms\): heartbeat_ms=400 must be shorter"):
+    actions = (
+        SetConfig(10.0, election_timeout_ms=(500.0, 900.0)),
+        SetConfig(20.0, heartbeat_ms=400.0),
+    )
+    assert (
+        Scenario.from_json(
+            Scenario(size=3, seed=1, actions=actions).to_json()
+        ).latest_config.heartbeat_ms
+        == 400
+    )
+    with pytest.raises(
+        ConfigError, match=r"action 1 \(SetConfig at 20.0 ms\): heartbeat_ms=400 must be shorter"
+    ):
         Scenario(size=3, seed=1, actions=actions[1:]).to_json()
     with pytest.raises(FileError, match="heartbeat_ms=400 must be shorter"):
-        Scenario.from_json(Scenario(size=3, seed=1, actions=actions).to_json().replace("500.0", "300.0"))
+        Scenario.from_json(
+            Scenario(size=3, seed=1, actions=actions).to_json().replace("500.0", "300.0")
+        )
 
 
 @pytest.mark.parametrize("seed", range(6))
 def test_leases_remain_valid_when_timeouts_change(seed: int) -> None:
     faults = only_faults(timing=3, reads=4, partitions=2, timeouts=1)
-    assert run_seed(seed, faults=faults, size=5, config=replace(LEASES, reads=ReadMode.LEASE)).failure is None
+    assert (
+        run_seed(seed, faults=faults, size=5, config=replace(LEASES, reads=ReadMode.LEASE)).failure
+        is None
+    )

@@ -1,4 +1,5 @@
-"""A client: it finds the leader through redirects, tries again where no answer comes, and knows when it does not know.
+"""A client: it finds the leader through redirects, tries again where no answer comes, and knows
+when it does not know.
 
 Its session lets the servers tell a retry from a new wish.
 """
@@ -25,13 +26,17 @@ def test_an_answer_ends_the_command() -> None:
     operation = harness.submit()
     harness.run_to(40)
     harness.answer("S1", value="1", index=7)
-    assert operation.answer == Completed(40.0, "C1", 1, Set("x", "1"), True, "1", 7, attempts=1, latency_ms=40.0)
+    assert operation.answer == Completed(
+        40.0, "C1", 1, Set("x", "1"), True, "1", 7, attempts=1, latency_ms=40.0
+    )
     assert [type(event) for event in harness.events] == [Invoked, Completed]
     harness.run_to(5_000)
     assert len(harness.asked) == 1
 
 
-@pytest.mark.parametrize("reason", [Reason.NOT_LEADER, Reason.TRANSFERRING, Reason.TOO_MANY_REQUESTS])
+@pytest.mark.parametrize(
+    "reason", [Reason.NOT_LEADER, Reason.TRANSFERRING, Reason.TOO_MANY_REQUESTS]
+)
 def test_a_redirect_is_followed_at_once_and_the_leader_is_remembered(reason: Reason) -> None:
     harness = ClientHarness()
     harness.submit()
@@ -55,7 +60,9 @@ def test_a_duplicated_redirect_is_followed_once() -> None:
     assert harness.servers() == ["S1", "S3"]
 
 
-@pytest.mark.parametrize("reason", [Reason.NOT_LEADER, Reason.TRANSFERRING, Reason.TOO_MANY_REQUESTS])
+@pytest.mark.parametrize(
+    "reason", [Reason.NOT_LEADER, Reason.TRANSFERRING, Reason.TOO_MANY_REQUESTS]
+)
 def test_without_a_leader_the_client_waits_and_asks_the_next_server(reason: Reason) -> None:
     harness = ClientHarness()
     harness.submit()
@@ -107,12 +114,18 @@ def test_after_the_time_limit_the_outcome_is_unknown() -> None:
     harness.run_to(5_000)
     assert operation.answer is not None
     assert (operation.answer.ok, operation.answer.value, operation.answer.index) == (None, None, 0)
-    assert CONFIG.client_limit_ms <= operation.answer.latency_ms <= CONFIG.client_limit_ms + CONFIG.client_retry_ms
+    assert (
+        CONFIG.client_limit_ms
+        <= operation.answer.latency_ms
+        <= CONFIG.client_limit_ms + CONFIG.client_retry_ms
+    )
     assert operation.answer.attempts == len(harness.asked)
 
 
 def test_the_next_command_goes_to_another_server_after_one_was_given_up() -> None:
-    """Also if the time limit is shorter than the wait for an answer, so that no server is asked a second time."""
+    """Also if the time limit is shorter than the wait for an answer, so that no server is asked a
+    second time.
+    """
     harness = ClientHarness(replace(CONFIG, client_limit_ms=100))
     for _ in range(3):
         harness.submit()
@@ -157,7 +170,8 @@ def test_the_client_opens_a_session_before_its_first_command() -> None:
     ]
     answer = harness.events[1]
     assert isinstance(answer, Completed)
-    assert (answer.attempts, answer.latency_ms) == (1, 60.0)  # waiting for the session counts, asking for it does not
+    # waiting for the session counts, asking for it does not
+    assert (answer.attempts, answer.latency_ms) == (1, 60.0)
     assert [type(event) for event in harness.events] == [Invoked, Completed, Invoked]
 
 
@@ -173,7 +187,11 @@ def test_without_a_session_a_command_is_given_up_and_the_next_one_requests_anoth
     operation = harness.submit()
     harness.run_to(5_000)
     assert operation.answer is not None
-    assert (operation.answer.ok, operation.answer.attempts, operation.answer.latency_ms) == (None, 0, 1_200.0)
+    assert (operation.answer.ok, operation.answer.attempts, operation.answer.latency_ms) == (
+        None,
+        0,
+        1_200.0,
+    )
     harness.submit()
     harness.answer("S1", -1, index=7)  # too late
     assert harness.requests[-1] == ClientRequest("C1", -2, OpenSession())
@@ -204,8 +222,12 @@ def test_the_chosen_server_gets_the_command_and_the_leader_the_session_request()
 
 
 @pytest.mark.parametrize("at_ms,session", [(1_040.0, 7), (1_041.0, 0)])
-def test_after_half_the_session_timeout_the_client_opens_a_new_session(at_ms: float, session: int) -> None:
-    """The silence began when the last command that was answered was first sent: later than that no server need have heard of it."""
+def test_after_half_the_session_timeout_the_client_opens_a_new_session(
+    at_ms: float, session: int
+) -> None:
+    """The silence began when the last command that was answered was first sent: later than that no
+    server need have heard of it.
+    """
     harness = in_session()
     harness.run_to(500)
     harness.answer("S3", 1)
@@ -242,7 +264,9 @@ def test_an_expired_session_leaves_the_outcome_unknown_and_a_new_one_is_opened()
     harness = in_session()
     harness.run_to(700)
     harness.answer("S3", 1, ok=False, index=12, reason=Reason.SESSION_EXPIRED)
-    assert harness.events[-1] == Completed(700.0, "C1", 1, Set("x", "1"), None, None, 0, attempts=3, latency_ms=700.0)
+    assert harness.events[-1] == Completed(
+        700.0, "C1", 1, Set("x", "1"), None, None, 0, attempts=3, latency_ms=700.0
+    )
     harness.submit()
     assert harness.requests[-1] == ClientRequest("C1", -2, OpenSession())
 
@@ -251,7 +275,9 @@ def test_an_overtaken_command_has_an_unknown_outcome_and_the_session_continues()
     harness = in_session()
     harness.run_to(700)
     harness.answer("S3", 1, ok=False, index=12, reason=Reason.OVERTAKEN)
-    assert harness.events[-1] == Completed(700.0, "C1", 1, Set("x", "1"), None, None, 0, attempts=3, latency_ms=700.0)
+    assert harness.events[-1] == Completed(
+        700.0, "C1", 1, Set("x", "1"), None, None, 0, attempts=3, latency_ms=700.0
+    )
     harness.submit()
     assert harness.requests[-1].session_id == harness.requests[-2].session_id != 0
 
@@ -274,10 +300,25 @@ class CarelessServer:
     def _apply(self, request: Message) -> None:
         assert isinstance(request, ClientRequest)
         self._applied += 1
-        entry = Entry(1, request.command, request.client_id, request.sequence_num, request.session_id, self.clock.now_ms)
+        entry = Entry(
+            1,
+            request.command,
+            request.client_id,
+            request.sequence_num,
+            request.session_id,
+            self.clock.now_ms,
+        )
         [result] = self.machine.apply_all(self._applied, [entry])
         if self._random.random() < 0.5:
-            answer = ClientReply("C1", request.sequence_num, "S1", result.ok, result.value, self._applied, reason=result.reason)
+            answer = ClientReply(
+                "C1",
+                request.sequence_num,
+                "S1",
+                result.ok,
+                result.value,
+                self._applied,
+                reason=result.reason,
+            )
             self.clock.call_after(1.0, self.client.receive, answer)
 
 
@@ -286,12 +327,22 @@ def test_sessions_apply_a_duplicated_command_once(sessions: bool) -> None:
     letters = "abcdefghijklmnopqrstuvwxyz"
     wrong = 0
     for seed in range(20):
-        server = CarelessServer(seed, replace(WITH_SESSIONS, client_sessions=sessions, client_limit_ms=60_000, session_timeout_ms=5_000))
+        server = CarelessServer(
+            seed,
+            replace(
+                WITH_SESSIONS,
+                client_sessions=sessions,
+                client_limit_ms=60_000,
+                session_timeout_ms=5_000,
+            ),
+        )
         operations = [server.client.submit(Append("x", letter), None) for letter in letters]
         server.clock.run(100_000.0, 100_000)
         assert all(operation.answer and operation.answer.ok for operation in operations)
         answered = [operation.answer.value for operation in operations if operation.answer]
-        wrong += server.machine.read("x") != letters or answered != [letters[: end + 1] for end in range(len(letters))]
+        wrong += server.machine.read("x") != letters or answered != [
+            letters[: end + 1] for end in range(len(letters))
+        ]
     assert wrong == (0 if sessions else 20)
 
 
@@ -300,13 +351,17 @@ def test_sessions_apply_a_duplicated_command_once(sessions: bool) -> None:
 
 @pytest.mark.parametrize("mode", list(ReadMode))
 @pytest.mark.parametrize("asked_for", [True, False])
-def test_a_read_carries_its_mode_or_the_configured_one_and_only_one_of_the_log_needs_a_session(mode: ReadMode, asked_for: bool) -> None:
+def test_a_read_carries_its_mode_or_the_configured_one_and_only_one_of_the_log_needs_a_session(
+    mode: ReadMode, asked_for: bool
+) -> None:
     harness = ClientHarness(WITH_SESSIONS if asked_for else replace(WITH_SESSIONS, reads=mode))
     wish = Get("x", mode if asked_for else None)
     harness.submit(command=wish)
     if mode is ReadMode.LOG:
         harness.answer("S1", -1, index=7)
-    assert harness.requests[-1] == ClientRequest("C1", 1, Get("x", mode), 7 if mode is ReadMode.LOG else 0)
+    assert harness.requests[-1] == ClientRequest(
+        "C1", 1, Get("x", mode), 7 if mode is ReadMode.LOG else 0
+    )
     assert harness.events == [Invoked(0.0, "C1", 1, wish)]
 
 

@@ -1,4 +1,6 @@
-"""Rules swapped in a running cluster: Raft's state stays, the run can be repeated, and a refused swap changes nothing."""
+"""Rules swapped in a running cluster: Raft's state stays, the run can be repeated, and a refused
+swap changes nothing.
+"""
 
 from collections.abc import Callable
 from functools import partial
@@ -98,11 +100,17 @@ def test_a_run_with_swaps_is_repeated_byte_for_byte() -> None:
     assert diff(cluster.fork().fork(), cluster) is None
 
     scenario = Scenario.from_json(cluster.scenario.to_json())
-    names = [action.rules[0].function for action in scenario.actions if isinstance(action, act.SwapRules)]
+    names = [
+        action.rules[0].function for action in scenario.actions if isinstance(action, act.SwapRules)
+    ]
     assert [name.rpartition(".")[2] for name in names] == ["mine", "mine (2)"]
-    with pytest.raises(UnknownRulesError, match=r"mine\. Only rules of raftcore .*rules=Rulebook\(functions="):
+    with pytest.raises(
+        UnknownRulesError, match=r"mine\. Only rules of raftcore .*rules=Rulebook\(functions="
+    ):
         Cluster.from_scenario(scenario)
-    again = Cluster.from_scenario(scenario, Rulebook(functions=dict(zip(names, two_rules_of_one_name(), strict=True))))
+    again = Cluster.from_scenario(
+        scenario, Rulebook(functions=dict(zip(names, two_rules_of_one_name(), strict=True)))
+    )
     again.run_to(cluster.now_ms)
     assert diff(again, cluster) is None
 
@@ -151,7 +159,12 @@ def test_copied_code_has_a_name_for_each_version_of_a_rule() -> None:
 
 def test_a_rule_of_raftcore_is_imported_by_name_from_a_file() -> None:
     cluster = running_cluster()
-    cluster.swap_rules(Rules(hears_leader=stickiness.hears_leader, answer_request_vote=transfer.answer_timeout_now), "S3")
+    cluster.swap_rules(
+        Rules(
+            hears_leader=stickiness.hears_leader, answer_request_vote=transfer.answer_timeout_now
+        ),
+        "S3",
+    )
     again = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()))
     again.run_to(cluster.now_ms)
     assert diff(again, cluster) is None
@@ -161,12 +174,24 @@ def test_a_rule_of_raftcore_is_imported_by_name_from_a_file() -> None:
     "rules, server, kind, said",
     [
         (Rules(answer_request_vote=deny_all), "S9", ServerNotFound, "no server 'S9'"),
-        (Rules(answer_request_vote=partial(deny_all)), None, ConfigError, "has no name, and a scenario names each rule"),
-        (deny_all, None, ConfigError, r"is not a table of rules; pass one: Rules\(answer_request_vote=mine\)"),
+        (
+            Rules(answer_request_vote=partial(deny_all)),
+            None,
+            ConfigError,
+            "has no name, and a scenario names each rule",
+        ),
+        (
+            deny_all,
+            None,
+            ConfigError,
+            r"is not a table of rules; pass one: Rules\(answer_request_vote=mine\)",
+        ),
         (None, "S1", ConfigError, "is not a table of rules"),
     ],
 )
-def test_a_refused_swap_changes_nothing(rules: Any, server: Any, kind: type[Exception], said: str) -> None:
+def test_a_refused_swap_changes_nothing(
+    rules: Any, server: Any, kind: type[Exception], said: str
+) -> None:
     cluster, untouched = running_cluster(), running_cluster()
     with pytest.raises(kind, match=said):
         cluster.swap_rules(rules, server)
@@ -179,18 +204,42 @@ def test_a_refused_swap_changes_nothing(rules: Any, server: Any, kind: type[Exce
 @pytest.mark.parametrize(
     "rule, said",
     [
-        (CustomRule(None, "vote", "raftcore.consensus.extensions.stickiness:hears_leader", True), "this Raft has no rule 'vote'"),
-        (CustomRule("S1", "hears_leader", "raftcore.consensus.extensions.stickiness:hears_leader", True), "needs server=None"),
-        (CustomRule(None, "server", "raftcore.server:Server", True), "needs server=None and a rule such as"),
-        (CustomRule(None, "hears_leader", "os:getpid", True), "Only rules of raftcore are imported"),
-        (CustomRule(None, "hears_leader", "raftcore.consensus.election:nobody", True), "can't be imported here"),
         (
-            CustomRule(None, "start_election", "raftcore.consensus.extensions.pre_vote:answer_pre_vote", True),
+            CustomRule(None, "vote", "raftcore.consensus.extensions.stickiness:hears_leader", True),
+            "this Raft has no rule 'vote'",
+        ),
+        (
+            CustomRule(
+                "S1", "hears_leader", "raftcore.consensus.extensions.stickiness:hears_leader", True
+            ),
+            "needs server=None",
+        ),
+        (
+            CustomRule(None, "server", "raftcore.server:Server", True),
+            "needs server=None and a rule such as",
+        ),
+        (
+            CustomRule(None, "hears_leader", "os:getpid", True),
+            "Only rules of raftcore are imported",
+        ),
+        (
+            CustomRule(None, "hears_leader", "raftcore.consensus.election:nobody", True),
+            "can't be imported here",
+        ),
+        (
+            CustomRule(
+                None,
+                "start_election",
+                "raftcore.consensus.extensions.pre_vote:answer_pre_vote",
+                True,
+            ),
             "the rule start_election is given",
         ),
     ],
 )
-def test_a_swap_with_an_invalid_rule_name_is_refused_now_and_for_later(rule: CustomRule, said: str) -> None:
+def test_a_swap_with_an_invalid_rule_name_is_refused_now_and_for_later(
+    rule: CustomRule, said: str
+) -> None:
     cluster = running_cluster()
     before = cluster.scenario
     for at_ms in (cluster.now_ms, cluster.now_ms + 100):
@@ -207,7 +256,9 @@ def test_a_swapped_rule_that_raises_is_named() -> None:
     cluster = running_cluster()
     cluster.swap_rules(Rules(answer_request_vote=broken))
     cluster.crash(cluster.leader)
-    with pytest.raises(RuleError, match=r"the rule answer_request_vote \(broken\) raised LookupError"):
+    with pytest.raises(
+        RuleError, match=r"the rule answer_request_vote \(broken\) raised LookupError"
+    ):
         cluster.run_for(3_000)
 
 
@@ -215,7 +266,11 @@ def test_the_event_feed_shows_a_swap() -> None:
     cluster = running_cluster()
     cluster.swap_rules(Rules(answer_request_vote=deny_all), "S2")
     cluster.swap_rules(Rules())
-    said = [event_text(event) for event in cluster.trace if isinstance(event, Acted) and isinstance(event.action, act.SwapRules)]
+    said = [
+        event_text(event)
+        for event in cluster.trace
+        if isinstance(event, Acted) and isinstance(event.action, act.SwapRules)
+    ]
     assert said == [
         f"action: use answer_request_vote = {__name__}:deny_all on S2",
         "action: use Raft's own rules on all servers",

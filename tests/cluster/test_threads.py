@@ -33,14 +33,21 @@ def test_actions_while_another_thread_runs_the_cluster_are_all_applied() -> None
 
     def disturb() -> None:
         for _ in range(10):
-            for act in (lambda: cluster.crash("S1"), lambda: cluster.cut("S2", "S3"), cluster.heal, lambda: cluster.restart("S1")):
+            for act in (
+                lambda: cluster.crash("S1"),
+                lambda: cluster.cut("S2", "S3"),
+                cluster.heal,
+                lambda: cluster.restart("S1"),
+            ):
                 act()
                 cluster.run_for(1)
                 assert cluster.view.servers["S2"].alive
 
     with ThreadPoolExecutor(5) as pool:
         playing, disturbing = pool.submit(play), pool.submit(disturb)
-        answers = [future.result() for future in [pool.submit(ask, f"C{number}") for number in (1, 2, 3)]]
+        answers = [
+            future.result() for future in [pool.submit(ask, f"C{number}") for number in (1, 2, 3)]
+        ]
         disturbing.result()
         all_is_done.set()
         playing.result()
@@ -51,7 +58,10 @@ def test_actions_while_another_thread_runs_the_cluster_are_all_applied() -> None
     assert len([event for event in cluster.trace if isinstance(event, Completed)]) == 75
     actions = cluster.scenario.actions
     assert [event.action for event in cluster.trace if isinstance(event, Acted)] == list(actions)
-    assert [len([action for action in actions if isinstance(action, kind)]) for kind in (Crash, SetLink, Submit)] == [10, 20, 75]
+    assert [
+        len([action for action in actions if isinstance(action, kind)])
+        for kind in (Crash, SetLink, Submit)
+    ] == [10, 20, 75]
 
 
 def test_the_scenario_repeats_a_run_of_two_threads() -> None:

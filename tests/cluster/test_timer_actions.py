@@ -44,7 +44,11 @@ def test_a_forced_timeout_comes_before_what_waits_for_the_disk() -> None:
     begin = len(cluster.trace)
     cluster.time_out(slow)
     cluster.run_for(1_500)
-    own = [event for event in cluster.trace[begin:] if isinstance(event, TimerSet | PreVoteStarted) and event.server == slow]
+    own = [
+        event
+        for event in cluster.trace[begin:]
+        if isinstance(event, TimerSet | PreVoteStarted) and event.server == slow
+    ]
     assert isinstance(own[0], PreVoteStarted)
 
 
@@ -60,13 +64,22 @@ def test_the_timer_runs_out_at_that_time() -> None:
 
 
 def test_equal_times_split_the_vote() -> None:
-    cluster = led_by_s1(Config(election_timeout_ms=(1_000, 2_000), pre_vote=False, delay_ms=(10, 10)))
+    cluster = led_by_s1(
+        Config(election_timeout_ms=(1_000, 2_000), pre_vote=False, delay_ms=(10, 10))
+    )
     crash_leader(cluster)
     now_ms = cluster.now_ms
     cluster.set_timers(dict.fromkeys(("S2", "S3", "S4", "S5"), 20))
     cluster.run_for(100)
-    assert candidates_after(cluster, now_ms) == [(now_ms + 20, name) for name in ("S2", "S3", "S4", "S5")]
-    assert {server.voted_for for server in cluster.view.servers.values() if server.alive} == {"S2", "S3", "S4", "S5"}
+    assert candidates_after(cluster, now_ms) == [
+        (now_ms + 20, name) for name in ("S2", "S3", "S4", "S5")
+    ]
+    assert {server.voted_for for server in cluster.view.servers.values() if server.alive} == {
+        "S2",
+        "S3",
+        "S4",
+        "S5",
+    }
     assert cluster.leader is None
 
 
@@ -91,17 +104,27 @@ def test_a_timer_can_also_be_set_to_a_later_time() -> None:
 @pytest.mark.parametrize(
     "remaining_ms, error, said",
     [
-        ({"S2": 20, "S1": 20}, ControlError, "S1 is the leader, which has no election timer; choose a follower or a candidate"),
+        (
+            {"S2": 20, "S1": 20},
+            ControlError,
+            "S1 is the leader, which has no election timer; choose a follower or a candidate",
+        ),
         ({"S2": 20, "S3": 20}, ControlError, "S3 is crashed; restart it first"),
         ({"S2": 20, "S4": 20}, ControlError, "S4 is paused, and so is its timer; resume it first"),
-        ({"S2": 2_001}, ControlError, "the election timer of S2 runs for at most 2000 ms; give a shorter time"),
+        (
+            {"S2": 2_001},
+            ControlError,
+            "the election timer of S2 runs for at most 2000 ms; give a shorter time",
+        ),
         ({"S2": 20, "S9": 20}, ServerNotFound, "no server 'S9'"),
         ({"S2": -1}, ConfigError, "can't let the timer of 'S2' run for -1 ms"),
         ({}, ConfigError, "must be a time for each of some servers"),
         (20, ConfigError, "must be a time for each of some servers"),
     ],
 )
-def test_a_refused_action_changes_no_timer(remaining_ms: Any, error: type[Exception], said: str) -> None:
+def test_a_refused_action_changes_no_timer(
+    remaining_ms: Any, error: type[Exception], said: str
+) -> None:
     cluster = led_by_s1()
     cluster.crash("S3")
     cluster.pause("S4")

@@ -17,15 +17,26 @@ from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.events import ClockRateChanged, QuorumHeard, RoleChanged, TimerSet, TransferEnded
+from raftcore.vocabulary.events import (
+    ClockRateChanged,
+    QuorumHeard,
+    RoleChanged,
+    TimerSet,
+    TransferEnded,
+)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntriesReply, RequestVote, RequestVoteReply
 from raftcore.vocabulary.persistent_state import HardState
 from raftcore.vocabulary.reasons import Reason
 
-STAND_STILL = {"now_ms", "asked_ms"}  # the step's time, and a name for an attempt, which answers repeat
+# the step's time, and a name for an attempt, which answers repeat
+STAND_STILL = {"now_ms", "asked_ms"}
 DURATIONS = {"min_timeout_ms", "timeout_range_ms", "heartbeat_ms", "max_timeout_ms", "lease_ms"}
-STRUCTS = [it for it in vars(leaders_state).values() if isinstance(it, type) and issubclass(it, Struct) and it is not Struct]
+STRUCTS = [
+    it
+    for it in vars(leaders_state).values()
+    if isinstance(it, type) and issubclass(it, Struct) and it is not Struct
+]
 
 
 def times_of(value: Any, name: str = "") -> Iterator[tuple[str, float]]:
@@ -42,7 +53,11 @@ def times_of(value: Any, name: str = "") -> Iterator[tuple[str, float]]:
     elif isinstance(value, dict):
         for it in value.values():
             yield from times_of(it, name)
-    elif not isinstance(value, str | bytes) and hasattr(value, "__iter__") and not isinstance(value, Struct):
+    elif (
+        not isinstance(value, str | bytes)
+        and hasattr(value, "__iter__")
+        and not isinstance(value, Struct)
+    ):
         for it in value:
             yield from times_of(it, name)
 
@@ -72,13 +87,21 @@ def test_every_stored_time_is_converted_when_the_clock_rate_changes(rate: float)
     me.set_clock_rate(rate, now_ms)
     after = list(times_of(me))
 
-    moments = [it for it in zip(before, after, strict=True) if it[0][0] not in DURATIONS | STAND_STILL]
-    assert [new for _, new in moments] == [(name, pytest.approx(now_ms + (old - now_ms) / rate)) for (name, old), _ in moments]
+    moments = [
+        it for it in zip(before, after, strict=True) if it[0][0] not in DURATIONS | STAND_STILL
+    ]
+    assert [new for _, new in moments] == [
+        (name, pytest.approx(now_ms + (old - now_ms) / rate)) for (name, old), _ in moments
+    ]
     durations = [it for it in zip(before, after, strict=True) if it[0][0] in DURATIONS]
-    assert [new for _, new in durations] == [(name, pytest.approx(old / rate)) for (name, old), _ in durations]
+    assert [new for _, new in durations] == [
+        (name, pytest.approx(old / rate)) for (name, old), _ in durations
+    ]
 
     fields = [name for kind in STRUCTS for name in kind.__struct_fields__] + [*NodeState.__slots__]
-    assert {name for name in fields if name.endswith("_ms")} | {"sent"} == {name for name, _ in before}, "a field of time that nobody tests"
+    assert {name for name in fields if name.endswith("_ms")} | {"sent"} == {
+        name for name, _ in before
+    }, "a field of time that nobody tests"
 
 
 def ask_for_a_vote(network: RaftNetwork, voter: str) -> RequestVoteReply:
@@ -89,8 +112,12 @@ def ask_for_a_vote(network: RaftNetwork, voter: str) -> RequestVoteReply:
 
 @pytest.mark.parametrize("voter", ["S1", "S2"])
 @pytest.mark.parametrize("waited_ms, guarded", [(24, True), (26, False)])
-def test_leader_stickiness_lasts_as_long_after_a_clock_rate_change(waited_ms: float, guarded: bool, voter: str) -> None:
-    """Thesis 4.2.3 and 6.2, of the leader and a follower: 100 of 150 ms have passed when the clock starts to run twice as fast."""
+def test_leader_stickiness_lasts_as_long_after_a_clock_rate_change(
+    waited_ms: float, guarded: bool, voter: str
+) -> None:
+    """Thesis 4.2.3 and 6.2, of the leader and a follower: 100 of 150 ms have passed when the clock
+    starts to run twice as fast.
+    """
     network = network_led_by_s1()
     network.advance_ms(100)
     network.state(voter).set_clock_rate(2, network.now_ms)
@@ -100,7 +127,9 @@ def test_leader_stickiness_lasts_as_long_after_a_clock_rate_change(waited_ms: fl
 
 
 @pytest.mark.parametrize("rate", [0.5, 2])
-def test_round_sent_before_a_clock_rate_change_extends_the_lease_from_its_start(rate: float) -> None:
+def test_round_sent_before_a_clock_rate_change_extends_the_lease_from_its_start(
+    rate: float,
+) -> None:
     """Thesis 6.4.1: 150 / 1.1 is 136.4 ms, of which 100 have passed."""
     left_ms = (150 / 1.1 - 100) / rate
     for waited_ms, leased in ((left_ms - 0.1, True), (left_ms + 0.1, False)):
@@ -111,7 +140,9 @@ def test_round_sent_before_a_clock_rate_change_extends_the_lease_from_its_start(
 
 
 def lease_by_a_late_answer(rate: float) -> RaftNetwork:
-    """S1 sends a heartbeat round; its clock rate changes after 100 ms, and then the round is answered."""
+    """S1 sends a heartbeat round; its clock rate changes after 100 ms, and then the round is
+    answered.
+    """
     network = network_led_by_s1()
     network.advance_ms(150)
     network.step("S1", DeadlineReached())
@@ -125,7 +156,9 @@ def lease_by_a_late_answer(rate: float) -> RaftNetwork:
 
 
 @pytest.mark.parametrize("waited_ms, leads", [(49, True), (51, False)])
-def test_check_quorum_waits_as_long_after_a_clock_rate_change(waited_ms: float, leads: bool) -> None:
+def test_check_quorum_waits_as_long_after_a_clock_rate_change(
+    waited_ms: float, leads: bool
+) -> None:
     """Thesis 6.2: 200 of 300 ms have passed."""
     network = network_led_by_s1(config=WITHOUT_SNAPSHOTS)
     network.advance_ms(200)
@@ -177,7 +210,9 @@ def test_running_timer_follows_a_clock_rate_change(rate: float) -> None:
 
 
 @pytest.mark.parametrize("rates", [(0.5,), (3.0,), (0.5, 2.0)])
-def test_view_converts_the_transfer_deadline_after_a_clock_rate_change(rates: tuple[float, ...]) -> None:
+def test_view_converts_the_transfer_deadline_after_a_clock_rate_change(
+    rates: tuple[float, ...],
+) -> None:
     cluster = Cluster(3, 7, Config(check_quorum=False))
     cluster.run_until(lambda view: view.leader)
     leader = cluster.leader or ""
@@ -196,7 +231,9 @@ def test_view_converts_the_transfer_deadline_after_a_clock_rate_change(rates: tu
     cluster.run_for(1_000)
     (ended,) = [event for event in events.take() if isinstance(event, TransferEnded)]
     assert not ended.done
-    assert transfer.deadline_ms <= ended.at_ms < transfer.deadline_ms + 50 / min(rates), "a leader looks at it with each heartbeat"
+    assert transfer.deadline_ms <= ended.at_ms < transfer.deadline_ms + 50 / min(rates), (
+        "a leader looks at it with each heartbeat"
+    )
 
 
 def test_leader_emits_its_lease_again_after_a_clock_rate_change() -> None:
@@ -206,10 +243,14 @@ def test_leader_emits_its_lease_again_after_a_clock_rate_change() -> None:
     heard = cluster.trace[-2]
 
     assert isinstance(heard, QuorumHeard)
-    assert cluster.view.servers["S1"].lease_until_ms == pytest.approx(cluster.now_ms + (lease_ms - cluster.now_ms) / 2)
+    assert cluster.view.servers["S1"].lease_until_ms == pytest.approx(
+        cluster.now_ms + (lease_ms - cluster.now_ms) / 2
+    )
 
 
-@pytest.mark.parametrize("stop, go_on", [(Cluster.crash, Cluster.restart), (Cluster.pause, Cluster.resume)])
+@pytest.mark.parametrize(
+    "stop, go_on", [(Cluster.crash, Cluster.restart), (Cluster.pause, Cluster.resume)]
+)
 def test_clock_rate_of_a_crashed_server_can_change(stop: Any, go_on: Any) -> None:
     cluster = led_by_s1()
     stop(cluster, "S2")
@@ -226,12 +267,19 @@ def test_clock_rate_of_a_crashed_server_can_change(stop: Any, go_on: Any) -> Non
     assert not cluster.violations
 
 
-RATES = [("S2", 1.1, 1.0, 0.91), ("S2", 1.0, 1.1, 1.0), ("S2", 1.1, 1.05, 0.96), ("S2", 0.91, 1.0, 0.91)]
+RATES = [
+    ("S2", 1.1, 1.0, 0.91),
+    ("S2", 1.0, 1.1, 1.0),
+    ("S2", 1.1, 1.05, 0.96),
+    ("S2", 0.91, 1.0, 0.91),
+]
 
 
 @pytest.mark.parametrize("voter, first, then, leaders", RATES)
 @pytest.mark.parametrize("after_ms", [0, 200, 500, 800])
-def test_lease_is_safe_while_clocks_drift_within_the_limit(voter: str, first: float, then: float, leaders: float, after_ms: float) -> None:
+def test_lease_is_safe_while_clocks_drift_within_the_limit(
+    voter: str, first: float, then: float, leaders: float, after_ms: float
+) -> None:
     """Thesis 6.4.1: the rates of two clocks never differ by more than a tenth."""
     cluster = led_by_s1()
     assert cluster.client("C1").run("SET x old").ok
@@ -245,7 +293,9 @@ def test_lease_is_safe_while_clocks_drift_within_the_limit(voter: str, first: fl
     seen = len(cluster.trace)
 
     def another_leads(_: object) -> bool:
-        return any(type(event) is RoleChanged and event.role is LEADER for event in cluster.trace[seen:])
+        return any(
+            type(event) is RoleChanged and event.role is LEADER for event in cluster.trace[seen:]
+        )
 
     cluster.run_until(another_leads)
     written = cluster.submit("C2", "SET x new", "S2")
@@ -257,7 +307,9 @@ def test_lease_is_safe_while_clocks_drift_within_the_limit(voter: str, first: fl
 
 
 def test_leader_without_lease_emits_none_after_a_clock_rate_change() -> None:
-    me = NodeState("S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(1, "S1"))
+    me = NodeState(
+        "S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(1, "S1")
+    )
     me.become_candidate()
     me.become_leader()
     told = len(me.events)
@@ -274,7 +326,9 @@ def test_leader_without_lease_emits_none_after_a_clock_rate_change() -> None:
     ],
     ids=["set_clock_rate", "take_snapshot", "set_config"],
 )
-def test_time_does_not_go_back_to_a_deadline_that_passed_during_a_sync(act: Callable[[Cluster, str], None]) -> None:
+def test_time_does_not_go_back_to_a_deadline_that_passed_during_a_sync(
+    act: Callable[[Cluster, str], None],
+) -> None:
     cluster = Cluster(3, trace=False)
     leader = cluster.run_until_elected()
     cluster.client("C1").set("x", "0")

@@ -55,7 +55,9 @@ def test_majority_of_votes_wins(size: int, granting: str, refusing: str, role: R
     network = RaftNetwork(size)
     network.campaign("S1")
     for voter in refusing.split():
-        network.step("S1", RequestVoteReply(1, voter, vote_granted=False, reason=Reason.ALREADY_VOTED))
+        network.step(
+            "S1", RequestVoteReply(1, voter, vote_granted=False, reason=Reason.ALREADY_VOTED)
+        )
     for voter in granting.split():
         network.step("S1", granted(1, voter))
 
@@ -95,13 +97,17 @@ def test_vote_after_the_election_changes_nothing() -> None:
 def test_server_votes_once_in_each_term() -> None:
     network = RaftNetwork(3)
     assert network.request("S1", RequestVote(1, "S2", 0, 0)).vote_granted
-    assert network.request("S1", RequestVote(1, "S3", 5, 1)) == RequestVoteReply(1, "S1", False, Reason.ALREADY_VOTED)
+    assert network.request("S1", RequestVote(1, "S3", 5, 1)) == RequestVoteReply(
+        1, "S1", False, Reason.ALREADY_VOTED
+    )
     assert network.request("S1", RequestVote(2, "S3", 0, 0)).vote_granted
 
 
 def test_refused_vote_request_still_updates_the_term() -> None:
     network = RaftNetwork(3, logs={"S1": "1"}, term=1)
-    assert network.request("S1", RequestVote(6, "S2", 0, 0)) == RequestVoteReply(6, "S1", False, Reason.LOG_BEHIND)
+    assert network.request("S1", RequestVote(6, "S2", 0, 0)) == RequestVoteReply(
+        6, "S1", False, Reason.LOG_BEHIND
+    )
     assert network.disks["S1"][0] == HardState(6, None)
 
 
@@ -126,13 +132,18 @@ def test_new_leader_replicates_a_no_op() -> None:
     assert no_op == Entry(2, at_ms=300.0)
     expected = AppendEntries(2, "S1", 1, 1, (no_op,), 0, round=1)
     assert network.messages[-2:] == [("S1", "S2", expected), ("S1", "S3", expected)]
-    assert network.request("S2", expected) == AppendEntriesReply(2, "S2", False, 0, 1, 0, 1, Reason.LOG_GAP, round=1)
+    assert network.request("S2", expected) == AppendEntriesReply(
+        2, "S2", False, 0, 1, 0, 1, Reason.LOG_GAP, round=1
+    )
 
 
 def test_new_leader_sets_next_index_to_the_end_of_its_log() -> None:
     network = RaftNetwork(3, RULES_WITHOUT_NO_OP, {"S1": "1 1"}, term=1)
     network.elect("S1", heard_by="S2")
-    assert {(progress.next_index, progress.match_index) for progress in network.state("S1").progress.values()} == {(3, 0)}
+    assert {
+        (progress.next_index, progress.match_index)
+        for progress in network.state("S1").progress.values()
+    } == {(3, 0)}
 
 
 # ---- pre-vote (thesis 9.6)
@@ -153,11 +164,15 @@ def test_pre_vote_is_withdrawn_once_in_a_term() -> None:
     network = RaftNetwork(3, Rules(), config=Config())
     network.now_ms = 200.0  # leader stickiness after the start has ended
     network.step("S3", DeadlineReached())
-    assert network.request("S3", PreVote(1, "S1", 0, 0)) == PreVoteReply(0, 1, "S3", vote_granted=True)
+    assert network.request("S3", PreVote(1, "S1", 0, 0)) == PreVoteReply(
+        0, 1, "S3", vote_granted=True
+    )
     assert network.state("S3").pre_votes == set()
     network.step("S3", DeadlineReached())
     for candidate in ("S1", "S2"):
-        assert network.request("S3", PreVote(1, candidate, 0, 0)) == PreVoteReply(0, 1, "S3", vote_granted=True)
+        assert network.request("S3", PreVote(1, candidate, 0, 0)) == PreVoteReply(
+            0, 1, "S3", vote_granted=True
+        )
     network.step("S3", PreVoteReply(0, 1, "S2", vote_granted=True, asked_ms=200.0))
 
     assert (network.state("S3").role, network.state("S3").current_term) == (CANDIDATE, 1)
@@ -180,7 +195,9 @@ def test_pre_vote_can_be_withdrawn_again_in_a_later_term() -> None:
 @pytest.mark.parametrize("centre", ["S1", "S3", "S5"])
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_only_server_with_a_majority_is_elected_whatever_its_name(centre: str, seed: int) -> None:
-    """A star topology (jgroups-raft#211): a pre-vote takes one election timeout, and the second one succeeds."""
+    """A star topology (jgroups-raft#211): a pre-vote takes one election timeout, and the second one
+    succeeds.
+    """
     cluster = Cluster(5, seed=seed, config=Config(delay_ms=(30.0, 50.0)))
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(500)
@@ -199,7 +216,11 @@ def test_pre_vote_event_names_the_requested_term() -> None:
     pre_vote.start_pre_vote(me)
     pre_vote.handle_pre_vote_reply(me, PreVoteReply(2, 3, "S2", vote_granted=True))
 
-    counted = [(event.voter, event.term, event.pre_vote) for event in me.events if isinstance(event, VoteCounted)]
+    counted = [
+        (event.voter, event.term, event.pre_vote)
+        for event in me.events
+        if isinstance(event, VoteCounted)
+    ]
     assert counted == [("S1", 3, True), ("S2", 3, True)]
 
 

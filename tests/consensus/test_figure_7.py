@@ -1,4 +1,5 @@
-"""Figure 7 without conflict hints: nextIndex decrements by one for each refusal, as in the body of §5.3.
+"""Figure 7 without conflict hints: nextIndex decrements by one for each refusal, as in the body of
+§5.3.
 
 tests/transcripts/figure_07.txt shows the same repair with hints.
 """
@@ -22,8 +23,12 @@ FOLLOWERS = [
 
 
 @pytest.mark.parametrize("log, refusals", FOLLOWERS)
-def test_next_index_decrements_once_for_each_refusal(log: str, refusals: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftcore.consensus.replication.backtrack", lambda _log, reply: reply.prev_log_index)
+def test_next_index_decrements_once_for_each_refusal(
+    log: str, refusals: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(
+        "raftcore.consensus.replication.backtrack", lambda _log, reply: reply.prev_log_index
+    )
     network = RaftNetwork(3, RULES_WITHOUT_NO_OP, {"S1": LEADER_LOG, "S2": log}, term=7)
     network.elect("S1", heard_by="S3")
     network.propose("S1", "new", heard_by="S2")

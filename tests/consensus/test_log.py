@@ -1,4 +1,6 @@
-"""The log, compared with a plain list, and the two operations of §5.3 that are easy to get wrong: merge and backtrack."""
+"""The log, compared with a plain list, and the two operations of §5.3 that are easy to get wrong:
+merge and backtrack.
+"""
 
 from itertools import zip_longest
 
@@ -42,10 +44,24 @@ def test_after_respects_the_limit() -> None:
     assert [entry.command for entry in it.after(3, 9)] == [Set("x4", "2")]
 
 
-@pytest.mark.parametrize("command", [Set("x", "12345678"), Append("x", "1234ÄÄ"), Cas("x", "1234", "5678"), Cas("x", "1234567", "8")])
+@pytest.mark.parametrize(
+    "command",
+    [
+        Set("x", "12345678"),
+        Append("x", "1234ÄÄ"),
+        Cas("x", "1234", "5678"),
+        Cas("x", "1234567", "8"),
+    ],
+)
 def test_batch_respects_the_limit_of_bytes_but_has_an_entry(command: Command) -> None:
     it = Log([Entry(1, command), Entry(1, Get("x")), Entry(1, command), Entry(1, command)])
-    assert [len(Log(it.entries).batch(0, 9, limit)) for limit in (1, 8, 15, 16, 24)] == [1, 2, 2, 3, 4]
+    assert [len(Log(it.entries).batch(0, 9, limit)) for limit in (1, 8, 15, 16, 24)] == [
+        1,
+        2,
+        2,
+        3,
+        4,
+    ]
     assert [len(Log(it.entries).batch(0, 2, limit)) for limit in (1, 24)] == [1, 2]
 
 
@@ -71,7 +87,9 @@ def test_compacted_entries_are_not_replaced() -> None:
 def test_term_before_the_first_entry_is_known() -> None:
     it = log("1 1 2 2")
     it.compact(2)
-    assert (it.has(1, 9), it.has(2, 1), it.has(2, 9)) == (True, True, False), "the entry at index 1 is only known to be committed"
+    assert (it.has(1, 9), it.has(2, 1), it.has(2, 9)) == (True, True, False), (
+        "the entry at index 1 is only known to be committed"
+    )
 
 
 def test_gaps_and_compaction_outside_the_log_are_refused() -> None:
@@ -80,25 +98,39 @@ def test_gaps_and_compaction_outside_the_log_are_refused() -> None:
     with pytest.raises(ValueError, match="the log ends at index 3, so it can't go on at index 5"):
         it.replace_from(5, (Entry(2),))
     for index in (0, 4):
-        with pytest.raises(ValueError, match=f"from 1 to 3, so it can't be compacted up to {index}"):
+        with pytest.raises(
+            ValueError, match=f"from 1 to 3, so it can't be compacted up to {index}"
+        ):
             it.compact(index)
 
 
 CONFIGURATIONS = [Configuration((f"S{number}",)) for number in range(1, 4)]
 moves = st.lists(
-    st.tuples(st.sampled_from(["append", "merge", "replace", "compact", "reset"]), st.integers(0, 8), st.integers(0, 3), st.booleans()),
+    st.tuples(
+        st.sampled_from(["append", "merge", "replace", "compact", "reset"]),
+        st.integers(0, 8),
+        st.integers(0, 3),
+        st.booleans(),
+    ),
     max_size=20,
 )
 
 
 @given(moves)
-def test_derived_fields_match_the_entries_after_every_change(changes: list[tuple[str, int, int, bool]]) -> None:
+def test_derived_fields_match_the_entries_after_every_change(
+    changes: list[tuple[str, int, int, bool]],
+) -> None:
     it, term, version = Log(), 1, 0
     base: tuple[int, int, Configuration] = (0, 0, Configuration())
     for what, at, count, configures in changes:
         term += configures
-        new = tuple(Entry(term, CONFIGURATIONS[term % 3] if configures else None) for _ in range(count))
-        entries, index = list(it.entries), it.base_index + 1 + at % (it.last_index - it.base_index + 1)
+        new = tuple(
+            Entry(term, CONFIGURATIONS[term % 3] if configures else None) for _ in range(count)
+        )
+        entries, index = (
+            list(it.entries),
+            it.base_index + 1 + at % (it.last_index - it.base_index + 1),
+        )
         match what:
             case "append":
                 it.append(Entry(term, CONFIGURATIONS[term % 3] if configures else None))
@@ -129,8 +161,12 @@ def facts(it: Log) -> list[object]:
 
 
 @given(rising_terms, rising_terms, st.integers(0, 12))
-def test_merge_equals_steps_3_and_4_of_figure_2(mine: list[int], theirs: list[int], prev: int) -> None:
-    """Entry by entry: a conflicting entry is removed with all that follow it; missing entries are appended."""
+def test_merge_equals_steps_3_and_4_of_figure_2(
+    mine: list[int], theirs: list[int], prev: int
+) -> None:
+    """Entry by entry: a conflicting entry is removed with all that follow it; missing entries are
+    appended.
+    """
     prev = min(prev, len(mine), len(theirs))
     theirs = sorted([*mine[:prev], *(term for term in theirs[prev:])])
     it = Log([Entry(term) for term in mine])
@@ -145,7 +181,9 @@ def test_merge_equals_steps_3_and_4_of_figure_2(mine: list[int], theirs: list[in
     assert [entry.term for entry in it.entries] == model
     assert it.last_index == len(model)
     assert it.truncated == any(mine[i] != model[i] for i in range(min(len(mine), len(model))))
-    assert it.changed_from == next((index for index, (old, new) in enumerate(zip_longest(mine, model), 1) if old != new), 0)
+    assert it.changed_from == next(
+        (index for index, (old, new) in enumerate(zip_longest(mine, model), 1) if old != new), 0
+    )
 
 
 @given(rising_terms, st.integers(1, 6))
@@ -159,7 +197,11 @@ def test_first_and_last_index_of_a_term_are_found(terms: list[int], term: int) -
 
 
 @given(rising_terms, st.integers(0, 12), st.integers(0, 6))
-def test_up_to_date_compares_last_term_then_length(terms: list[int], last_index: int, last_term: int) -> None:
+def test_up_to_date_compares_last_term_then_length(
+    terms: list[int], last_index: int, last_term: int
+) -> None:
     it = Log([Entry(term) for term in terms])
     mine = terms[-1] if terms else 0
-    assert it.is_ahead_of(last_index, last_term) == (mine > last_term or (mine == last_term and len(terms) > last_index))
+    assert it.is_ahead_of(last_index, last_term) == (
+        mine > last_term or (mine == last_term and len(terms) > last_index)
+    )

@@ -38,9 +38,20 @@ from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffi
 from raftcore.vocabulary.reasons import Reason
 
 
-def new_node(size: int = 3, log: str = "", term: int = 0, rules: Rules = RULES_WITHOUT_NO_OP) -> RaftNode:
+def new_node(
+    size: int = 3, log: str = "", term: int = 0, rules: Rules = RULES_WITHOUT_NO_OP
+) -> RaftNode:
     members = tuple(f"S{number}" for number in range(1, size + 1))
-    node = RaftNode("S1", Configuration(members), FIGURE_2_CONFIG, lambda: 0.5, rules, HardState(term), None, log_of(log))
+    node = RaftNode(
+        "S1",
+        Configuration(members),
+        FIGURE_2_CONFIG,
+        lambda: 0.5,
+        rules,
+        HardState(term),
+        None,
+        log_of(log),
+    )
     node.start(0.0)
     return node
 
@@ -66,17 +77,40 @@ def test_any_rpc_of_a_later_term_makes_a_follower(rpc: object) -> None:
 
 def test_node_starts_as_follower_with_its_saved_state() -> None:
     node = RaftNode(
-        "S1", Configuration(("S1", "S2")), FIGURE_2_CONFIG, lambda: 0.0, RULES_WITHOUT_NO_OP, HardState(4, "S2"), None, log_of("1 4")
+        "S1",
+        Configuration(("S1", "S2")),
+        FIGURE_2_CONFIG,
+        lambda: 0.0,
+        RULES_WITHOUT_NO_OP,
+        HardState(4, "S2"),
+        None,
+        log_of("1 4"),
     )
     ready = node.start(1_000.0)
-    assert (ready.deadline_ms, list(ready.save), list(ready.send), ready.apply) == (1_150.0, [], [], ())
-    assert (node.state.current_term, node.state.voted_for, node.state.log.last_index) == (4, "S2", 2)
+    assert (ready.deadline_ms, list(ready.save), list(ready.send), ready.apply) == (
+        1_150.0,
+        [],
+        [],
+        (),
+    )
+    assert (node.state.current_term, node.state.voted_for, node.state.log.last_index) == (
+        4,
+        "S2",
+        2,
+    )
     assert (node.state.role, node.state.commit_index, node.state.synced_index) == (FOLLOWER, 0, 2)
 
 
 def test_the_timeout_is_drawn_from_the_range() -> None:
     for draw, deadline_ms in ((0.0, 150.0), (0.5, 225.0), (0.999, 299.85)):
-        node = RaftNode("S1", Configuration(("S1", "S2")), FIGURE_2_CONFIG, lambda draw=draw: draw, RULES_WITHOUT_NO_OP, HardState())
+        node = RaftNode(
+            "S1",
+            Configuration(("S1", "S2")),
+            FIGURE_2_CONFIG,
+            lambda draw=draw: draw,
+            RULES_WITHOUT_NO_OP,
+            HardState(),
+        )
         assert node.start(0.0).deadline_ms == pytest.approx(deadline_ms)
 
 
@@ -101,7 +135,10 @@ def test_unchanged_state_is_not_saved_again() -> None:
 def test_truncation_is_saved_as_a_new_suffix_and_emitted() -> None:
     ready = new_node(log="1 1 2 2", term=2).step(AppendEntries(3, "S2", 2, 1, (Entry(3),), 0), 1.0)
     assert ready.save == [HardState(3, None), LogSuffix(3, (Entry(3),))]
-    assert ready.events[-2:] == [LogTruncated(1.0, "S1", 2), EntriesAppended(1.0, "S1", 3, (Entry(3),))]
+    assert ready.events[-2:] == [
+        LogTruncated(1.0, "S1", 2),
+        EntriesAppended(1.0, "S1", 3, (Entry(3),)),
+    ]
 
 
 @pytest.mark.parametrize(
@@ -140,7 +177,11 @@ def test_committed_entries_are_returned_once_and_in_order() -> None:
     first = node.step(AppendEntries(1, "S2", 3, 1, (), 2), 1.0)
     again = node.step(AppendEntries(1, "S2", 3, 1, (), 2), 2.0)
     rest = node.step(AppendEntries(1, "S2", 3, 1, (), 3), 3.0)
-    assert [(len(ready.apply), ready.apply_from) for ready in (first, again, rest)] == [(2, 1), (0, 3), (1, 3)]
+    assert [(len(ready.apply), ready.apply_from) for ready in (first, again, rest)] == [
+        (2, 1),
+        (0, 3),
+        (1, 3),
+    ]
 
 
 def test_deadline_starts_an_election_or_sends_heartbeats() -> None:
@@ -158,7 +199,12 @@ def test_deadline_starts_an_election_or_sends_heartbeats() -> None:
 
 def test_server_ignores_client_replies() -> None:
     ready = new_node().step(ClientReply("C1", 1, "S2", ok=True), 1.0)
-    assert [list(ready.save), list(ready.send), list(ready.apply), list(ready.events)] == [[], [], [], []]
+    assert [list(ready.save), list(ready.send), list(ready.apply), list(ready.events)] == [
+        [],
+        [],
+        [],
+        [],
+    ]
 
 
 def test_custom_rule_is_used() -> None:
@@ -186,21 +232,39 @@ def follower_of_s2() -> RaftNode:
 
 def test_follower_of_a_leader_votes_for_nobody_else_in_its_term() -> None:
     ready = follower_of_s2().step(RequestVote(2, "S3", 9, 9), 2.0)
-    assert list(ready.send) == [("S3", RequestVoteReply(2, "S1", vote_granted=False, reason=Reason.LEADER_HEARD))]
+    assert list(ready.send) == [
+        ("S3", RequestVoteReply(2, "S1", vote_granted=False, reason=Reason.LEADER_HEARD))
+    ]
 
 
 def test_timeout_now_starts_an_election() -> None:
     node = follower_of_s2()
     ready = node.step(TimeoutNow(2, "S2", round=1, answered=1), 2.0)
-    assert (node.state.role, [type(message) for _, message in ready.send]) == (CANDIDATE, [RequestVote, RequestVote])
+    assert (node.state.role, [type(message) for _, message in ready.send]) == (
+        CANDIDATE,
+        [RequestVote, RequestVote],
+    )
 
 
 def test_snapshot_is_saved_once() -> None:
-    node = RaftNode("S1", THREE, FIGURE_2_CONFIG, lambda: 0.5, Rules(), HardState(2), snapshot(2, 1), [Entry(2), Entry(2)])
+    node = RaftNode(
+        "S1",
+        THREE,
+        FIGURE_2_CONFIG,
+        lambda: 0.5,
+        Rules(),
+        HardState(2),
+        snapshot(2, 1),
+        [Entry(2), Entry(2)],
+    )
     node.start(0.0)
     node.step(AppendEntries(2, "S2", 4, 2, (), 4), 1.0)
     stimuli = [RequestVote(3, "S2", 9, 9), SnapshotReady(4, b""), RequestVote(4, "S2", 9, 9)]
-    assert [[type(record) for record in node.step(stimulus, 2.0).save] for stimulus in stimuli] == [[HardState], [Checkpoint], [HardState]]
+    assert [[type(record) for record in node.step(stimulus, 2.0).save] for stimulus in stimuli] == [
+        [HardState],
+        [Checkpoint],
+        [HardState],
+    ]
 
 
 def test_a_new_leader_has_sent_its_first_round_and_waits_for_a_heartbeat_interval() -> None:
@@ -220,10 +284,16 @@ def node_in_term_4() -> RaftNode:
 def test_a_withdrawn_pre_vote_names_the_term_that_was_asked_for() -> None:
     node = node_in_term_4()
     node.step(DeadlineReached(), 1_000.0)
-    assert PreVoteWithdrawn(1_010.0, "S2", "S1", 5) in node.step(PreVote(5, "S1", 0, 0), 1_010.0).events
+    assert (
+        PreVoteWithdrawn(1_010.0, "S2", "S1", 5)
+        in node.step(PreVote(5, "S1", 0, 0), 1_010.0).events
+    )
 
 
 def test_a_pre_vote_for_the_term_of_a_leader_that_is_heard_is_denied() -> None:
     node = node_in_term_4()
     node.step(AppendEntries(4, "S3", 0, 0, (), 0), 10.0)
-    assert VoteDenied(20.0, "S2", "S1", 4, Reason.LEADER_HEARD, pre_vote=True) in node.step(PreVote(4, "S1", 0, 0), 20.0).events
+    assert (
+        VoteDenied(20.0, "S2", "S1", 4, Reason.LEADER_HEARD, pre_vote=True)
+        in node.step(PreVote(4, "S1", 0, 0), 20.0).events
+    )

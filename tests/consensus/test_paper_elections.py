@@ -49,7 +49,11 @@ def test_request_of_an_earlier_term_is_refused(stale: Message) -> None:
     assert isinstance(answer, AppendEntriesReply | RequestVoteReply | InstallSnapshotReply)
     assert answer.term == 4
     assert getattr(answer, "reason", Reason.STALE_TERM) is Reason.STALE_TERM
-    assert not getattr(answer, "success", False) | getattr(answer, "vote_granted", False) | getattr(answer, "installed", False)
+    assert (
+        not getattr(answer, "success", False)
+        | getattr(answer, "vote_granted", False)
+        | getattr(answer, "installed", False)
+    )
     assert (network.disks["S1"], network.state("S1").deadline_ms) == before
     assert network.state("S1").leader_id is None
 
@@ -64,7 +68,9 @@ def test_request_of_an_earlier_term_is_refused(stale: Message) -> None:
     ],
 )
 def test_leader_becomes_follower_after_a_reply_of_a_later_term(answer: Message) -> None:
-    """§5.1: a candidate or leader that finds its term to be out of date at once becomes a follower."""
+    """§5.1: a candidate or leader that finds its term to be out of date at once
+    becomes a follower.
+    """
     network = network_led_by_s1()
     network.step("S1", answer)
 
@@ -118,7 +124,9 @@ ENDINGS = [
 
 @pytest.mark.parametrize("pre_vote", [False, True])
 @pytest.mark.parametrize("log, ending, granted", ENDINGS)
-def test_candidate_needs_an_up_to_date_log(log: str, ending: tuple[int, int], granted: bool, pre_vote: bool) -> None:
+def test_candidate_needs_an_up_to_date_log(
+    log: str, ending: tuple[int, int], granted: bool, pre_vote: bool
+) -> None:
     """§5.4.1: compare the terms of the last entries, then the lengths."""
     network = RaftNetwork(3, logs={"S1": log}, term=4)
     answer = network.request("S1", (PreVote if pre_vote else RequestVote)(5, "S2", *ending))
@@ -171,7 +179,9 @@ def granted_by(network: RaftNetwork, voter: str, candidate: str) -> bool:
         (PreVote(5, "S2", 9, 9), None),
     ],
 )
-def test_pre_vote_is_granted_exactly_if_a_vote_would_be(message: PreVote, reason: Reason | None) -> None:
+def test_pre_vote_is_granted_exactly_if_a_vote_would_be(
+    message: PreVote, reason: Reason | None
+) -> None:
     """Thesis 9.6."""
     network = RaftNetwork(3, logs={"S1": "1"}, term=3)
     network.request("S1", RequestVote(4, "S3", 1, 1))
@@ -184,7 +194,10 @@ def test_pre_votes_count_once_for_each_voter_and_only_for_the_requested_term() -
     """Thesis 9.6 with §5.2."""
     network = RaftNetwork(5, config=WITHOUT_SNAPSHOTS)
     network.step("S1", DeadlineReached())
-    for reply in [PreVoteReply(0, 1, "S2", True)] * 3 + [PreVoteReply(0, 2, "S3", True), PreVoteReply(0, 1, "S4", False)]:
+    for reply in [PreVoteReply(0, 1, "S2", True)] * 3 + [
+        PreVoteReply(0, 2, "S3", True),
+        PreVoteReply(0, 1, "S4", False),
+    ]:
         network.step("S1", reply)
     assert network.state("S1").role is FOLLOWER
     network.step("S1", PreVoteReply(0, 1, "S5", True))
@@ -194,7 +207,9 @@ def test_pre_votes_count_once_for_each_voter_and_only_for_the_requested_term() -
 
 @pytest.mark.parametrize("guard", [False, True])
 def test_without_leader_stickiness_pre_vote_ignores_a_live_leader(guard: bool) -> None:
-    """Thesis 9.6 with 4.2.3: the condition that voters have not heard from a leader belongs to leader stickiness."""
+    """Thesis 9.6 with 4.2.3: the condition that voters have not heard from a leader belongs to
+    leader stickiness.
+    """
     network = network_led_by_s1(config=Config(snapshot_every=0, leader_guard=guard))
     network.campaign("S3", heard_by="S1 S2")
 
@@ -209,7 +224,10 @@ def test_pre_vote_is_ignored_after_a_leader_was_heard() -> None:
     network.campaign("S3")
     network.heartbeat("S1", heard_by="S3")
     for voter in ("S2", "S4", "S5"):
-        network.step("S3", PreVoteReply(1, 2, voter, vote_granted=True, asked_ms=network.state("S3").asked_ms))
+        network.step(
+            "S3",
+            PreVoteReply(1, 2, voter, vote_granted=True, asked_ms=network.state("S3").asked_ms),
+        )
 
     assert network.state("S3").role is FOLLOWER
     assert network.state("S3").current_term == 1
@@ -219,8 +237,13 @@ def test_pre_vote_is_ignored_after_a_leader_was_heard() -> None:
 
 
 @pytest.mark.parametrize("pre_vote", [False, True])
-@pytest.mark.parametrize("silence_ms, rate, guarded", [(0, 1, True), (149, 1, True), (150, 1, False), (75, 2, False), (150, 0.5, True)])
-def test_server_that_heard_a_leader_grants_no_vote(silence_ms: float, rate: float, guarded: bool, pre_vote: bool) -> None:
+@pytest.mark.parametrize(
+    "silence_ms, rate, guarded",
+    [(0, 1, True), (149, 1, True), (150, 1, False), (75, 2, False), (150, 0.5, True)],
+)
+def test_server_that_heard_a_leader_grants_no_vote(
+    silence_ms: float, rate: float, guarded: bool, pre_vote: bool
+) -> None:
     """Thesis 4.2.3: it neither votes nor enters the term. The time is measured by its own clock."""
     network = network_led_by_s1()
     network.state("S2").clock_rate = rate
@@ -233,7 +256,9 @@ def test_server_that_heard_a_leader_grants_no_vote(silence_ms: float, rate: floa
 
 
 def test_server_that_heard_a_leader_grants_no_vote_in_a_later_term_either() -> None:
-    """Thesis 4.2.3, 6.4.1: a late reply lets it enter the term, but it must still protect the leader's lease."""
+    """Thesis 4.2.3, 6.4.1: a late reply lets it enter the term, but it must still protect the
+    leader's lease.
+    """
     network = network_led_by_s1()
     network.step("S2", PreVoteReply(9, 2, "S3", vote_granted=False))
     assert network.state("S2").current_term == 9

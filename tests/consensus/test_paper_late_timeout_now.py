@@ -1,4 +1,6 @@
-"""A TimeoutNow (thesis 3.10) that arrives after its transfer was cancelled, while S1 remains the leader."""
+"""A TimeoutNow (thesis 3.10) that arrives after its transfer was cancelled, while S1 remains the
+leader.
+"""
 
 import pytest
 from helpers.raft_network import RaftNetwork, network_led_by_s1
@@ -19,7 +21,9 @@ def give_up(play: RaftNetwork) -> None:
 
 
 def test_restarted_server_ignores_timeout_now_until_it_hears_the_leader() -> None:
-    """3.10: it has forgotten which rounds it received, and the transfer may have been cancelled since."""
+    """3.10: it has forgotten which rounds it received, and the transfer may have been cancelled
+    since.
+    """
     play = network_led_by_s1()
     play.transfer("S1", "S3")
     (call,) = play.take_messages("S3")
@@ -49,7 +53,9 @@ def test_server_ignores_timeout_now_after_its_election_timeout() -> None:
 
 @pytest.mark.parametrize("restarts", [False, True])
 def test_late_timeout_now_is_ignored_although_late_heartbeats_precede_it(restarts: bool) -> None:
-    """3.10: the heartbeats and requests of the same rounds arrive together, after the leader has cancelled."""
+    """3.10: the heartbeats and requests of the same rounds arrive together, after the leader has
+    cancelled.
+    """
     play = network_led_by_s1()
     play.transfer("S1", "S3")
     late = play.take_messages("S3")
@@ -73,7 +79,9 @@ def test_late_timeout_now_is_ignored_although_late_heartbeats_precede_it(restart
 
 @pytest.mark.parametrize("restarts", [False, True])
 @pytest.mark.parametrize("delay_ms", [320, 500, 1_000])
-def test_transfer_over_a_slow_link_fails_and_the_leader_stays(delay_ms: float, restarts: bool) -> None:
+def test_transfer_over_a_slow_link_fails_and_the_leader_stays(
+    delay_ms: float, restarts: bool
+) -> None:
     cluster = Cluster(3, seed=1)
     cluster.run_until(lambda view: view.leader)
     cluster.run_for(300)
@@ -92,7 +100,9 @@ def test_transfer_over_a_slow_link_fails_and_the_leader_stays(delay_ms: float, r
 
 
 @pytest.mark.parametrize("cancelled", [False, True])
-def test_any_message_after_a_cancelled_transfer_invalidates_its_timeout_now(cancelled: bool) -> None:
+def test_any_message_after_a_cancelled_transfer_invalidates_its_timeout_now(
+    cancelled: bool,
+) -> None:
     """3.10: an entry is enough, without a heartbeat in between."""
     play = network_led_by_s1()
     play.transfer("S1", "S3")
@@ -102,7 +112,9 @@ def test_any_message_after_a_cancelled_transfer_invalidates_its_timeout_now(canc
     else:
         play.advance_ms(290)
         play.step("S1", DeadlineReached())
-        call = next(message for message in play.take_messages("S3") if isinstance(message, TimeoutNow))
+        call = next(
+            message for message in play.take_messages("S3") if isinstance(message, TimeoutNow)
+        )
         play.advance_ms(10)
         play.step("S1", AppendEntriesReply(1, "S2", True, 1))
     assert [event.done for event in play.events_of(TransferEnded)] == [False]

@@ -8,7 +8,13 @@ from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.basic_types import FOLLOWER
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    RequestVote,
+    RequestVoteReply,
+)
 
 # ---- learners
 
@@ -19,7 +25,11 @@ def test_learner_never_campaigns() -> None:
     for _ in range(3):
         network.step("S4", DeadlineReached())
 
-    assert (network.state("S4").role, network.state("S4").current_term, network.take_messages()) == (FOLLOWER, 1, [])
+    assert (
+        network.state("S4").role,
+        network.state("S4").current_term,
+        network.take_messages(),
+    ) == (FOLLOWER, 1, [])
     assert network.state("S4").deadline_ms > network.now_ms
 
 
@@ -27,7 +37,9 @@ def test_learner_answers_a_vote_request() -> None:
     """§6: the candidate may know a later configuration in which this server votes."""
     network = network_led_by_s1(4, NO_GUARD, Configuration(("S1", "S2", "S3"), learners=("S4",)))
 
-    assert network.request("S4", RequestVote(2, "S2", 1, 1)) == RequestVoteReply(2, "S4", vote_granted=True)
+    assert network.request("S4", RequestVote(2, "S2", 1, 1)) == RequestVoteReply(
+        2, "S4", vote_granted=True
+    )
 
 
 def test_server_without_configuration_accepts_rpcs() -> None:
@@ -54,7 +66,9 @@ def test_slow_catch_up_round_starts_another_one() -> None:
     assert network.voters("S1") == "S1 S2 S3", "S4 took more than 300 ms"
     network.heartbeat("S1", heard_by="S2 S3 S4")
 
-    assert network.voters("S1") == "S1 S2 S3 S4", "there was nothing to learn in the second round, and so it was quick"
+    assert network.voters("S1") == "S1 S2 S3 S4", (
+        "there was nothing to learn in the second round, and so it was quick"
+    )
 
 
 def test_catch_up_round_may_take_a_whole_election_timeout() -> None:
@@ -102,7 +116,8 @@ def test_membership_change_fails_after_ten_slow_rounds() -> None:
             network.advance_ms(100)
             network.heartbeat("S1", heard_by="S2 S3")
         learned = network.state("S1").log.last_index
-        network.propose("S1", str(number), heard_by="S2 S3")  # so that there is more to learn in the next round
+        # so that there is more to learn in the next round
+        network.propose("S1", str(number), heard_by="S2 S3")
         network.step("S1", AppendEntriesReply(1, "S4", True, learned))
 
     assert "did not catch up" in outcomes(network)[0]
@@ -123,7 +138,9 @@ def test_demoted_voter_no_longer_counts() -> None:
 
 def test_learners_do_not_satisfy_check_quorum() -> None:
     """Thesis 6.2 with 4.2.1."""
-    network = network_led_by_s1(5, configuration=Configuration(("S1", "S2", "S3"), learners=("S4", "S5")))
+    network = network_led_by_s1(
+        5, configuration=Configuration(("S1", "S2", "S3"), learners=("S4", "S5"))
+    )
     for _ in range(3):
         network.advance_ms(100)
         network.heartbeat("S1", heard_by="S4 S5")
@@ -132,7 +149,9 @@ def test_learners_do_not_satisfy_check_quorum() -> None:
 
 
 def test_snapshot_of_a_new_server_contains_the_initial_configuration() -> None:
-    """§7: a snapshot includes the latest configuration up to its last entry, even if it is the initial one."""
+    """§7: a snapshot includes the latest configuration up to its last entry, even if it is the
+    initial one.
+    """
     network = network_led_by_s1(4, configuration=Configuration(("S1", "S2", "S3")))
     network.step("S4", AppendEntries(1, "S1", 0, 0, tuple(network.state("S1").log.entries), 1))
     network.take_messages()
@@ -147,8 +166,12 @@ def test_snapshot_of_a_new_server_contains_the_initial_configuration() -> None:
 
 
 def test_created_server_keeps_its_configuration_after_a_restart() -> None:
-    """§7: the initial configuration is in no log, so a server that is created later must be told."""
-    cluster = Cluster(3, 1, Config(snapshot_every=0, max_entries_per_message=4, max_messages_in_flight=1))
+    """§7: the initial configuration is in no log, so a server that is created later
+    must be told.
+    """
+    cluster = Cluster(
+        3, 1, Config(snapshot_every=0, max_entries_per_message=4, max_messages_in_flight=1)
+    )
     cluster.run_until(lambda view: view.leader)
     for number in range(40):
         cluster.submit("C1", f"SET x {number}")

@@ -20,7 +20,11 @@ JOINT = Configuration(("S1", "S2", "S3"), ("S3", "S4", "S5"))
 
 def configurations(network: RaftNetwork, name: str = "S1") -> list[Configuration]:
     """The configurations in a server's log, in order."""
-    return [entry.command for entry in network.state(name).log.entries if isinstance(entry.command, Configuration)]
+    return [
+        entry.command
+        for entry in network.state(name).log.entries
+        if isinstance(entry.command, Configuration)
+    ]
 
 
 # ---- a configuration applies as soon as it is in the log
@@ -30,7 +34,11 @@ def test_server_uses_the_latest_configuration_in_its_log() -> None:
     """§6, thesis 4.1."""
     network = three_of(3)
     network.change_membership("S1", "S1 S2", heard_by="")
-    assert (network.voters("S1"), network.voters("S2"), network.commit("S1")) == ("S1 S2", "S1 S2 S3", 1)
+    assert (network.voters("S1"), network.voters("S2"), network.commit("S1")) == (
+        "S1 S2",
+        "S1 S2 S3",
+        1,
+    )
     network.heartbeat("S1", heard_by="S3")
     network.heartbeat("S1", heard_by="S3")
 
@@ -79,7 +87,15 @@ def test_other_changes_use_a_joint_configuration(wanted: str) -> None:
 
 @pytest.mark.parametrize(
     "heard_by, commits",
-    [("S2 S3", False), ("S4 S5", False), ("S2 S4", False), ("S3", False), ("S2 S3 S4", True), ("S2 S4 S5", True), ("S3 S4", True)],
+    [
+        ("S2 S3", False),
+        ("S4 S5", False),
+        ("S2 S4", False),
+        ("S3", False),
+        ("S2 S3 S4", True),
+        ("S2 S4 S5", True),
+        ("S3 S4", True),
+    ],
 )
 def test_joint_commitment_needs_both_majorities(heard_by: str, commits: bool) -> None:
     """§6: for commitment (S1 has its own copy)."""
@@ -94,7 +110,10 @@ def test_joint_commitment_needs_both_majorities(heard_by: str, commits: bool) ->
     assert (network.commit("S1") > 0) is commits
 
 
-@pytest.mark.parametrize("granting, wins", [("S2 S3", False), ("S4 S5", False), ("S2 S4", False), ("S2 S4 S5", True), ("S3 S4", True)])
+@pytest.mark.parametrize(
+    "granting, wins",
+    [("S2 S3", False), ("S4 S5", False), ("S2 S4", False), ("S2 S4 S5", True), ("S3 S4", True)],
+)
 def test_joint_election_needs_both_majorities(granting: str, wins: bool) -> None:
     """§6: for elections (S1 votes for itself)."""
     network = RaftNetwork(5, STANDARD_RULES, configuration=JOINT)
@@ -171,8 +190,12 @@ def test_second_change_is_refused_while_new_servers_catch_up() -> None:
 
 
 def test_change_needs_a_committed_entry_of_the_leaders_term() -> None:
-    """The correction of 2015 to thesis 4.1: otherwise the changes of two leaders could each have a majority."""
-    network = RaftNetwork(4, STANDARD_RULES, logs=dict.fromkeys(("S1", "S2", "S3", "S4"), "1"), term=1)
+    """The correction of 2015 to thesis 4.1: otherwise the changes of two leaders could each have a
+    majority.
+    """
+    network = RaftNetwork(
+        4, STANDARD_RULES, logs=dict.fromkeys(("S1", "S2", "S3", "S4"), "1"), term=1
+    )
     network.campaign("S1", heard_by="")
     for voter in ("S2", "S3"):
         network.step("S1", RequestVoteReply(2, voter, vote_granted=True))

@@ -46,7 +46,9 @@ def test_read_waits_for_a_majority_to_answer_a_later_round() -> None:
     network.advance_ms(10)
     before = round_of(network)
     read = network.read("S1")
-    heartbeats = [message for message in network.take_messages() if isinstance(message, AppendEntries)]
+    heartbeats = [
+        message for message in network.take_messages() if isinstance(message, AppendEntries)
+    ]
     assert [message.round for message in heartbeats] == [before + 1] * 4
     ack(network, "S2", before + 1)
     assert network.served_reads == []
@@ -87,7 +89,10 @@ def test_refusal_in_the_leaders_term_confirms_the_round() -> None:
 
 
 def test_read_does_not_use_a_round_that_was_already_answered() -> None:
-    """Thesis 6.4: not even one of the same instant. S2 answered before the read arrived, and may follow another leader now."""
+    """Thesis 6.4: not even one of the same instant.
+
+    S2 answered before the read arrived, and may follow another leader now.
+    """
     network = network_led_by_s1(5, Config(snapshot_every=0, pre_vote=False, leader_guard=False))
     network.advance_ms(10)
     network.read("S1")
@@ -107,7 +112,12 @@ def test_reads_in_a_batch_share_one_round_and_need_no_entry() -> None:
     network = network_led_by_s1()
     network.advance_ms(10)
     before, entries = round_of(network), network.state("S1").log.last_index
-    network.step("S1", ProposalBatch(tuple(ClientRequest("C1", number, Get("x", READ_INDEX)) for number in (1, 2, 3))))
+    network.step(
+        "S1",
+        ProposalBatch(
+            tuple(ClientRequest("C1", number, Get("x", READ_INDEX)) for number in (1, 2, 3))
+        ),
+    )
     assert round_of(network) == before + 1
     network.deliver_between("S1", "S2")
 
@@ -154,7 +164,9 @@ def test_read_before_the_first_commit_does_not_wait_for_a_heartbeat() -> None:
 
 def test_learners_do_not_confirm_reads() -> None:
     """Thesis 6.4 with 4.2.1."""
-    network = network_led_by_s1(5, configuration=Configuration(("S1", "S2", "S3"), learners=("S4", "S5")))
+    network = network_led_by_s1(
+        5, configuration=Configuration(("S1", "S2", "S3"), learners=("S4", "S5"))
+    )
     read = network.read("S1")
     for name in ("S4", "S5"):
         ack(network, name, round_of(network))
@@ -175,8 +187,12 @@ def test_single_server_answers_reads_at_once() -> None:
 # ---- leases
 
 
-@pytest.mark.parametrize("waited_ms, at_once", [(0, True), (136, True), (150 / 1.1, False), (137, False)])
-def test_lease_lasts_for_the_shortest_timeout_less_clock_drift(waited_ms: float, at_once: bool) -> None:
+@pytest.mark.parametrize(
+    "waited_ms, at_once", [(0, True), (136, True), (150 / 1.1, False), (137, False)]
+)
+def test_lease_lasts_for_the_shortest_timeout_less_clock_drift(
+    waited_ms: float, at_once: bool
+) -> None:
     """Thesis 6.4.1: from when the round was sent that a majority answered; 150 / 1.1 is 136.4."""
     network = network_led_by_s1()
     network.advance_ms(waited_ms)
@@ -194,7 +210,9 @@ def test_lease_needs_leader_stickiness() -> None:
 
 
 def test_leadership_transfer_ends_the_lease() -> None:
-    """Thesis 6.4.1, 3.10: the target's election waits for no timeout, and the end of the transfer does not restore the lease."""
+    """Thesis 6.4.1, 3.10: the target's election waits for no timeout, and the end of the transfer
+    does not restore the lease.
+    """
     network = network_led_by_s1()
     network.transfer("S1", "S2")
     network.messages.clear()
@@ -252,8 +270,12 @@ AT_THE_EDGE = [(0.9091, 1.0, False), (0.9090, 1.0, True), (1.0, 1.1, False), (1.
 
 
 @pytest.mark.parametrize("leaders_rate, voters_rate, old_value", AT_THE_EDGE)
-def test_lease_is_safe_exactly_up_to_max_clock_drift(leaders_rate: float, voters_rate: float, old_value: bool) -> None:
-    """Thesis 6.4.1: with a drift of a tenth, a lease is safe at rates of 1/1.1 and 1.1, and unsafe just beyond."""
+def test_lease_is_safe_exactly_up_to_max_clock_drift(
+    leaders_rate: float, voters_rate: float, old_value: bool
+) -> None:
+    """Thesis 6.4.1: with a drift of a tenth, a lease is safe at rates of 1/1.1 and 1.1, and unsafe
+    just beyond.
+    """
     network = network_led_by_s1()
     for name, rate in (("S1", leaders_rate), ("S2", voters_rate), ("S3", voters_rate)):
         network.state(name).set_clock_rate(rate, network.now_ms)
@@ -276,7 +298,9 @@ def test_follower_answers_only_stale_reads_and_names_the_leader(mode: ReadMode) 
     network = network_led_by_s1()
     read = network.read("S2", mode)
 
-    assert answers(network) == [ClientReply("C1", read, "S2", ok=False, leader_id="S1", reason=Reason.NOT_LEADER)]
+    assert answers(network) == [
+        ClientReply("C1", read, "S2", ok=False, leader_id="S1", reason=Reason.NOT_LEADER)
+    ]
     assert network.served_reads == []
 
 

@@ -1,4 +1,6 @@
-"""A configuration applies when it is appended (§6), so entries and reads that waited for more servers proceed at once."""
+"""A configuration applies when it is appended (§6), so entries and reads that waited for more
+servers proceed at once.
+"""
 
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
@@ -47,13 +49,17 @@ def test_smaller_quorum_confirms_a_waiting_read_at_once() -> None:
     number = network.read("S1")
     network.deliver_between("S1", "S2")
     assert network.served_reads == []
-    ready = network.nodes["S1"].step(ProposeConfChange(Configuration(("S1", "S2", "S3"))), network.now_ms)
+    ready = network.nodes["S1"].step(
+        ProposeConfChange(Configuration(("S1", "S2", "S3"))), network.now_ms
+    )
 
     assert [request.sequence_num for request in ready.reads] == [number]
 
 
 def test_promoted_learner_commits_an_entry_at_once() -> None:
-    """§6: the learner's reply leads to its promotion, and it has the entry that the crashed voter lacks."""
+    """§6: the learner's reply leads to its promotion, and it has the entry that the crashed voter
+    lacks.
+    """
     cluster = Cluster(3, seed=1, checks="full")
     leader = cluster.run_until_elected()
     cluster.run_for(300)
@@ -63,13 +69,18 @@ def test_promoted_learner_commits_an_entry_at_once() -> None:
     cluster.run_for(300)
     cluster.crash(voter)
     cluster.submit("C1", "SET x 1", leader)
-    cluster.run_until(lambda view: view.servers[leader].log.last_index > view.servers[leader].commit_index)
+    cluster.run_until(
+        lambda view: view.servers[leader].log.last_index > view.servers[leader].commit_index
+    )
     cluster.run_for(2)  # the leader has saved the entry, and the learner has not answered yet
     cluster.set_disk(leader, sync_ms=100)
     start = len(cluster.trace)
     cluster.change_membership([leader, voter, learner])
     cluster.run_for(300)
 
-    promoted, committed = (next(it for it in cluster.trace[start:] if type(it) is kind) for kind in (ConfigurationChanged, Committed))
+    promoted, committed = (
+        next(it for it in cluster.trace[start:] if type(it) is kind)
+        for kind in (ConfigurationChanged, Committed)
+    )
     assert (committed.server, committed.at_ms) == (leader, promoted.at_ms)
     assert not cluster.violations

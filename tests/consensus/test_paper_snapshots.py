@@ -26,7 +26,9 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, Snapshot
 
 
-def chunk(offset: int, data: bytes, last: tuple[int, int] = (10, 1), term: int = 1, done: bool = False) -> InstallSnapshot:
+def chunk(
+    offset: int, data: bytes, last: tuple[int, int] = (10, 1), term: int = 1, done: bool = False
+) -> InstallSnapshot:
     return InstallSnapshot(term, "S1", *last, VOTERS, offset, data, done)
 
 
@@ -36,7 +38,8 @@ def whole(index: int, term: int, configuration: Configuration = VOTERS) -> Insta
 
 def has_caught_up(network: RaftNetwork, name: str = "S3", leader: str = "S1") -> bool:
     return (
-        network.snapshots[name] == network.snapshots[leader] and network.state(name).log.last_index == network.state(leader).log.last_index
+        network.snapshots[name] == network.snapshots[leader]
+        and network.state(name).log.last_index == network.state(leader).log.last_index
     )
 
 
@@ -52,7 +55,10 @@ def test_snapshot_has_last_index_term_and_configuration() -> None:
 
     assert network.snapshots["S1"] == Snapshot(4, 3, Configuration(("S1",)), DATA)
     assert network.disks["S1"] == (HardState(3, "S1"), [])
-    assert [(event.last_included_index, event.last_included_term) for event in network.events_of(SnapshotTaken)] == [(4, 3)]
+    assert [
+        (event.last_included_index, event.last_included_term)
+        for event in network.events_of(SnapshotTaken)
+    ] == [(4, 3)]
 
 
 def test_snapshot_keeps_later_entries() -> None:
@@ -62,7 +68,11 @@ def test_snapshot_keeps_later_entries() -> None:
     network.compact("S1")
 
     assert network.commit("S1") == 1
-    assert network.disks["S1"][1] == network.state("S1").log.entries[-1:] == [network.state("S1").log.entries[-1]]
+    assert (
+        network.disks["S1"][1]
+        == network.state("S1").log.entries[-1:]
+        == [network.state("S1").log.entries[-1]]
+    )
     assert network.state("S1").log.last_index == 2
 
 
@@ -92,7 +102,12 @@ def test_restarted_server_continues_after_its_snapshot() -> None:
     network.restart("S1")
 
     state = network.state("S1")
-    assert (state.commit_index, state.last_applied, state.log.base_index, state.log.last_term) == (10, 10, 10, 1)
+    assert (state.commit_index, state.last_applied, state.log.base_index, state.log.last_term) == (
+        10,
+        10,
+        10,
+        1,
+    )
     network.advance_ms(300)
     network.elect("S1", heard_by="S2")
     assert [entry.term for entry in network.applied["S1"]] == [2]
@@ -103,9 +118,16 @@ def test_election_restriction_works_with_a_compacted_log() -> None:
     network = s3_lags()
     network.restart("S1")
     network.advance_ms(300)
-    shorter, older, same = (network.request("S1", RequestVote(term, "S3", *end)) for term, end in ((2, (9, 1)), (3, (12, 0)), (4, (10, 1))))
+    shorter, older, same = (
+        network.request("S1", RequestVote(term, "S3", *end))
+        for term, end in ((2, (9, 1)), (3, (12, 0)), (4, (10, 1)))
+    )
 
-    assert [reply.vote_granted for reply in (shorter, older, same) if isinstance(reply, RequestVoteReply)] == [False, False, True]
+    assert [
+        reply.vote_granted
+        for reply in (shorter, older, same)
+        if isinstance(reply, RequestVoteReply)
+    ] == [False, False, True]
 
 
 def test_append_that_overlaps_compacted_entries_succeeds() -> None:
@@ -133,7 +155,12 @@ def test_follower_gets_a_snapshot_if_its_next_entry_is_compacted() -> None:
     assert network.state("S1").progress["S3"].state is REPLICATE
     assert network.state("S1").progress["S3"].match_index == 10
     (event,) = network.events_of(SnapshotInstalled)
-    assert (event.server, event.last_included_index, event.kept, event.data) == ("S3", 10, False, DATA)
+    assert (event.server, event.last_included_index, event.kept, event.data) == (
+        "S3",
+        10,
+        False,
+        DATA,
+    )
 
 
 def test_follower_that_is_slightly_behind_needs_no_snapshot() -> None:
@@ -239,7 +266,9 @@ LOGS = [
 
 
 @pytest.mark.parametrize("log, last, left, kept", LOGS)
-def test_matching_log_keeps_its_suffix_and_any_other_is_replaced(log: str, last: tuple[int, int], left: str, kept: bool) -> None:
+def test_matching_log_keeps_its_suffix_and_any_other_is_replaced(
+    log: str, last: tuple[int, int], left: str, kept: bool
+) -> None:
     """Figure 13, steps 6 and 7."""
     network = RaftNetwork(3, logs={"S1": log}, term=4)
     answer = network.request("S1", whole(*last))
@@ -265,7 +294,11 @@ def test_old_snapshot_does_not_shorten_the_log(index: int) -> None:
 
     assert answer == InstallSnapshotReply(5, "S1", index, 0, installed=True)
     assert network.terms("S1") == "1 1 1 1 1"
-    assert (network.commit("S1"), len(network.applied["S1"]), network.snapshots["S1"]) == (3, 3, None)
+    assert (network.commit("S1"), len(network.applied["S1"]), network.snapshots["S1"]) == (
+        3,
+        3,
+        None,
+    )
 
 
 def test_snapshot_is_saved_before_it_is_acknowledged() -> None:
@@ -273,7 +306,9 @@ def test_snapshot_is_saved_before_it_is_acknowledged() -> None:
     network = RaftNetwork(3, logs={"S1": "1 1 2 2"}, term=4)
     ready = network.nodes["S1"].step(whole(3, 2), 0.0)
 
-    assert list(ready.save) == [Checkpoint(HardState(5), Snapshot(3, 2, VOTERS, DATA), tuple(log_of("1 1 2 2")[3:]))]
+    assert list(ready.save) == [
+        Checkpoint(HardState(5), Snapshot(3, 2, VOTERS, DATA), tuple(log_of("1 1 2 2")[3:]))
+    ]
     assert ready.install == Snapshot(3, 2, VOTERS, DATA)
     assert ready.apply == ()
 
@@ -304,12 +339,24 @@ def test_chunks_are_accepted_in_order_and_once() -> None:
     network = RaftNetwork(3, term=1)
     answers = [
         network.request("S3", one)
-        for one in (chunk(4, b"4567"), chunk(0, b"0123"), chunk(0, b"0123"), chunk(8, b"89", done=True), chunk(4, b"4567"))
+        for one in (
+            chunk(4, b"4567"),
+            chunk(0, b"0123"),
+            chunk(0, b"0123"),
+            chunk(8, b"89", done=True),
+            chunk(4, b"4567"),
+        )
     ]
 
-    assert [(one.offset, one.installed) for one in answers if isinstance(one, InstallSnapshotReply)] == [
-        (0, False), (4, False), (4, False), (4, False), (8, False),
-    ]  # fmt: skip
+    assert [
+        (one.offset, one.installed) for one in answers if isinstance(one, InstallSnapshotReply)
+    ] == [
+        (0, False),
+        (4, False),
+        (4, False),
+        (4, False),
+        (8, False),
+    ]
     assert network.events_of(SnapshotInstalled) == []
     network.request("S3", chunk(8, b"89", done=True))
     assert network.snapshots["S3"] == Snapshot(10, 1, VOTERS, DATA)
@@ -358,8 +405,17 @@ def test_next_leader_restarts_an_interrupted_snapshot_transfer() -> None:
     assert network.commit("S3") == 11
 
 
-@given(st.lists(st.tuples(st.integers(0, 9), st.sampled_from(["deliver", "again", "lose", "beat", "crash S3"])), max_size=60))
-def test_snapshot_arrives_despite_lost_duplicate_and_reordered_chunks(trouble: list[tuple[int, str]]) -> None:
+@given(
+    st.lists(
+        st.tuples(
+            st.integers(0, 9), st.sampled_from(["deliver", "again", "lose", "beat", "crash S3"])
+        ),
+        max_size=60,
+    )
+)
+def test_snapshot_arrives_despite_lost_duplicate_and_reordered_chunks(
+    trouble: list[tuple[int, str]],
+) -> None:
     """§7, §5.5: crashes do no harm either."""
     network = s3_lags()
     network.step("S1", DeadlineReached())

@@ -11,7 +11,10 @@ from raftcore.vocabulary.messages import AppendEntriesReply, InstallSnapshotRepl
 
 
 def test_chunks_are_resent_only_after_a_reply_to_a_later_round() -> None:
-    """§7: otherwise late replies would send the same chunks many times. A reply to a later round means that a crash has lost them."""
+    """§7: otherwise late replies would send the same chunks many times.
+
+    A reply to a later round means that a crash has lost them.
+    """
     network = s3_lags()
     network.step("S1", AppendEntriesReply(1, "S3", False, prev_log_index=10, conflict_index=2))
     network.take_messages()
@@ -24,13 +27,20 @@ def test_chunks_are_resent_only_after_a_reply_to_a_later_round() -> None:
 
     network.step("S1", DeadlineReached())
     assert chunks(network) == [(8, b"89", True)]
-    network.step("S1", InstallSnapshotReply(1, "S3", 10, 0, installed=False, round=leader_state.round))
+    network.step(
+        "S1", InstallSnapshotReply(1, "S3", 10, 0, installed=False, round=leader_state.round)
+    )
     assert chunks(network) == [(0, b"0123", False)]
 
 
 def lagging_under_load(entries: int) -> RaftNetwork:
-    """S3 holds the first of three chunks of a snapshot up to index 10. S1 has committed more entries since, in windows of two."""
-    network = s3_lags(replace(IN_CHUNKS, max_entries_per_message=2, max_messages_in_flight=1), compacted=8)
+    """S3 holds the first of three chunks of a snapshot up to index 10.
+
+    S1 has committed more entries since, in windows of two.
+    """
+    network = s3_lags(
+        replace(IN_CHUNKS, max_entries_per_message=2, max_messages_in_flight=1), compacted=8
+    )
     network.step("S1", AppendEntriesReply(1, "S3", False, prev_log_index=10, conflict_index=2))
     (first,) = network.take_messages("S3")
     network.step("S1", network.request("S3", first))
@@ -47,7 +57,9 @@ def more(network: RaftNetwork, entries: int) -> None:
 
 
 def test_entries_after_a_snapshot_in_flight_are_kept_for_the_follower() -> None:
-    """§7: otherwise the snapshot would be outdated on arrival, and so would the next one (openraft#1706)."""
+    """§7: otherwise the snapshot would be outdated on arrival, and so would the next one
+    (openraft#1706).
+    """
     network = lagging_under_load(6)
     assert network.state("S1").log.base_index == 10
     network.heartbeat("S1", heard_by="S3")
@@ -69,10 +81,16 @@ def test_entries_after_an_installed_snapshot_are_kept_until_the_follower_has_cau
     more(network, 1)
     more(network, 3)
 
-    assert network.state("S1").log.base_index == 19, "the follower had caught up: it is one of many that may be down"
+    assert network.state("S1").log.base_index == 19, (
+        "the follower had caught up: it is one of many that may be down"
+    )
 
 
 @pytest.mark.parametrize("entries, kept_from", [(6, 10), (7, 15)])
-def test_entries_kept_for_a_follower_are_bounded_by_what_could_have_been_sent(entries: int, kept_from: int) -> None:
-    """§7: three chunks take three round trips, in each of which two entries could have been sent."""
+def test_entries_kept_for_a_follower_are_bounded_by_what_could_have_been_sent(
+    entries: int, kept_from: int
+) -> None:
+    """§7: three chunks take three round trips, in each of which two entries could
+    have been sent.
+    """
     assert lagging_under_load(entries).state("S1").log.base_index == kept_from

@@ -1,6 +1,7 @@
 """A reply counts only in the term of its request (§5.1).
 
-S1 leads in term 1, S2 in term 2, and S1 again in term 3. Rounds, offsets and indexes start again with each leadership.
+S1 leads in term 1, S2 in term 2, and S1 again in term 3. Rounds, offsets and indexes start again
+with each leadership.
 """
 
 from copy import deepcopy
@@ -37,7 +38,9 @@ OF_TERM_1 = [
 
 
 def two_reigns(config: Config = AT_ONCE) -> RaftNetwork:
-    """S1 leads for the second time; everybody has its no-op of term 3, and it has sent few rounds since."""
+    """S1 leads for the second time; everybody has its no-op of term 3, and it has sent few rounds
+    since.
+    """
     network = network_led_by_s1(config=config)
     for _ in range(20):
         network.heartbeat("S1", heard_by="S2 S3")
@@ -53,7 +56,18 @@ def two_reigns(config: Config = AT_ONCE) -> RaftNetwork:
 def beliefs_of(network: RaftNetwork, name: str) -> Any:
     """The part of a server's state that a reply may change."""
     me = network.state(name)
-    return deepcopy((me.role, me.current_term, me.voted_for, me.votes, me.pre_votes, me.commit_index, me.progress, me.leader_state))
+    return deepcopy(
+        (
+            me.role,
+            me.current_term,
+            me.voted_for,
+            me.votes,
+            me.pre_votes,
+            me.commit_index,
+            me.progress,
+            me.leader_state,
+        )
+    )
 
 
 # ---- the follower
@@ -64,7 +78,9 @@ def test_refusal_for_a_stale_term_carries_only_the_term(late: Message) -> None:
     network = two_reigns()
     refusals = {
         AppendEntries: AppendEntriesReply(3, "S2", success=False, reason=Reason.STALE_TERM),
-        InstallSnapshot: InstallSnapshotReply(3, "S2", 0, 0, installed=False, reason=Reason.STALE_TERM),
+        InstallSnapshot: InstallSnapshotReply(
+            3, "S2", 0, 0, installed=False, reason=Reason.STALE_TERM
+        ),
     }
 
     assert network.request("S2", late) == refusals[type(late)]
@@ -175,7 +191,9 @@ def asked_of_s2(network: RaftNetwork) -> Message:
 
 @pytest.mark.parametrize("restarts", [False, True])
 def test_pre_vote_for_an_earlier_attempt_does_not_count(restarts: bool) -> None:
-    """Thesis 9.6: S2 granted it when it heard no leader, and hears one again at S3's second attempt."""
+    """Thesis 9.6: S2 granted it when it heard no leader, and hears one again at S3's second
+    attempt.
+    """
     network = network_led_by_s1()
     late = network.request("S2", asked_of_s2(network))
     assert isinstance(late, PreVoteReply)
@@ -227,6 +245,9 @@ def test_late_refusal_does_not_restart_a_snapshot_of_a_later_leadership() -> Non
     progress.send_snapshot(snapshot, 0.0)
     network.step("S1", InstallSnapshotReply(3, "S2", 3, 4, installed=False, round=1))
     network.take_messages()
-    network.step("S1", InstallSnapshotReply(3, "S2", 3, 0, installed=False, round=9, reason=Reason.STALE_TERM))
+    network.step(
+        "S1",
+        InstallSnapshotReply(3, "S2", 3, 0, installed=False, round=9, reason=Reason.STALE_TERM),
+    )
 
     assert (progress.state, progress.offset, network.take_messages("S2")) == (SNAPSHOT, 4, [])

@@ -10,7 +10,13 @@ from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import TransferEnded, TransferStarted
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientRequest, RequestVote, TimeoutNow
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientRequest,
+    RequestVote,
+    TimeoutNow,
+)
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -78,9 +84,15 @@ def test_transfer_to_another_target_replaces_the_current_one() -> None:
     network.advance_ms(290)
     network.transfer("S1", "S2")
 
-    assert network.messages == [("S1", "S2", TimeoutNow(1, "S1", round=3, answered=2))], "a new round: the call to S3 is void"
-    assert [(event.target, event.done) for event in network.events_of(TransferEnded)] == [("S3", False)]
-    assert network.state("S1").leader_state.transfer == LeaderTransfer("S2", network.now_ms + 300), "it has a whole election timeout again"
+    assert network.messages == [("S1", "S2", TimeoutNow(1, "S1", round=3, answered=2))], (
+        "a new round: the call to S3 is void"
+    )
+    assert [(event.target, event.done) for event in network.events_of(TransferEnded)] == [
+        ("S3", False)
+    ]
+    assert network.state("S1").leader_state.transfer == LeaderTransfer(
+        "S2", network.now_ms + 300
+    ), "it has a whole election timeout again"
     network.deliver_between(*network.members)
     assert network.is_leader("S2")
     assert ends(network) == [False, True]
@@ -88,14 +100,18 @@ def test_transfer_to_another_target_replaces_the_current_one() -> None:
 
 def test_repeated_target_changes_nothing() -> None:
     """A request may wait for the disk while another one is accepted."""
-    network = network_led_by_s1(4, configuration=Configuration(("S1", "S2", "S3"), learners=("S4",)))
+    network = network_led_by_s1(
+        4, configuration=Configuration(("S1", "S2", "S3"), learners=("S4",))
+    )
     network.transfer("S1", "S3")
     under_way = network.state("S1").leader_state.transfer
     network.transfer("S1", "S3")
     network.transfer("S1", "S4")
 
     assert network.state("S1").leader_state.transfer is under_way
-    assert [(event.target, event.done) for event in network.events_of(TransferEnded)] == [("S4", False)]
+    assert [(event.target, event.done) for event in network.events_of(TransferEnded)] == [
+        ("S4", False)
+    ]
     network.transfer("S1", "S1")
     network.transfer("S1", "S1")
     assert [event.target for event in network.events_of(TransferEnded)] == ["S4", "S3"]
@@ -142,7 +158,9 @@ def test_repeated_timeout_now_starts_one_election() -> None:
 
 
 def test_timeout_now_after_a_cancelled_transfer_loses_no_commit() -> None:
-    """3.10, §5.4.1: a target that has heard nothing since starts an election, and wins only with all committed entries."""
+    """3.10, §5.4.1: a target that has heard nothing since starts an election, and wins only with
+    all committed entries.
+    """
     network = network_led_by_s1()
     network.transfer("S1", "S3")
     (call,) = network.take_messages("S3")
@@ -239,7 +257,9 @@ def test_transfer_is_done_only_if_the_target_leads() -> None:
     assert ends(network) == [False]
     network.heartbeat("S2", heard_by="S1 S3")
 
-    assert [(event.server, event.target, event.done) for event in network.events_of(TransferEnded)] == [("S1", "S3", False)]
+    assert [
+        (event.server, event.target, event.done) for event in network.events_of(TransferEnded)
+    ] == [("S1", "S3", False)]
 
 
 def test_re_elected_leader_reports_a_failed_transfer() -> None:
@@ -268,11 +288,18 @@ def test_target_may_lose_the_election() -> None:
 
 @pytest.mark.parametrize(
     "asked, target, why",
-    [("S2", "S3", "does not lead"), ("S1", "S1", "is the leader already"), ("S1", "S4", "learner"), ("S1", "S9", "not a voter")],
+    [
+        ("S2", "S3", "does not lead"),
+        ("S1", "S1", "is the leader already"),
+        ("S1", "S4", "learner"),
+        ("S1", "S9", "not a voter"),
+    ],
 )
 def test_impossible_transfer_is_refused(asked: str, target: str, why: str) -> None:
     """3.10."""
-    network = network_led_by_s1(4, configuration=Configuration(("S1", "S2", "S3"), learners=("S4",)))
+    network = network_led_by_s1(
+        4, configuration=Configuration(("S1", "S2", "S3"), learners=("S4",))
+    )
     assert why in why_no_transfer(network.state(asked), target)
     network.step(asked, ProposeTransfer(target))
 
@@ -281,7 +308,9 @@ def test_impossible_transfer_is_refused(asked: str, target: str, why: str) -> No
 
 def test_server_without_a_vote_ignores_timeout_now() -> None:
     """3.10 with 4.2.1."""
-    network = network_led_by_s1(4, configuration=Configuration(("S1", "S2", "S3"), learners=("S4",)))
+    network = network_led_by_s1(
+        4, configuration=Configuration(("S1", "S2", "S3"), learners=("S4",))
+    )
     network.step("S4", TimeoutNow(1, "S1"))
 
     assert network.state("S4").role is FOLLOWER
@@ -300,13 +329,17 @@ def test_late_reply_of_the_target_ends_nothing_twice() -> None:
 
 
 def test_read_after_a_cancelled_transfer_waits_for_a_later_round() -> None:
-    """Thesis 6.4: an entry that was sent before the read has the number of the round that the cancellation began."""
+    """Thesis 6.4: an entry that was sent before the read has the number of the round that the
+    cancellation began.
+    """
     network = network_led_by_s1()
     network.transfer("S1", "S3")
     network.transfer("S1", "S1")
     network.take_messages()
     network.step("S1", ClientRequest("C1", 9, Set("x", "new")))
-    (append,) = [message for message in network.take_messages("S2") if isinstance(message, AppendEntries)]
+    (append,) = [
+        message for message in network.take_messages("S2") if isinstance(message, AppendEntries)
+    ]
     read = network.read("S1")
     network.step("S1", network.request("S2", append))
     assert network.served_reads == []

@@ -1,4 +1,6 @@
-"""Many pending reads: the leader stays leader, its lease is never too long, and every read gets an answer."""
+"""Many pending reads: the leader stays leader, its lease is never too long, and every read gets an
+answer.
+"""
 
 from math import log
 
@@ -12,7 +14,13 @@ from raftcore.consensus.node_io import DeadlineReached, ProposalBatch
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import QuorumHeard
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest, PreVoteReply, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    PreVoteReply,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -24,7 +32,9 @@ def leader_state(network: RaftNetwork, name: str = "S1") -> LeaderState:
 
 def replies(network: RaftNetwork) -> list[tuple[int, Reason | None]]:
     """Removes the refusals to the client, and returns their sequence numbers and reasons."""
-    refusals = [message for message in network.take_messages("C1") if isinstance(message, ClientReply)]
+    refusals = [
+        message for message in network.take_messages("C1") if isinstance(message, ClientReply)
+    ]
     assert not any(message.ok for message in refusals)
     return [(message.sequence_num, message.reason) for message in refusals]
 
@@ -70,13 +80,17 @@ def test_rounds_are_skipped_once_the_recorded_ones_span_a_hundred() -> None:
 
 @pytest.mark.parametrize("rounds", [150, 1_000, 5_000])
 def test_reply_dates_leadership_with_small_error(rounds: int) -> None:
-    """Thesis 6.4.1, 6.2: never too late, and too early by a hundredth of the unanswered rounds at most."""
+    """Thesis 6.4.1, 6.2: never too late, and too early by a hundredth of the unanswered rounds at
+    most.
+    """
     network, sent_ms = flooded(rounds)
     first = min(sent_ms)
     for answered in range(first, max(sent_ms), rounds // 30):
         network.step("S1", AppendEntriesReply(1, "S2", True, 1, round=answered))
         reads.confirm_rounds(network.state("S1"), leader_state(network))
-        assert 0 <= sent_ms[answered] - leader_state(network).quorum_heard_ms <= rounds / EXACT_ROUNDS
+        assert (
+            0 <= sent_ms[answered] - leader_state(network).quorum_heard_ms <= rounds / EXACT_ROUNDS
+        )
 
 
 def test_isolated_leader_without_check_quorum_keeps_few_rounds() -> None:
@@ -97,7 +111,9 @@ def test_isolated_leader_without_check_quorum_keeps_few_rounds() -> None:
 @pytest.mark.parametrize("heartbeat_ms", [1.0, 50.0])
 def test_leader_stays_leader_with_many_rounds_in_flight(heartbeat_ms: float) -> None:
     """Thesis 6.2: replies keep arriving, each after about 100 ms."""
-    config = Config(heartbeat_ms=heartbeat_ms, delay_ms=(45.0, 50.0), election_timeout_ms=(300.0, 400.0))
+    config = Config(
+        heartbeat_ms=heartbeat_ms, delay_ms=(45.0, 50.0), election_timeout_ms=(300.0, 400.0)
+    )
     cluster = Cluster(3, seed=1, config=config)
     cluster.run_until(lambda view: view.leader)
     leader = cluster.leader
@@ -128,7 +144,9 @@ def test_a_heartbeat_after_a_burst_of_rounds_is_recorded() -> None:
 @pytest.mark.parametrize("seed", range(3))
 def test_leader_stays_leader_after_a_burst_of_reads_on_slow_links(seed: int) -> None:
     """Thesis 6.2: a round trip takes most of an election timeout, so every heartbeat counts."""
-    cluster = Cluster(3, seed=seed, config=Config(delay_ms=(50, 60), election_timeout_ms=(150, 200)), trace=False)
+    cluster = Cluster(
+        3, seed=seed, config=Config(delay_ms=(50, 60), election_timeout_ms=(150, 200)), trace=False
+    )
     cluster.run_for(4_000)
     leader, term = cluster.leader, cluster.totals.term
     for number in range(1, 501):
@@ -198,7 +216,14 @@ def test_lease_read_is_not_subject_to_the_limit() -> None:
 @pytest.mark.usefixtures("three_reads")
 def test_reads_of_a_batch_beyond_the_limit_are_refused() -> None:
     network = network_led_by_s1()
-    network.step("S1", ProposalBatch(tuple(ClientRequest("C1", number, Get("x", ReadMode.READ_INDEX)) for number in range(1, 6))))
+    network.step(
+        "S1",
+        ProposalBatch(
+            tuple(
+                ClientRequest("C1", number, Get("x", ReadMode.READ_INDEX)) for number in range(1, 6)
+            )
+        ),
+    )
 
     assert replies(network) == [(4, Reason.TOO_MANY_REQUESTS), (5, Reason.TOO_MANY_REQUESTS)]
 
@@ -217,8 +242,13 @@ def test_leader_deposed_before_its_first_commit_refuses_its_reads() -> None:
 def test_clients_retry_refused_reads() -> None:
     cluster = Cluster(3, seed=1)
     cluster.run_until(lambda view: view.leader)
-    reading = [cluster.submit(f"C{number}", Get("x", ReadMode.READ_INDEX)) for number in range(1, 30)]
+    reading = [
+        cluster.submit(f"C{number}", Get("x", ReadMode.READ_INDEX)) for number in range(1, 30)
+    ]
     cluster.run_for(5_000)
 
     assert all(read.answer and read.answer.ok for read in reading)
-    assert any(getattr(getattr(event, "message", None), "reason", None) is Reason.TOO_MANY_REQUESTS for event in cluster.trace)
+    assert any(
+        getattr(getattr(event, "message", None), "reason", None) is Reason.TOO_MANY_REQUESTS
+        for event in cluster.trace
+    )

@@ -26,7 +26,12 @@ def test_send_snapshot_starts_at_offset_0_and_clears_in_flight() -> None:
     progress = Progress(next_index=9, state=REPLICATE, in_flight=deque([8]), offset=3)
     progress.send_snapshot(SNAPSHOT_OF_5, 0.0)
 
-    assert (progress.state, progress.snapshot, progress.offset, list(progress.in_flight)) == (SNAPSHOT, SNAPSHOT_OF_5, 0, [])
+    assert (progress.state, progress.snapshot, progress.offset, list(progress.in_flight)) == (
+        SNAPSHOT,
+        SNAPSHOT_OF_5,
+        0,
+        [],
+    )
     assert progress.needed_after == 5
 
 
@@ -62,25 +67,50 @@ def test_smaller_offset_counts_only_in_a_reply_to_a_later_round() -> None:
 
 
 def test_reply_without_news_changes_nothing() -> None:
-    progress = Progress(next_index=9, match_index=8, match_round=3, state=REPLICATE, in_flight=deque([9]))
+    progress = Progress(
+        next_index=9, match_index=8, match_round=3, state=REPLICATE, in_flight=deque([9])
+    )
     assert not progress.update_match(8, known_round=7)
-    assert (progress.match_index, progress.match_round, progress.next_index, list(progress.in_flight)) == (8, 3, 9, [9])
+    assert (
+        progress.match_index,
+        progress.match_round,
+        progress.next_index,
+        list(progress.in_flight),
+    ) == (8, 3, 9, [9])
 
 
 def test_update_match_clears_in_flight_up_to_match_index_and_records_the_round() -> None:
     progress = Progress(next_index=12, match_index=8, state=REPLICATE, in_flight=deque([9, 10, 11]))
     assert progress.update_match(10, known_round=7)
-    assert (progress.match_index, progress.match_round, progress.next_index, list(progress.in_flight)) == (10, 7, 12, [11])
+    assert (
+        progress.match_index,
+        progress.match_round,
+        progress.next_index,
+        list(progress.in_flight),
+    ) == (10, 7, 12, [11])
 
 
 def test_probe_from_clears_snapshot_and_in_flight() -> None:
     progress = Progress(next_index=9, state=SNAPSHOT, snapshot=SNAPSHOT_OF_5, in_flight=deque([9]))
     progress.probe_from(3)
-    assert (progress.state, progress.next_index, progress.snapshot, list(progress.in_flight)) == (PROBE, 3, None, [])
+    assert (progress.state, progress.next_index, progress.snapshot, list(progress.in_flight)) == (
+        PROBE,
+        3,
+        None,
+        [],
+    )
 
 
 def test_entries_needed_after_a_snapshot_are_kept_for_every_follower() -> None:
-    me = NodeState("S1", Configuration(("S1", "S2", "S3", "S4")), Config(), lambda: 0.5, HardState(1), SNAPSHOT_OF_5, [Entry(1)] * 4)
+    me = NodeState(
+        "S1",
+        Configuration(("S1", "S2", "S3", "S4")),
+        Config(),
+        lambda: 0.5,
+        HardState(1),
+        SNAPSHOT_OF_5,
+        [Entry(1)] * 4,
+    )
     me.progress = {
         "S2": Progress(10, match_index=9),
         "S3": Progress(8, match_index=5, catching_up=True),

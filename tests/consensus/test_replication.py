@@ -14,7 +14,11 @@ from raftcore.consensus.extensions.membership import is_removed
 from raftcore.consensus.log import Log
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.progress import Progress
-from raftcore.consensus.replication import advance_commit_index, start_append_entries, start_heartbeat
+from raftcore.consensus.replication import (
+    advance_commit_index,
+    start_append_entries,
+    start_heartbeat,
+)
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, FollowerState
@@ -22,13 +26,22 @@ from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import AppendRefused
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientRequest, Entry, InstallSnapshot, Message
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientRequest,
+    Entry,
+    InstallSnapshot,
+    Message,
+)
 from raftcore.vocabulary.reasons import Reason
 
 ONE_AT_A_TIME = replace(FIGURE_2_CONFIG, max_entries_per_message=1, max_messages_in_flight=3)
 
 
-def heartbeat(term: int, leader: str, prev: tuple[int, int] = (0, 0), commit: int = 0) -> AppendEntries:
+def heartbeat(
+    term: int, leader: str, prev: tuple[int, int] = (0, 0), commit: int = 0
+) -> AppendEntries:
     return AppendEntries(term, leader, *prev, (), commit)
 
 
@@ -36,7 +49,9 @@ def accepted(term: int, follower: str, match_index: int) -> AppendEntriesReply:
     return AppendEntriesReply(term, follower, True, match_index)
 
 
-def leader_of(log: str = "1 1 1", config: Config = FIGURE_2_CONFIG, rules: Rules = RULES_WITHOUT_NO_OP) -> RaftNetwork:
+def leader_of(
+    log: str = "1 1 1", config: Config = FIGURE_2_CONFIG, rules: Rules = RULES_WITHOUT_NO_OP
+) -> RaftNetwork:
     """S1 leads S2 and S3 in term 2; they do not know it yet."""
     network = RaftNetwork(3, rules, {"S1": log}, term=1, config=config)
     network.elect("S1", heard_by="S2")
@@ -67,7 +82,9 @@ def request(network: RaftNetwork, number: int) -> None:
         ("1 2 2 2", (4, 3), Reason.LOG_CONFLICT, (2, 2)),
     ],
 )
-def test_append_needs_a_matching_previous_entry(mine: str, prev: tuple[int, int], reason: Reason | None, conflict: tuple[int, int]) -> None:
+def test_append_needs_a_matching_previous_entry(
+    mine: str, prev: tuple[int, int], reason: Reason | None, conflict: tuple[int, int]
+) -> None:
     network = RaftNetwork(3, logs={"S1": mine}, term=3)
     answer = network.request("S1", heartbeat(4, "S2", prev))
 
@@ -105,7 +122,9 @@ def test_old_reply_does_not_lower_match_index() -> None:
 
 def test_old_refusal_does_not_lower_next_index_to_match_index() -> None:
     network = leader_of("1 1 1 1 1")
-    refusals = [AppendEntriesReply(2, "S2", False, 0, prev, 0, 1, Reason.LOG_GAP) for prev in (5, 3, 1)]
+    refusals = [
+        AppendEntriesReply(2, "S2", False, 0, prev, 0, 1, Reason.LOG_GAP) for prev in (5, 3, 1)
+    ]
     network.step("S1", refusals[0])
     assert progress_of(network).next_index == 1
     network.step("S1", accepted(2, "S2", 4))
@@ -116,19 +135,30 @@ def test_old_refusal_does_not_lower_next_index_to_match_index() -> None:
 
 
 def refused(prev: int, heard_round: int, conflict_index: int = 1) -> AppendEntriesReply:
-    return AppendEntriesReply(2, "S2", False, 0, prev, 0, conflict_index, Reason.LOG_GAP, heard_round)
+    return AppendEntriesReply(
+        2, "S2", False, 0, prev, 0, conflict_index, Reason.LOG_GAP, heard_round
+    )
 
 
 def test_follower_that_lost_acknowledged_entries_gets_them_again() -> None:
-    """Figure 2: decrement nextIndex and retry. The lost entries no longer count as replicated (braft#292)."""
+    """Figure 2: decrement nextIndex and retry.
+
+    The lost entries no longer count as replicated (braft#292).
+    """
     network = leader_of("1 1 1 1 1")
     network.step("S1", accepted(2, "S2", 5))
     network.step("S1", DeadlineReached())
     network.take_messages()
     network.step("S1", refused(5, network.state("S1").leader_state.round, conflict_index=3))
 
-    assert (progress_of(network).match_index, progress_of(network).next_index, progress_of(network).state) == (0, 3, PROBE)
-    assert [(request.prev_log_index, len(request.entries)) for request in network.take_messages("S2")] == [(2, 3)]
+    assert (
+        progress_of(network).match_index,
+        progress_of(network).next_index,
+        progress_of(network).state,
+    ) == (0, 3, PROBE)
+    assert [
+        (request.prev_log_index, len(request.entries)) for request in network.take_messages("S2")
+    ] == [(2, 3)]
     network.step("S1", accepted(2, "S2", 5))
     assert (progress_of(network).match_index, progress_of(network).next_index) == (5, 6)
 
@@ -167,9 +197,15 @@ def test_server_whose_disk_lied_catches_up_under_the_same_leader(compacts: bool)
     view = cluster.view
     assert (view.leader, view.servers["S3"].current_term) == (leader, term)
     assert view.servers["S3"].last_applied == view.servers[leader].last_applied
-    refusals = [event for event in cluster.trace if isinstance(event, AppendRefused) and event.server == "S3"]
+    refusals = [
+        event
+        for event in cluster.trace
+        if isinstance(event, AppendRefused) and event.server == "S3"
+    ]
     assert refusals
-    assert all(f"{leader} retries from an earlier index" in why_refused(refusal) for refusal in refusals)
+    assert all(
+        f"{leader} retries from an earlier index" in why_refused(refusal) for refusal in refusals
+    )
     assert "Monotonic Match" not in {violation.property for violation in cluster.violations}
 
 
@@ -214,9 +250,14 @@ def test_replicating_leader_pipelines_up_to_the_limit() -> None:
         request(network, number)
     sent = network.take_messages("S2")
 
-    assert [(message.prev_log_index, len(message.entries)) for message in sent] == [(1, 1), (2, 1), (3, 1)]
+    assert [(message.prev_log_index, len(message.entries)) for message in sent] == [
+        (1, 1),
+        (2, 1),
+        (3, 1),
+    ]
     assert list(progress_of(network).in_flight) == [2, 3, 4]
-    network.step("S1", accepted(2, "S2", 3))  # the reply to the first was lost, and this one covers both
+    # the reply to the first was lost, and this one covers both
+    network.step("S1", accepted(2, "S2", 3))
     assert [message.prev_log_index for message in network.take_messages("S2")] == [4, 5]
 
 
@@ -260,7 +301,9 @@ def test_message_respects_the_limit_of_entries() -> None:
 
 
 @pytest.mark.parametrize("heard_before, may_fly", [(False, 1), (True, 3)])
-def test_silent_follower_delays_nobody_and_gets_few_messages(heard_before: bool, may_fly: int) -> None:
+def test_silent_follower_delays_nobody_and_gets_few_messages(
+    heard_before: bool, may_fly: int
+) -> None:
     network = leader_of("1", ONE_AT_A_TIME)
     network.heartbeat("S1", heard_by="S2 S3" if heard_before else "S2")
     to_s3 = 0
@@ -281,8 +324,12 @@ def test_leader_appends_a_command_with_its_client_and_the_time() -> None:
     assert network.state("S1").log.entries[-1] == Entry(2, Set("x", "1"), "C1", 5, 3, at_ms=70.0)
 
 
-@pytest.mark.parametrize("next_index, sent", [(5, InstallSnapshot), (6, AppendEntries), (7, AppendEntries)])
-def test_heartbeat_needs_the_term_before_the_next_entry(next_index: int, sent: type[Message]) -> None:
+@pytest.mark.parametrize(
+    "next_index, sent", [(5, InstallSnapshot), (6, AppendEntries), (7, AppendEntries)]
+)
+def test_heartbeat_needs_the_term_before_the_next_entry(
+    next_index: int, sent: type[Message]
+) -> None:
     """§7: the log starts after index 5, whose term is still known."""
     network = s3_lags()
     progress_of(network, "S3").next_index = next_index
@@ -290,7 +337,10 @@ def test_heartbeat_needs_the_term_before_the_next_entry(next_index: int, sent: t
     (heartbeat,) = network.take_messages("S3")
 
     assert type(heartbeat) is sent
-    assert not isinstance(heartbeat, AppendEntries) or (heartbeat.prev_log_index, heartbeat.prev_log_term) == (next_index - 1, 1)
+    assert not isinstance(heartbeat, AppendEntries) or (
+        heartbeat.prev_log_index,
+        heartbeat.prev_log_term,
+    ) == (next_index - 1, 1)
 
 
 # ---- commitment (§5.3, §5.4.2)
@@ -308,9 +358,13 @@ def test_entry_is_committed_by_a_majority_and_applied_once() -> None:
 # ---- one rule and one state
 
 
-@pytest.mark.parametrize("next_index, kind", [(1, InstallSnapshot), (2, InstallSnapshot), (3, AppendEntries)])
+@pytest.mark.parametrize(
+    "next_index, kind", [(1, InstallSnapshot), (2, InstallSnapshot), (3, AppendEntries)]
+)
 @pytest.mark.parametrize("send", [start_append_entries, start_heartbeat])
-def test_entries_in_the_snapshot_are_not_sent_as_entries(send: Callable[[NodeState, str], None], next_index: int, kind: type) -> None:
+def test_entries_in_the_snapshot_are_not_sent_as_entries(
+    send: Callable[[NodeState, str], None], next_index: int, kind: type
+) -> None:
     me = leader()
     me.log, me.snapshot = compacted(THREE).log, snapshot(2, 1)
     me.progress["S3"] = Progress(next_index)
@@ -319,18 +373,29 @@ def test_entries_in_the_snapshot_are_not_sent_as_entries(send: Callable[[NodeSta
     assert type(message) is kind
 
 
-@pytest.mark.parametrize("state, in_flight, next_index", [(REPLICATE, [1, 2], 3), (PROBE, [1], 1), (SNAPSHOT, [], 1)])
-def test_entries_are_sent_up_to_the_limit_in_flight(state: FollowerState, in_flight: list[int], next_index: int) -> None:
+@pytest.mark.parametrize(
+    "state, in_flight, next_index", [(REPLICATE, [1, 2], 3), (PROBE, [1], 1), (SNAPSHOT, [], 1)]
+)
+def test_entries_are_sent_up_to_the_limit_in_flight(
+    state: FollowerState, in_flight: list[int], next_index: int
+) -> None:
     me = leader()
     me.config = Config(max_entries_per_message=1, max_messages_in_flight=2)
     me.progress["S3"] = Progress(1, state=state)
     start_append_entries(me, "S3")
-    assert [message.prev_log_index for _, message in me.outbox] == [index - 1 for index in in_flight]
-    assert (list(me.progress["S3"].in_flight), me.progress["S3"].next_index) == (in_flight, next_index)
+    assert [message.prev_log_index for _, message in me.outbox] == [
+        index - 1 for index in in_flight
+    ]
+    assert (list(me.progress["S3"].in_flight), me.progress["S3"].next_index) == (
+        in_flight,
+        next_index,
+    )
 
 
 @pytest.mark.parametrize("match_index, commit_index", [(0, 0), (2, 0), (3, 3)])
-def test_only_entries_of_the_leaders_own_term_are_committed_by_counting(match_index: int, commit_index: int) -> None:
+def test_only_entries_of_the_leaders_own_term_are_committed_by_counting(
+    match_index: int, commit_index: int
+) -> None:
     me = leader()
     me.commit_index, me.progress["S2"].match_index = 0, match_index
     advance_commit_index(me)
@@ -338,7 +403,9 @@ def test_only_entries_of_the_leaders_own_term_are_committed_by_counting(match_in
 
 
 @pytest.mark.parametrize("commit_index, is_done", [(2, False), (3, True)])
-def test_leader_is_removed_once_the_configuration_without_it_is_committed(commit_index: int, is_done: bool) -> None:
+def test_leader_is_removed_once_the_configuration_without_it_is_committed(
+    commit_index: int, is_done: bool
+) -> None:
     me = leader()
     without = Configuration(("S2", "S3"))
     me.log = Log([Entry(1), Entry(1), Entry(2, without)], 0, 0, THREE)

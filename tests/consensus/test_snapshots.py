@@ -1,16 +1,28 @@
-"""Snapshots, rule by rule (§7, Figure 13): which entries a leader keeps, and the exact replies of a follower."""
+"""Snapshots, rule by rule (§7, Figure 13): which entries a leader keeps, and the exact replies of a
+follower.
+"""
 
 import pytest
 from helpers.raft_network import network_led_by_s1
 from helpers.snapshots import DATA, IN_CHUNKS, VOTERS, chunks, s3_lags
 from msgspec.structs import replace
 
-from raftcore.consensus.extensions.snapshots import answer_install_snapshot, needed_by_followers, take_snapshot
+from raftcore.consensus.extensions.snapshots import (
+    answer_install_snapshot,
+    needed_by_followers,
+    take_snapshot,
+)
 from raftcore.consensus.node_io import DeadlineReached, SnapshotReady
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.messages import AppendEntriesReply, Entry, InstallSnapshot, InstallSnapshotReply, RequestVote
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    Entry,
+    InstallSnapshot,
+    InstallSnapshotReply,
+    RequestVote,
+)
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 
 TEN_IN_FLIGHT = Config(max_entries_per_message=2, max_messages_in_flight=5, snapshot_chunk_bytes=10)
@@ -27,7 +39,8 @@ def state_with_entries_70_to_100() -> NodeState:
 @pytest.mark.parametrize(
     "progress, needed, catching_up",
     [
-        (Progress(101, match_index=69, catching_up=True), [], False),  # behind by more than three chunks' time
+        # behind by more than three chunks' time
+        (Progress(101, match_index=69, catching_up=True), [], False),
         (Progress(101, match_index=70, catching_up=True), [70], True),
         (Progress(101, match_index=89, catching_up=True), [89], True),
         (Progress(101, match_index=90, catching_up=True), [90], False),  # the rest is in flight
@@ -35,7 +48,9 @@ def state_with_entries_70_to_100() -> NodeState:
         (Progress(101, snapshot=Snapshot(75, 1, VOTERS, DATA)), [75], False),
     ],
 )
-def test_follower_that_catches_up_by_snapshot_needs_the_entries_after_it(progress: Progress, needed: list[int], catching_up: bool) -> None:
+def test_follower_that_catches_up_by_snapshot_needs_the_entries_after_it(
+    progress: Progress, needed: list[int], catching_up: bool
+) -> None:
     me = state_with_entries_70_to_100()
     me.progress = {"S2": progress}
     assert needed_by_followers(me, 100) == needed
@@ -43,7 +58,9 @@ def test_follower_that_catches_up_by_snapshot_needs_the_entries_after_it(progres
 
 
 @pytest.mark.parametrize("match_index, base_index", [(75, 75), (95, 90)])
-def test_new_snapshot_keeps_the_entries_that_followers_need(match_index: int, base_index: int) -> None:
+def test_new_snapshot_keeps_the_entries_that_followers_need(
+    match_index: int, base_index: int
+) -> None:
     me = state_with_entries_70_to_100()
     me.progress = {"S2": Progress(101, match_index=match_index, catching_up=True)}
     take_snapshot(me, 100, THREE_CHUNKS)
@@ -73,8 +90,12 @@ def test_last_chunk_may_be_full() -> None:
 
 
 @pytest.mark.parametrize("waited_ms, sent", [(299.0, b"0123"), (300.0, b"newe")])
-def test_newer_snapshot_replaces_one_that_has_not_been_answered_for_an_election_timeout(waited_ms: float, sent: bytes) -> None:
-    """Earlier, the follower may be about to answer, and would do so for a snapshot that the leader has replaced, each time."""
+def test_newer_snapshot_replaces_one_that_has_not_been_answered_for_an_election_timeout(
+    waited_ms: float, sent: bytes
+) -> None:
+    """Earlier, the follower may be about to answer, and would do so for a snapshot that the leader
+    has replaced, each time.
+    """
     network = s3_lags(replace(IN_CHUNKS, check_quorum=False))
     network.step("S1", AppendEntriesReply(1, "S3", False, prev_log_index=10, conflict_index=2))
     network.propose("S1", "new", heard_by="S2")
@@ -97,13 +118,23 @@ def test_reply_to_a_chunk_answers_its_round() -> None:
 @pytest.mark.parametrize(
     "index, done, reply",
     [
-        (100, True, InstallSnapshotReply(1, "S1", 100, 0, installed=True, round=7)),  # it has everything already
+        # it has everything already
+        (100, True, InstallSnapshotReply(1, "S1", 100, 0, installed=True, round=7)),
         (120, True, InstallSnapshotReply(1, "S1", 120, 0, installed=True, round=7)),
         (120, False, InstallSnapshotReply(1, "S1", 120, len(DATA), installed=False, round=7)),
     ],
 )
-def test_follower_answers_the_round_of_a_chunk(index: int, done: bool, reply: InstallSnapshotReply) -> None:
+def test_follower_answers_the_round_of_a_chunk(
+    index: int, done: bool, reply: InstallSnapshotReply
+) -> None:
     me = state_with_entries_70_to_100()
-    assert answer_install_snapshot(me, InstallSnapshot(1, "S2", index, 1, VOTERS, 0, DATA, done, round=7)) == reply
+    assert (
+        answer_install_snapshot(
+            me, InstallSnapshot(1, "S2", index, 1, VOTERS, 0, DATA, done, round=7)
+        )
+        == reply
+    )
     assert (me.leader_id, me.leader_round, me.first_round) == ("S2", 7, 7)
-    assert me.synced_index == (0 if reply.last_included_index == 120 and done else 100), "a replaced log is not on the disk yet"
+    assert me.synced_index == (0 if reply.last_included_index == 120 and done else 100), (
+        "a replaced log is not on the disk yet"
+    )

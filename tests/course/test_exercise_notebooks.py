@@ -19,6 +19,10 @@ def test_a_correct_function_gets_all_points(number: str) -> None:
     function, _try_it, grade = code_cells(f"exercises/{number}_{rule}.ipynb")
     imports, empty = function.split("def ", 1)
     assert empty.startswith(rule)
-    names: dict[str, Any] = {rule: compiled(f"exercise {number}", imports + import_module(f"helpers.solutions.{rule}").SOURCE, rule)}
+    names: dict[str, Any] = {
+        rule: compiled(
+            f"exercise {number}", imports + import_module(f"helpers.solutions.{rule}").SOURCE, rule
+        )
+    }
     exec(grade, names)
     assert names["report"].points == names["report"].max_points, names["report"]

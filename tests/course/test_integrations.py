@@ -1,4 +1,7 @@
-"""Runs an exercise through nbgrader and Otter-Grader, as a teacher would. `make course-check` installs them, and sets COURSE_TOOLS."""
+"""Runs an exercise through nbgrader and Otter-Grader, as a teacher would.
+
+`make course-check` installs them, and sets COURSE_TOOLS.
+"""
 
 import csv
 import json
@@ -33,27 +36,51 @@ EXERCISE = ["from raftcore.vocabulary.messages import RequestVoteReply", RIGHT]
 
 
 def run(*command: str | Path, folder: Path) -> None:
-    environment = os.environ | {"PATH": f"{TOOLS}{os.pathsep}{os.environ['PATH']}", "PYTHONPATH": str(ROOT)}
-    done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+    environment = os.environ | {
+        "PATH": f"{TOOLS}{os.pathsep}{os.environ['PATH']}",
+        "PYTHONPATH": str(ROOT),
+    }
+    done = subprocess.run(
+        command, cwd=folder, env=environment, capture_output=True, text=True, check=False
+    )
     assert done.returncode == 0, done.stdout + done.stderr
 
 
 def write_exercise(path: Path) -> None:
-    cells = [{"cell_type": "code", "metadata": {}, "source": text, "outputs": [], "execution_count": None} for text in EXERCISE]
+    cells = [
+        {
+            "cell_type": "code",
+            "metadata": {},
+            "source": text,
+            "outputs": [],
+            "execution_count": None,
+        }
+        for text in EXERCISE
+    ]
     kernel = {"name": "python3", "display_name": "Python 3", "language": "python"}
-    path.write_text(json.dumps({"cells": cells, "metadata": {"kernelspec": kernel}, "nbformat": 4, "nbformat_minor": 4}))
+    path.write_text(
+        json.dumps(
+            {"cells": cells, "metadata": {"kernelspec": kernel}, "nbformat": 4, "nbformat_minor": 4}
+        )
+    )
 
 
 def nbgrader_config() -> str:
     """The configuration that the teacher's guide recommends."""
     guide = (ROOT / "docs" / "teaching.md").read_text(encoding="utf-8")
-    return next(code for code in re.findall(r"```python\n(.*?)```", guide, re.DOTALL) if "get_config()" in code)
+    return next(
+        code
+        for code in re.findall(r"```python\n(.*?)```", guide, re.DOTALL)
+        if "get_config()" in code
+    )
 
 
 def answered(notebook: Path, answer: str) -> dict[str, Any]:
     """The student's notebook with this answer."""
     made: dict[str, Any] = json.loads(notebook.read_text())
-    next(cell for cell in made["cells"] if "def answer_request_vote" in "".join(cell["source"]))["source"] = answer
+    next(cell for cell in made["cells"] if "def answer_request_vote" in "".join(cell["source"]))[
+        "source"
+    ] = answer
     return made
 
 
@@ -61,7 +88,18 @@ def test_nbgrader_grades_a_class(tmp_path: Path) -> None:
     write_exercise(tmp_path / "exercise.ipynb")
     (tmp_path / "nbgrader_config.py").write_text(nbgrader_config())
     source = tmp_path / "source" / "exercise" / "01.ipynb"
-    run("python", "-m", "raftcore", "assignment", "exercise.ipynb", "--for", "nbgrader", "--output", source, folder=tmp_path)
+    run(
+        "python",
+        "-m",
+        "raftcore",
+        "assignment",
+        "exercise.ipynb",
+        "--for",
+        "nbgrader",
+        "--output",
+        source,
+        folder=tmp_path,
+    )
     run("nbgrader", "generate_assignment", "exercise", folder=tmp_path)
     released = tmp_path / "release" / "exercise" / "01.ipynb"
     assert "fresh" not in released.read_text()
@@ -81,16 +119,32 @@ def test_nbgrader_grades_a_class(tmp_path: Path) -> None:
     run("nbgrader", "export", folder=tmp_path)
     with (tmp_path / "grades.csv").open(newline="") as file:
         assert {row["student_id"]: float(row["score"]) for row in csv.DictReader(file)} == points
-    assert "already has it (§5.2)" in (tmp_path / "feedback" / "student01" / "exercise" / "01.html").read_text()
+    assert (
+        "already has it (§5.2)"
+        in (tmp_path / "feedback" / "student01" / "exercise" / "01.html").read_text()
+    )
 
 
 def test_otter_grades_in_a_fresh_process_with_partial_credit(tmp_path: Path) -> None:
     write_exercise(tmp_path / "exercise.ipynb")
-    run("python", "-m", "raftcore", "assignment", "exercise.ipynb", "--for", "otter", "--output", "01.ipynb", folder=tmp_path)
+    run(
+        "python",
+        "-m",
+        "raftcore",
+        "assignment",
+        "exercise.ipynb",
+        "--for",
+        "otter",
+        "--output",
+        "01.ipynb",
+        folder=tmp_path,
+    )
     run("otter", "assign", "--no-run-tests", "01.ipynb", "made", folder=tmp_path)
     [autograder] = (tmp_path / "made" / "autograder").glob("*.zip")
     for answer, points in ANSWERS.items():
-        (tmp_path / "submission.ipynb").write_text(json.dumps(answered(tmp_path / "made" / "student" / "01.ipynb", answer)))
+        (tmp_path / "submission.ipynb").write_text(
+            json.dumps(answered(tmp_path / "made" / "student" / "01.ipynb", answer))
+        )
         run("otter", "run", "--autograder", autograder, "submission.ipynb", folder=tmp_path)
         results = json.loads((tmp_path / "results.json").read_text())
         assert sum(test.get("score", 0) for test in results["tests"]) == points

@@ -20,7 +20,9 @@ from raftcore.vocabulary.events import (
 
 
 def played(make: str, ms: float) -> tuple[Cluster, int]:
-    """The cluster of this recipe, some time after the moment at which to start watching, and the position of that moment in its trace."""
+    """The cluster of this recipe, some time after the moment at which to start watching, and the
+    position of that moment in its trace.
+    """
     cluster = RECIPES[make].cluster()
     begin = len(cluster.trace)
     cluster.run_for(ms)
@@ -29,11 +31,18 @@ def played(make: str, ms: float) -> tuple[Cluster, int]:
 
 def leaders(cluster: Cluster, begin: int) -> list[tuple[str, int]]:
     """Who has won an election since then, and for which term."""
-    return [(it.server, it.term) for it in cluster.trace[begin:] if isinstance(it, RoleChanged) and it.role is Role.LEADER]
+    return [
+        (it.server, it.term)
+        for it in cluster.trace[begin:]
+        if isinstance(it, RoleChanged) and it.role is Role.LEADER
+    ]
 
 
 def logs(cluster: Cluster) -> list[str]:
-    return [terms_of(server.log[index] for index in range(1, server.log.last_index + 1)) for server in cluster.view.servers.values()]
+    return [
+        terms_of(server.log[index] for index in range(1, server.log.last_index + 1))
+        for server in cluster.view.servers.values()
+    ]
 
 
 def stores(cluster: Cluster) -> list[str | None]:
@@ -52,7 +61,11 @@ def test_leader_crash() -> None:
 
 def test_split_vote() -> None:
     cluster, begin = played("Split vote", 600)
-    counted = [(it.server, it.voter) for it in cluster.trace[begin:] if isinstance(it, VoteCounted) and it.term == 2]
+    counted = [
+        (it.server, it.voter)
+        for it in cluster.trace[begin:]
+        if isinstance(it, VoteCounted) and it.term == 2
+    ]
     assert sorted(counted) == [("S2", "S2"), ("S2", "S5"), ("S3", "S3"), ("S3", "S4")]
     assert [term for _, term in leaders(cluster, begin)] == [3]
 
@@ -60,7 +73,11 @@ def test_split_vote() -> None:
 def test_disruptive_server() -> None:
     cluster, begin = played("Disruptive server", 600)
     assert cluster.leader not in ("S1", "S5", None)
-    assert Reason.LOG_BEHIND in {it.reason for it in cluster.trace[begin:] if isinstance(it, VoteDenied) and it.candidate == "S5"}
+    assert Reason.LOG_BEHIND in {
+        it.reason
+        for it in cluster.trace[begin:]
+        if isinstance(it, VoteDenied) and it.candidate == "S5"
+    }
 
 
 def test_pre_vote() -> None:
@@ -101,8 +118,14 @@ def test_flapping_link() -> None:
 
 def test_late_entries() -> None:
     cluster, begin = played("Late entries", 100)
-    refused = [(it.server, it.leader, it.term, it.reason) for it in cluster.trace[begin:] if isinstance(it, AppendRefused)]
-    assert sorted(refused) == [(server, "S1", 1, Reason.STALE_TERM) for server in ("S2", "S3", "S4", "S5")]
+    refused = [
+        (it.server, it.leader, it.term, it.reason)
+        for it in cluster.trace[begin:]
+        if isinstance(it, AppendRefused)
+    ]
+    assert sorted(refused) == [
+        (server, "S1", 1, Reason.STALE_TERM) for server in ("S2", "S3", "S4", "S5")
+    ]
     assert stores(cluster) == ["2"] * 5
 
 
@@ -120,9 +143,14 @@ def test_slow_follower() -> None:
 def test_figure_7() -> None:
     cluster = RECIPES["Figure 7"].cluster()
     assert logs(cluster) == [
-        "1 1 1 4 4 5 5 6 6 6", "1 1 1 4 4 5 5 6 6", "1 1 1 4", "1 1 1 4 4 5 5 6 6 6 6", "1 1 1 4 4 5 5 6 6 6 7 7", "1 1 1 4 4 4 4",
+        "1 1 1 4 4 5 5 6 6 6",
+        "1 1 1 4 4 5 5 6 6",
+        "1 1 1 4",
+        "1 1 1 4 4 5 5 6 6 6 6",
+        "1 1 1 4 4 5 5 6 6 6 7 7",
+        "1 1 1 4 4 4 4",
         "1 1 1 2 2 2 3 3 3 3 3",
-    ]  # fmt: skip
+    ]
     cluster.run_for(400)
     assert leaders(cluster, 0) == [("S1", 8)]
     assert logs(cluster) == ["1 1 1 4 4 5 5 6 6 6 8"] * 7
@@ -141,7 +169,9 @@ def test_figure_8() -> None:
 
 def test_snapshot_for_a_follower() -> None:
     cluster, begin = played("Snapshot for a follower", 300)
-    assert [it.server for it in cluster.trace[begin:] if isinstance(it, SnapshotInstalled)] == ["S3"]
+    assert [it.server for it in cluster.trace[begin:] if isinstance(it, SnapshotInstalled)] == [
+        "S3"
+    ]
     assert cluster.view.servers["S3"].kv_store == cluster.view.servers["S1"].kv_store
 
 
@@ -150,7 +180,9 @@ def test_snapshot_for_a_follower() -> None:
 
 def test_lost_answer() -> None:
     cluster, begin = played("Lost answer", 300)
-    assert {it.repeated for it in cluster.trace[begin:] if isinstance(it, Applied) and it.server == "S1"} == {True}
+    assert {
+        it.repeated for it in cluster.trace[begin:] if isinstance(it, Applied) and it.server == "S1"
+    } == {True}
     assert stores(cluster) == ["ab"] * 3
     assert not cluster.view.pending
 
@@ -160,7 +192,11 @@ def test_stale_lease_read() -> None:
     answer = next(it for it in cluster.trace[begin:] if isinstance(it, Completed))
     assert (answer.client, answer.value) == ("C1", "1")
     assert stores(cluster) == ["1", "2", "2"]
-    assert begin > next(place for place, it in enumerate(cluster.trace) if isinstance(it, Applied) and it.new_value == "2")
+    assert begin > next(
+        place
+        for place, it in enumerate(cluster.trace)
+        if isinstance(it, Applied) and it.new_value == "2"
+    )
 
 
 # ---- membership
@@ -172,7 +208,10 @@ def test_partition_in_a_joint_change() -> None:
     assert {server.commit_index for server in cluster.view.servers.values()} == {2}
     cluster.heal()
     cluster.run_for(2_000)
-    assert (cluster.view.configuration.voters, cluster.view.configuration.is_joint) == (("S3", "S4", "S5"), False)
+    assert (cluster.view.configuration.voters, cluster.view.configuration.is_joint) == (
+        ("S3", "S4", "S5"),
+        False,
+    )
 
 
 # ---- disks
@@ -186,7 +225,11 @@ def test_full_disk() -> None:
 
 def test_power_failure() -> None:
     cluster, begin = played("Power failure", 0)
-    assert [server.log.last_index for server in cluster.view.servers.values()] == [4, 3, 3]  # 3: x = 1
+    assert [server.log.last_index for server in cluster.view.servers.values()] == [
+        4,
+        3,
+        3,
+    ]  # 3: x = 1
     cluster.run_until(lambda view: view.leader and view.servers[view.leader].kv_store)
     assert "1" in stores(cluster)
     assert leaders(cluster, begin) == [("S3", 2)]
@@ -207,7 +250,11 @@ def test_a_recipe_is_an_ordinary_run_that_its_code_repeats(name: str) -> None:
     cluster, _ = played(name, 700)
     cell: dict[str, Any] = {}
     exec(cluster.as_code(), cell)
-    assert cell["cluster"].trace.to_bytes() == cluster.trace.to_bytes() == played(name, 700)[0].trace.to_bytes()
+    assert (
+        cell["cluster"].trace.to_bytes()
+        == cluster.trace.to_bytes()
+        == played(name, 700)[0].trace.to_bytes()
+    )
 
 
 def test_each_recipe_has_a_test_of_its_own_and_a_sentence_with_its_source() -> None:

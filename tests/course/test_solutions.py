@@ -1,4 +1,7 @@
-"""Right and wrong solutions of all exercises. `make course-check` grades all of them, and `make test` each kind of mistake once."""
+"""Right and wrong solutions of all exercises.
+
+`make course-check` grades all of them, and `make test` each kind of mistake once.
+"""
 
 import os
 import re
@@ -18,23 +21,47 @@ MISTAKES = {
     (
         "01",
         "votes in an earlier term",
-    ): "Your function granted S1 a vote in term 2; Raft refuses it, because the request is of term 2",
+    ): (
+        "Your function granted S1 a vote in term 2; Raft refuses it, "
+        "because the request is of term 2"
+    ),
     ("01", "votes twice"): "Your function granted S1 a vote in term 2; Raft refuses it, because",
     ("01", "forgets its vote"): "Your function left me.voted_for = None",
     ("01", "ignores the logs"): "Your function granted S1 a vote",
     ("01", "compares the index before the term"): "Your function refused S1 a vote",
-    ("01", "changes the message"): "Your function changed a field of RequestVote, which it may only read (line 3 of ",
-    ("02", "does not restart the timer"): "Your function did not restart the election timer; Raft does, because the candidate tries again",
+    (
+        "01",
+        "changes the message",
+    ): "Your function changed a field of RequestVote, which it may only read (line 3 of ",
+    (
+        "02",
+        "does not restart the timer",
+    ): (
+        "Your function did not restart the election timer; Raft does, "
+        "because the candidate tries again"
+    ),
     ("02", "never returns"): "Your function does not return (line 3 of ",
     ("02", "calls itself without end"): "Your function calls itself without end (line 3 of ",
     ("03", "keeps votes in a global variable"): "Your function changes the global variable votes",
     (
         "04",
         "always truncates",
-    ): "Your function left me.log.last_index = 0; Raft leaves 1, because this heartbeat matches the log of S2",
-    ("04", "appends at the end"): "Your function left me.log.last_index = 2; Raft leaves 1, because S2 has the entries of this message",
+    ): (
+        "Your function left me.log.last_index = 0; Raft leaves 1, "
+        "because this heartbeat matches the log of S2"
+    ),
+    (
+        "04",
+        "appends at the end",
+    ): (
+        "Your function left me.log.last_index = 2; Raft leaves 1, "
+        "because S2 has the entries of this message"
+    ),
     ("04", "returns nothing"): "Your function returned None; it must return an AppendEntriesReply",
-    ("05", "keeps text"): "Your function wrote into me.progress['S2']: its match_index is '4', and must be an int",
+    (
+        "05",
+        "keeps text",
+    ): "Your function wrote into me.progress['S2']: its match_index is '4', and must be an int",
     ("05", "does nothing in every seventh call"): "Your function changes the global variable calls",
     (
         "06",
@@ -44,9 +71,15 @@ MISTAKES = {
         "06",
         "ignores the configuration",
     ): "Your function left me.commit_index = 6; Raft leaves 7, because an entry must be stored",
-    ("07", "uses the clock"): "Your function uses time, and a rule may depend only on its arguments.",
+    (
+        "07",
+        "uses the clock",
+    ): "Your function uses time, and a rule may depend only on its arguments.",
     ("08", "prints without end"): "Your function prints without end.",
-    ("09", "uses random numbers"): "Your function uses random, and a rule may depend only on its arguments.",
+    (
+        "09",
+        "uses random numbers",
+    ): "Your function uses random, and a rule may depend only on its arguments.",
 }
 """Each kind of mistake once, with the beginning of the sentence about it, without the server."""
 
@@ -73,11 +106,18 @@ def wrong_ones() -> Iterator[Any]:
     for number, exercise in EXERCISES.items():
         for name, function in solutions(number, "WRONG"):
             if ALL or (number, name) in MISTAKES:
-                yield pytest.param(exercise.rule, function, "" if ALL else MISTAKES[number, name], id=f"{exercise.rule} {name}")
+                yield pytest.param(
+                    exercise.rule,
+                    function,
+                    "" if ALL else MISTAKES[number, name],
+                    id=f"{exercise.rule} {name}",
+                )
 
 
 @pytest.mark.parametrize("rule, function, seed", list(right_ones()))
-def test_a_right_solution_gets_all_points(rule: str, function: Callable[..., Any], seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_right_solution_gets_all_points(
+    rule: str, function: Callable[..., Any], seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     if not ALL:
         monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", 2)
     report = grade(seed, **{rule: function})
@@ -92,19 +132,26 @@ def test_a_wrong_solution_loses_points_and_is_told_why(
 ) -> None:
     if not ALL:
         monkeypatch.setattr("raftcore.course.grading.solution.TIMEOUT_S", 0.5)
-    monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", 1)  # what is compared must be enough
+    # what is compared must be enough
+    monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", 1)
     report = grade(**{rule: function})
     assert report.points < report.max_points
-    assert re.sub(r"^On S\d+, your", "Your", report.first_difference).startswith(sentence or "Your function ")
+    assert re.sub(r"^On S\d+, your", "Your", report.first_difference).startswith(
+        sentence or "Your function "
+    )
     assert " at 0x" not in report.first_difference
 
 
-def test_a_function_that_runs_out_of_memory_is_not_called_again(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_function_that_runs_out_of_memory_is_not_called_again(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     def greedy(me: object) -> None:
         print("called", file=sys.stderr)
         raise MemoryError
 
-    assert grade(advance_commit_index=greedy).first_difference.startswith("Your function runs out of memory (line ")
+    assert grade(advance_commit_index=greedy).first_difference.startswith(
+        "Your function runs out of memory (line "
+    )
     assert capsys.readouterr().err == "called\n"
 
 
@@ -112,7 +159,10 @@ def test_who_ignores_the_configuration_loses_no_points_for_other_steps() -> None
     report = grade(advance_commit_index=dict(solutions("06", "WRONG"))["ignores the configuration"])
     lost = {result.name for result in report.grade.criteria if result.points < result.max_points}
     assert "Count the voters of the configuration" in lost
-    assert lost <= {"Count the voters of the configuration", "Keep all invariants in random runs with faults"}
+    assert lost <= {
+        "Count the voters of the configuration",
+        "Keep all invariants in random runs with faults",
+    }
 
 
 @pytest.mark.skipif(not ALL, reason="make course-check records enough calls")
@@ -121,7 +171,10 @@ def test_every_criterion_is_tested_by_recorded_calls(number: str) -> None:
     exercise = EXERCISES[number]
     calls = recorded_calls.recorded_calls(exercise, seed=0)
     counts = {
-        it.name: sum(it is recorded_calls.case_of(exercise, call) or (bool(it.effects) and it.applies(call)) for call in calls)
+        it.name: sum(
+            it is recorded_calls.case_of(exercise, call) or (bool(it.effects) and it.applies(call))
+            for call in calls
+        )
         for it in exercise.criteria
     }
     assert min(counts.values()) >= 5, counts

@@ -1,4 +1,6 @@
-"""Custom rules beside reference rules: the first call that differs is reported, and the run is the same as without the reference."""
+"""Custom rules beside reference rules: the first call that differs is reported, and the run is the
+same as without the reference.
+"""
 
 import time
 from collections.abc import Callable
@@ -21,11 +23,22 @@ from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.workload import RandomRun
 from raftcore.server import Server
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    RequestVote,
+    RequestVoteReply,
+)
 
 BOOKS = [(bug, Rulebook.of(bug.rules)) for bug in PLANTED_BUGS.values()]
-WRONG_RULES = [bug for bug, book in BOOKS if book.everywhere.custom and book.server is Server and bug.number != "39"]
-"""39 is left out: its rule does the same as the reference, but leaves a list that later forgets items."""
+WRONG_RULES = [
+    bug
+    for bug, book in BOOKS
+    if book.everywhere.custom and book.server is Server and bug.number != "39"
+]
+"""39 is left out: its rule does the same as the reference, but leaves a list that later forgets
+items.
+"""
 
 
 def compared(**rules: Callable[..., Any]) -> Rulebook:
@@ -44,9 +57,9 @@ def test_a_wrong_rule_is_reported_and_the_run_stays_the_same(bug: PlantedBug) ->
     assert cluster.trace.to_bytes() == bug.reproduce().trace.to_bytes()
     before = [violation for violation in cluster.violations if violation.at_ms < difference.at_ms]
     assert difference in cluster.violations
-    assert [violation.property for violation in before] == ["Committed Is Durable"] * (bug.number == "37"), (
-        "the disk of 37 loses a log first"
-    )
+    assert [violation.property for violation in before] == ["Committed Is Durable"] * (
+        bug.number == "37"
+    ), "the disk of 37 loses a log first"
 
 
 def forget_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
@@ -55,15 +68,18 @@ def forget_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
 
 
 def test_the_first_difference_is_one_sentence_with_rule_server_time_and_both_outcomes() -> None:
-    cluster = Cluster(3, seed=7, config=FIGURE_2_CONFIG, rules=compared(answer_request_vote=forget_vote))
+    cluster = Cluster(
+        3, seed=7, config=FIGURE_2_CONFIG, rules=compared(answer_request_vote=forget_vote)
+    )
     cluster.time_out("S1")
     cluster.time_out("S2")
     cluster.run_for(100)
     told = str(cluster.rule_difference)
     assert told.startswith(f"{REFERENCE_RULE}, at ")
     assert (
-        "ms: on S1, the rule answer_request_vote (forget_vote) granted S2 a vote in term 1; Raft refuses it; it was given Request" in told
-    )
+        "ms: on S1, the rule answer_request_vote (forget_vote) granted S2 a vote in term 1; "
+        "Raft refuses it; it was given Request"
+    ) in told
     assert told.count("\n") == 0
 
 
@@ -84,13 +100,17 @@ def test_copied_rules_are_not_reported_with_everything_switched_on() -> None:
         replication.handle_append_entries_reply(me, reply)
 
     for seed in range(6):
-        run = RandomRun(seed, compared(answer_append_entries=answer, handle_append_entries_reply=absorb))
+        run = RandomRun(
+            seed, compared(answer_append_entries=answer, handle_append_entries_reply=absorb)
+        )
         run.run_faults()
         assert run.cluster.rule_difference is None
 
 
 def test_a_log_that_is_rewritten_from_the_start_is_reported() -> None:
-    """It ends with the same entries, but a crash half-way through may leave fewer on the disk than were acknowledged."""
+    """It ends with the same entries, but a crash half-way through may leave fewer on the disk than
+    were acknowledged.
+    """
 
     def rewrite(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
         reply = replication.answer_append_entries(me, request)
@@ -101,7 +121,9 @@ def test_a_log_that_is_rewritten_from_the_start_is_reported() -> None:
     cluster = Cluster(3, seed=7, rules=compared(answer_append_entries=rewrite))
     for value in "1234":
         cluster.client("C1").set("x", value)
-    assert "wrote the log from index 1 on; Raft writes it from index 4 on" in str(cluster.rule_difference)
+    assert "wrote the log from index 1 on; Raft writes it from index 4 on" in str(
+        cluster.rule_difference
+    )
 
 
 def test_a_lease_that_becomes_valid_again_after_a_transfer_is_reported() -> None:
@@ -119,7 +141,9 @@ def test_a_lease_that_becomes_valid_again_after_a_transfer_is_reported() -> None
     cluster.set_link(leader, target, delay_ms=(1_000, 1_000))
     cluster.transfer_leadership(target)
     cluster.run_for(400)
-    assert "left me.leader_state.transferred = False; Raft leaves True" in str(cluster.rule_difference)
+    assert "left me.leader_state.transferred = False; Raft leaves True" in str(
+        cluster.rule_difference
+    )
 
 
 # ---- rules that misbehave
@@ -134,7 +158,9 @@ def test_a_rule_that_raises_or_does_not_return_is_reported_and_ends_the_run() ->
             time.monotonic()
 
     for rule, said in ((broken, "raised LookupError"), (endless, "has not returned for")):
-        cluster = Cluster(3, seed=7, rules=replace(compared(answer_request_vote=rule), timeout_s=0.1))
+        cluster = Cluster(
+            3, seed=7, rules=replace(compared(answer_request_vote=rule), timeout_s=0.1)
+        )
         with pytest.raises(RuleError, match=said):
             cluster.run_for(2_000)
         difference = str(cluster.rule_difference)
@@ -148,7 +174,9 @@ def test_a_rule_that_changes_its_arguments_does_not_change_what_its_reference_se
         force_setattr(request, "last_log_term", 99)
         return election.answer_request_vote(me, request)
 
-    cluster = Cluster(3, seed=7, config=FIGURE_2_CONFIG, rules=compared(answer_request_vote=raise_term))
+    cluster = Cluster(
+        3, seed=7, config=FIGURE_2_CONFIG, rules=compared(answer_request_vote=raise_term)
+    )
     cluster.client("C1").set("x", "1")
     leader = cluster.leader
     cluster.isolate("S3" if leader != "S3" else "S2")
@@ -170,9 +198,14 @@ def test_a_reference_may_be_a_custom_rule_too_and_one_that_raises_is_named() -> 
         raise LookupError
 
     reference = Rules(answer_append_entries=broken)
-    cluster = Cluster(3, seed=7, config=config, rules=Rulebook(everywhere=rules, reference=reference))
+    cluster = Cluster(
+        3, seed=7, config=config, rules=Rulebook(everywhere=rules, reference=reference)
+    )
     cluster.client("C1").set("x", "1")
-    assert "has no error, and its reference has: the rule answer_append_entries (broken) raised LookupError" in str(cluster.rule_difference)
+    assert (
+        "has no error, and its reference has: the rule answer_append_entries (broken) "
+        "raised LookupError"
+    ) in str(cluster.rule_difference)
 
 
 def test_a_rule_that_is_swapped_in_later_is_compared_too() -> None:
@@ -193,21 +226,29 @@ def test_a_hunt_finds_and_shrinks_the_difference() -> None:
     assert found is not None
     assert found.violation.property == REFERENCE_RULE
     assert found.cluster().rule_difference == found.violation
-    assert "Rulebook(everywhere=Rules(answer_request_vote=forget_vote), reference=Rules())" in found.as_code()
+    assert (
+        "Rulebook(everywhere=Rules(answer_request_vote=forget_vote), reference=Rules())"
+        in found.as_code()
+    )
     names: dict[str, Any] = {}
     exec(found.as_code(), names)
     assert names["cluster"].violations[0] == found.violation
 
 
-def test_the_copy_of_a_state_shares_the_entries_of_a_long_log(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_copy_of_a_state_shares_the_entries_of_a_long_log(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster = Cluster(3, seed=7)
     cluster.client("C1").set("x", "1")
     me = cluster._world.servers["S1"].node.state
     before = list(me.log.entries)
-    assert copy_state(me).log.entries[::-1] == before[::-1], "students' functions may use the entries as a list"
+    assert copy_state(me).log.entries[::-1] == before[::-1], (
+        "students' functions may use the entries as a list"
+    )
     monkeypatch.setattr(state_copy, "LONG_LOG", 1)
     copied = copy_state(me)
-    assert copied.log.entries._shared is me.log.entries  # type: ignore[attr-defined]  # it stands in for the list
+    # it stands in for the list
+    assert copied.log.entries._shared is me.log.entries  # type: ignore[attr-defined]
     copied.log.replace_from(2, ())
     copied.log.compact(1)
     copied.votes.add("S9")

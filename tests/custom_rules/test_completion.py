@@ -1,4 +1,6 @@
-"""What is added to a rule that follows Figure 2 literally: each condition on a state made by hand."""
+"""What is added to a rule that follows Figure 2 literally: each condition on a state
+made by hand.
+"""
 
 from collections import deque
 from collections.abc import Callable
@@ -67,7 +69,13 @@ def test_leader_that_the_rule_recognised_counts_as_heard(
 ) -> None:
     me = follower()
     put(leader_id=leader_id, leader_heard_ms=heard_ms, leader_round=5, pre_votes={"S1"})(me)
-    complete(me, "answer_append_entries", (replace(REQUEST, round=round_),), AppendEntriesReply(2, "S1", True), reported_state(me))
+    complete(
+        me,
+        "answer_append_entries",
+        (replace(REQUEST, round=round_),),
+        AppendEntriesReply(2, "S1", True),
+        reported_state(me),
+    )
     assert (me.leader_heard_ms, me.leader_round, me.pre_votes) == heard
 
 
@@ -81,7 +89,9 @@ def test_the_first_round_of_a_new_leader_is_noted() -> None:
 
 
 @pytest.mark.parametrize("known_leader, first_round", [("S2", 4), (None, 7)])
-def test_only_a_new_leader_has_a_new_first_round(known_leader: str | None, first_round: int) -> None:
+def test_only_a_new_leader_has_a_new_first_round(
+    known_leader: str | None, first_round: int
+) -> None:
     me = follower()
     me.leader_id, me.first_round = known_leader, 4
     before, me.leader_id = reported_state(me), "S2"
@@ -94,7 +104,13 @@ def test_a_late_message_of_an_earlier_term_does_not_count_as_heard() -> None:
     """Its sender may lead again, and counts its rounds from 1 in each term."""
     me = follower()
     put(leader_id="S2", leader_heard_ms=NOW_MS - 10, leader_round=5)(me)
-    complete(me, "answer_append_entries", (replace(REQUEST, term=1),), AppendEntriesReply(2, "S1", False), reported_state(me))
+    complete(
+        me,
+        "answer_append_entries",
+        (replace(REQUEST, term=1),),
+        AppendEntriesReply(2, "S1", False),
+        reported_state(me),
+    )
     assert (me.leader_heard_ms, me.leader_round) == (NOW_MS - 10, 5)
 
 
@@ -105,10 +121,22 @@ ACCEPTED, REFUSED = AppendEntriesReply(2, "S1", True), AppendEntriesReply(2, "S1
     "request_, reply, completed",
     [
         (REQUEST, ACCEPTED, AppendEntriesReply(2, "S1", True, 2, round=7)),
-        (REQUEST, replace(ACCEPTED, match_index=9, round=3), AppendEntriesReply(2, "S1", True, 9, round=3)),
+        (
+            REQUEST,
+            replace(ACCEPTED, match_index=9, round=3),
+            AppendEntriesReply(2, "S1", True, 9, round=3),
+        ),
         (REQUEST, REFUSED, AppendEntriesReply(2, "S1", False, 0, 1, 0, 1, Reason.LOG_CONFLICT, 7)),
-        (replace(REQUEST, prev_log_index=3), REFUSED, AppendEntriesReply(2, "S1", False, 0, 3, 0, 3, Reason.LOG_CONFLICT, 7)),
-        (replace(REQUEST, prev_log_index=4), REFUSED, AppendEntriesReply(2, "S1", False, 0, 4, 0, 4, Reason.LOG_GAP, 7)),
+        (
+            replace(REQUEST, prev_log_index=3),
+            REFUSED,
+            AppendEntriesReply(2, "S1", False, 0, 3, 0, 3, Reason.LOG_CONFLICT, 7),
+        ),
+        (
+            replace(REQUEST, prev_log_index=4),
+            REFUSED,
+            AppendEntriesReply(2, "S1", False, 0, 4, 0, 4, Reason.LOG_GAP, 7),
+        ),
         (
             REQUEST,
             replace(REFUSED, conflict_index=6, reason=Reason.LOG_GAP, round=3),
@@ -116,19 +144,36 @@ ACCEPTED, REFUSED = AppendEntriesReply(2, "S1", True), AppendEntriesReply(2, "S1
         ),
         (replace(REQUEST, term=1), REFUSED, replace(REFUSED, reason=Reason.STALE_TERM)),
         (replace(REQUEST, term=1), ACCEPTED, ACCEPTED),
-        (replace(REQUEST, term=1), replace(REFUSED, reason=Reason.LOG_GAP), replace(REFUSED, reason=Reason.LOG_GAP)),
+        (
+            replace(REQUEST, term=1),
+            replace(REFUSED, reason=Reason.LOG_GAP),
+            replace(REFUSED, reason=Reason.LOG_GAP),
+        ),
     ],
 )
-def test_append_reply_is_completed(request_: AppendEntries, reply: AppendEntriesReply, completed: AppendEntriesReply) -> None:
+def test_append_reply_is_completed(
+    request_: AppendEntries, reply: AppendEntriesReply, completed: AppendEntriesReply
+) -> None:
     me = follower()
-    assert complete(me, "answer_append_entries", (request_,), reply, reported_state(me)) == completed
+    assert (
+        complete(me, "answer_append_entries", (request_,), reply, reported_state(me)) == completed
+    )
 
 
-@pytest.mark.parametrize("installed, reason", [(False, Reason.STALE_TERM), (True, None)], ids=["refused", "wrongly installed"])
+@pytest.mark.parametrize(
+    "installed, reason",
+    [(False, Reason.STALE_TERM), (True, None)],
+    ids=["refused", "wrongly installed"],
+)
 def test_only_a_refused_snapshot_gets_its_reason(installed: bool, reason: Reason | None) -> None:
     me = follower()
-    request, reply = InstallSnapshot(1, "S2", 3, 1, THREE, 0, b"", True, 7), InstallSnapshotReply(2, "S1", 3, 0, installed)
-    assert complete(me, "answer_install_snapshot", (request,), reply, reported_state(me)) == replace(reply, reason=reason)
+    request, reply = (
+        InstallSnapshot(1, "S2", 3, 1, THREE, 0, b"", True, 7),
+        InstallSnapshotReply(2, "S1", 3, 0, installed),
+    )
+    assert complete(
+        me, "answer_install_snapshot", (request,), reply, reported_state(me)
+    ) == replace(reply, reason=reason)
 
 
 def test_the_reply_to_a_chunk_names_its_round() -> None:
@@ -213,7 +258,11 @@ def test_answered_rounds_are_counted(reply: AppendEntriesReply, answered: int) -
     ],
 )
 def test_messages_in_flight_follow_the_progress(
-    state: object, reply: AppendEntriesReply, written: dict[str, int], in_flight: list[int], expected: tuple[object, list[int]]
+    state: object,
+    reply: AppendEntriesReply,
+    written: dict[str, int],
+    in_flight: list[int],
+    expected: tuple[object, list[int]],
 ) -> None:
     me = leader()
     put_progress(state=state, in_flight=deque(in_flight))(me)
@@ -225,9 +274,9 @@ def test_follower_that_the_rule_added_keeps_its_progress() -> None:
     me = leader()
     del me.progress["S2"]
     new = Progress(1, state=REPLICATE, in_flight=deque([1]))
-    assert after_reply(me, replace(REPLY, match_index=0), lambda me: me.progress.update(S2=new)) == Progress(
-        1, state=REPLICATE, in_flight=deque([1])
-    )
+    assert after_reply(
+        me, replace(REPLY, match_index=0), lambda me: me.progress.update(S2=new)
+    ) == Progress(1, state=REPLICATE, in_flight=deque([1]))
 
 
 # ---- RequestVote
@@ -248,10 +297,14 @@ DENIED = RequestVoteReply(2, "S1", vote_granted=False)
         (None, replace(VOTE, last_log_index=2), DENIED, Reason.LOG_BEHIND),
     ],
 )
-def test_refused_vote_gets_its_reason(voted_for: str | None, request_: RequestVote, reply: RequestVoteReply, reason: Reason | None) -> None:
+def test_refused_vote_gets_its_reason(
+    voted_for: str | None, request_: RequestVote, reply: RequestVoteReply, reason: Reason | None
+) -> None:
     me = follower()
     me.voted_for = voted_for
-    assert complete(me, "answer_request_vote", (request_,), reply, reported_state(me)) == replace(reply, reason=reason)
+    assert complete(me, "answer_request_vote", (request_,), reply, reported_state(me)) == replace(
+        reply, reason=reason
+    )
 
 
 def test_new_candidate_follows_no_leader() -> None:
@@ -290,15 +343,30 @@ FOLLOWS_S2 = LeaderRecognized(NOW_MS, "S1", "S2", 2)
         (lambda me: me.vote_for("S2"), [vote("S2")]),
         (put(leader_id="S2"), [FOLLOWS_S2]),
         (put(current_term=3), [role(FOLLOWER, 3)]),
-        (put(current_term=3, role=CANDIDATE, voted_for="S1", votes={"S1"}), [role(CANDIDATE, 3), vote("S1", 3), counted("S1", 3)]),
-        (lambda me: (put(current_term=3, role=CANDIDATE)(me), me.vote_for("S1")), [role(CANDIDATE, 3), vote("S1", 3)]),
         (
-            lambda me: (put(current_term=3, leader_id="S2")(me), me.emit(replace(FOLLOWS_S2, term=3))),
+            put(current_term=3, role=CANDIDATE, voted_for="S1", votes={"S1"}),
+            [role(CANDIDATE, 3), vote("S1", 3), counted("S1", 3)],
+        ),
+        (
+            lambda me: (put(current_term=3, role=CANDIDATE)(me), me.vote_for("S1")),
+            [role(CANDIDATE, 3), vote("S1", 3)],
+        ),
+        (
+            lambda me: (
+                put(current_term=3, leader_id="S2")(me),
+                me.emit(replace(FOLLOWS_S2, term=3)),
+            ),
             [role(FOLLOWER, 3), replace(FOLLOWS_S2, term=3)],
         ),
-        (put(pre_votes={"S3", "S1"}), [counted("S1", 3, pre_vote=True), counted("S3", 3, pre_vote=True)]),
+        (
+            put(pre_votes={"S3", "S1"}),
+            [counted("S1", 3, pre_vote=True), counted("S3", 3, pre_vote=True)],
+        ),
         (put(votes={"S3", "S1"}), [counted("S1"), counted("S3")]),
-        (put(progress={"S2": Progress(4, 3, state=REPLICATE)}), [ProgressChanged(NOW_MS, "S1", "S2", 4, 3, REPLICATE)]),
+        (
+            put(progress={"S2": Progress(4, 3, state=REPLICATE)}),
+            [ProgressChanged(NOW_MS, "S1", "S2", 4, 3, REPLICATE)],
+        ),
     ],
 )
 def test_missing_events_are_added(write: Write, events: list[Event]) -> None:
@@ -335,7 +403,9 @@ def test_an_assigned_snapshot_is_emitted_once() -> None:
 
 
 @pytest.mark.parametrize("index, term, kept", [(2, 1, True), (3, 2, False)])
-def test_an_installed_snapshot_keeps_entries_only_if_some_follow_it(index: int, term: int, kept: bool) -> None:
+def test_an_installed_snapshot_keeps_entries_only_if_some_follow_it(
+    index: int, term: int, kept: bool
+) -> None:
     me = follower()
     before = reported_state(me)
     me.snapshot = me.installed_snapshot = snapshot(index, term)

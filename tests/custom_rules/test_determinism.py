@@ -1,4 +1,6 @@
-"""A custom rule that does not answer the same twice is reported: a run with it can't be repeated."""
+"""A custom rule that does not answer the same twice is reported: a run with it can't
+be repeated.
+"""
 
 import re
 from itertools import count
@@ -18,14 +20,22 @@ def moody():
     turn = count()
 
     def moody(me, request):
-        return deny_vote(me, Reason.LOG_BEHIND) if next(turn) % 5 == 0 else answer_request_vote(me, request)
+        return (
+            deny_vote(me, Reason.LOG_BEHIND)
+            if next(turn) % 5 == 0
+            else answer_request_vote(me, request)
+        )
 
     return moody
 
 
 def test_the_model_checker_reports_a_nondeterministic_rule() -> None:
-    told = str(explore(Bounds(size=3, terms=1, commands=0, rules=Rules(answer_request_vote=moody()))))
-    assert told.startswith("The search was aborted: the rule answer_request_vote (moody) is not deterministic")
+    told = str(
+        explore(Bounds(size=3, terms=1, commands=0, rules=Rules(answer_request_vote=moody())))
+    )
+    assert told.startswith(
+        "The search was aborted: the rule answer_request_vote (moody) is not deterministic"
+    )
     assert re.search(PLACE, told)
 
 
@@ -53,8 +63,16 @@ def test_a_hunt_names_the_rule_with_a_random_timer_although_each_replay_fails() 
     def vote(me, request):
         raise ValueError("in each replay")
 
-    found = hunt(Rules(start_election=start, answer_request_vote=vote), seeds=1, cores=1, on_progress=silent, config=FIGURE_2)
-    assert re.match(rf"seed 0: the rule start_election \(start\) is not deterministic.* {PLACE}", str(found))
+    found = hunt(
+        Rules(start_election=start, answer_request_vote=vote),
+        seeds=1,
+        cores=1,
+        on_progress=silent,
+        config=FIGURE_2,
+    )
+    assert re.match(
+        rf"seed 0: the rule start_election \(start\) is not deterministic.* {PLACE}", str(found)
+    )
 
 
 def test_a_fork_reports_a_nondeterministic_rule() -> None:
@@ -62,10 +80,13 @@ def test_a_fork_reports_a_nondeterministic_rule() -> None:
 
     def start(me):
         start_election(me)
-        me.deadline_ms = me.now_ms + next(deadlines)  # as a student draws one with the module random
+        # as a student draws one with the module random
+        me.deadline_ms = me.now_ms + next(deadlines)
 
     cluster = Cluster(size=3, rules=Rules(start_election=start))
     cluster.run_for(1_000)
     assert cluster.fork(at_ms=100).now_ms == 100  # nobody has called the rule by then
-    with pytest.raises(RuleError, match=rf"^the rule start_election \(start\) is not deterministic.* {PLACE}$"):
+    with pytest.raises(
+        RuleError, match=rf"^the rule start_election \(start\) is not deterministic.* {PLACE}$"
+    ):
         cluster.fork()

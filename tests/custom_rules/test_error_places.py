@@ -1,4 +1,6 @@
-"""The line that an error names: of a rule that has raised an exception, or that is still running."""
+"""The line that an error names: of a rule that has raised an exception, or that is
+still running.
+"""
 
 from collections.abc import Callable
 from functools import partial
@@ -9,7 +11,13 @@ from typing import Any
 
 import pytest
 
-from raftcore.custom_rules.errors import RECURSIVE_CALLS, error_at, raised_error, rule_wrapper, running_place
+from raftcore.custom_rules.errors import (
+    RECURSIVE_CALLS,
+    error_at,
+    raised_error,
+    rule_wrapper,
+    running_place,
+)
 from raftcore.vocabulary.errors import RuleError
 
 LIBRARY = "site-packages/rules.py"
@@ -47,7 +55,9 @@ def in_library(function: Callable[..., Any]) -> FunctionType:
 
 
 def place(function: Callable[..., Any], lines_down: int) -> str:
-    return f"line {function.__code__.co_firstlineno + lines_down} of {function.__code__.co_filename}"
+    return (
+        f"line {function.__code__.co_firstlineno + lines_down} of {function.__code__.co_filename}"
+    )
 
 
 def reported(error: Exception, levels: int = 0) -> RuleError:
@@ -59,7 +69,9 @@ def reported(error: Exception, levels: int = 0) -> RuleError:
 RECURSIVE_CALL = place(descend, 3)
 
 
-@pytest.mark.parametrize("where, text", [("line 3 of mine.py", "it failed (line 3 of mine.py)"), ("", "it failed")])
+@pytest.mark.parametrize(
+    "where, text", [("line 3 of mine.py", "it failed (line 3 of mine.py)"), ("", "it failed")]
+)
 def test_an_error_names_its_place_if_it_has_one(where: str, text: str) -> None:
     error = error_at("it failed", where)
     assert (str(error), error.place) == (text, where)
@@ -72,12 +84,20 @@ def test_an_endless_recursion_is_reported_at_the_recursive_call() -> None:
     assert reported(RecursionError(), RECURSIVE_CALLS).place == RECURSIVE_CALL
 
 
-@pytest.mark.parametrize("kind, levels", [(RecursionError, 2), (ValueError, RECURSIVE_CALLS)], ids=["a few calls", "another error"])
-def test_other_errors_are_reported_where_they_are_raised(kind: type[Exception], levels: int) -> None:
+@pytest.mark.parametrize(
+    "kind, levels",
+    [(RecursionError, 2), (ValueError, RECURSIVE_CALLS)],
+    ids=["a few calls", "another error"],
+)
+def test_other_errors_are_reported_where_they_are_raised(
+    kind: type[Exception], levels: int
+) -> None:
     assert reported(kind(), levels).place == place(fail, 1)
 
 
-@pytest.mark.parametrize("kind, text", [(AttributeError, "no such field"), (TypeError, "immutable type: 'Entry'")])
+@pytest.mark.parametrize(
+    "kind, text", [(AttributeError, "no such field"), (TypeError, "immutable type: 'Entry'")]
+)
 def test_other_errors_are_not_taken_for_a_changed_message(kind: type[Exception], text: str) -> None:
     assert str(reported(kind(text))).startswith(f"the rule raised {kind.__name__}: {text} (")
 
@@ -102,6 +122,10 @@ def test_a_rule_that_has_returned_is_at_its_definition() -> None:
     assert guard(in_library(look), fail.__code__) == place(fail, 0)
 
 
-@pytest.mark.parametrize("code", [None, in_library(call).__code__], ids=["not written in Python", "from a library"])
-def test_a_rule_that_has_returned_has_no_place_unless_the_user_wrote_it(code: CodeType | None) -> None:
+@pytest.mark.parametrize(
+    "code", [None, in_library(call).__code__], ids=["not written in Python", "from a library"]
+)
+def test_a_rule_that_has_returned_has_no_place_unless_the_user_wrote_it(
+    code: CodeType | None,
+) -> None:
     assert running_place([], code) == ""

@@ -85,7 +85,10 @@ def test_raised_error_names_the_rule_and_the_line() -> None:
     failure = raised_error("the rule mine", error)
 
     line = descend.__code__.co_firstlineno + 2
-    assert str(failure) == f"the rule mine raised ZeroDivisionError: at the bottom (line {line} of {__file__})"
+    assert (
+        str(failure)
+        == f"the rule mine raised ZeroDivisionError: at the bottom (line {line} of {__file__})"
+    )
     assert failure.finding == "ZeroDivisionError in descend"
     assert functions(failure.__traceback__) == ["descend"] * 4
 
@@ -93,7 +96,9 @@ def test_raised_error_names_the_rule_and_the_line() -> None:
 def test_error_without_message_is_described_by_its_type() -> None:
     with pytest.raises(ValueError) as info:  # noqa: PT011  it says nothing
         raise ValueError
-    assert str(raised_error("the rule mine", info.value)).startswith("the rule mine raised ValueError (line ")
+    assert str(raised_error("the rule mine", info.value)).startswith(
+        "the rule mine raised ValueError (line "
+    )
 
 
 @pytest.mark.parametrize("kind", [MemoryError, RecursionError])
@@ -122,7 +127,10 @@ def test_frames_of_other_errors_keep_their_variables() -> None:
 
 
 def test_rule_error_names_where_the_rule_is_defined() -> None:
-    assert str(rule_error("it is wrong", descend)) == f"it is wrong (defined in line {descend.__code__.co_firstlineno} of {__file__})"
+    assert (
+        str(rule_error("it is wrong", descend))
+        == f"it is wrong (defined in line {descend.__code__.co_firstlineno} of {__file__})"
+    )
     assert str(rule_error("it is wrong", wraps(descend)(lambda: None))) == str(
         rule_error("it is wrong", descend)
     )  # as `explore` wraps rules
@@ -135,7 +143,10 @@ def test_rule_title_names_the_function_if_it_has_another_name() -> None:
 
 
 def test_rule_without_a_name_is_shown_as_it_is() -> None:
-    assert rule_title("start_election", partial(print)) == "the rule start_election (functools.partial(<built-in function print>))"
+    assert (
+        rule_title("start_election", partial(print))
+        == "the rule start_election (functools.partial(<built-in function print>))"
+    )
 
 
 def test_hide_wrapper_frames_keeps_the_rules_frames() -> None:
@@ -165,4 +176,5 @@ def test_values_of_rules_are_shortened() -> None:
     assert safe_repr("x" * 198) == repr("x" * 198)
     assert safe_repr("x" * 200) == f"'{'x' * 198}…"
     assert safe_repr(Unshowable()) == "a value of type Unshowable that can't be shown"
-    assert safe_repr("half of a pair: \ud83d", show=str) == r"half of a pair: \ud83d"  # a browser can't receive it
+    # a browser can't receive it
+    assert safe_repr("half of a pair: \ud83d", show=str) == r"half of a pair: \ud83d"

@@ -1,4 +1,6 @@
-"""Errors in custom rules are reported with their line in clusters, labs, hunts and the model checker."""
+"""Errors in custom rules are reported with their line in clusters, labs, hunts and the model
+checker.
+"""
 
 import os
 import re
@@ -91,7 +93,13 @@ def frames_below(error: BaseException) -> int:
 @pytest.mark.parametrize("rule", [forever, careful, polling], ids=lambda rule: rule.__name__)
 def test_a_rule_that_does_not_return_ends_the_run_which_can_still_be_forked(rule) -> None:
     cluster = Cluster(size=3, seed=1, rules=elections(rule))
-    with pytest.raises(RuleError, match=rf"^the rule answer_request_vote \({rule.__name__}\) has not returned for \S+ s \(line \d+ of "):
+    with pytest.raises(
+        RuleError,
+        match=(
+            rf"^the rule answer_request_vote \({rule.__name__}\) has not returned for \S+ "
+            r"s \(line \d+ of "
+        ),
+    ):
         cluster.run_for(1_000)
     assert cluster.view.at_ms == cluster.now_ms > 0
     with pytest.raises(IncompleteStepError, match="has not returned"):
@@ -107,7 +115,9 @@ def test_a_server_class_that_does_not_return_ends_the_run() -> None:
                 pass
 
     cluster = Cluster(size=1, rules=Rulebook(server=Endless, timeout_s=0.2))
-    with pytest.raises(RuleError, match=r"^the server class Endless has not returned for \S+ s \(line \d+ of "):
+    with pytest.raises(
+        RuleError, match=r"^the server class Endless has not returned for \S+ s \(line \d+ of "
+    ):
         cluster.crash("S1")
 
 
@@ -142,13 +152,19 @@ def test_a_lab_names_a_rule_that_does_not_return_and_its_thread_ends() -> None:
 
 
 @pytest.mark.parametrize("cores", [1, 2])
-def test_a_hunt_reports_the_seed_of_a_rule_that_does_not_return(cores: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_hunt_reports_the_seed_of_a_rule_that_does_not_return(
+    cores: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(runner, "RULE_CPU_LIMIT_S", 0.3)
     rules = elections(forever)
     found = hunt(rules, seeds=3, cores=cores, on_progress=silent)
     assert found is not None
-    assert str(found).startswith("seed 0: the rule answer_request_vote (forever) has not returned for ")
-    with pytest.raises(RuleError, match=r"seed 0: the rule answer_request_vote \(forever\) has not returned for "):
+    assert str(found).startswith(
+        "seed 0: the rule answer_request_vote (forever) has not returned for "
+    )
+    with pytest.raises(
+        RuleError, match=r"seed 0: the rule answer_request_vote \(forever\) has not returned for "
+    ):
         hunt(rules, seeds=3, wanted="Election Safety", cores=cores, on_progress=silent)
 
 
@@ -156,15 +172,28 @@ def test_built_in_rules_have_no_timeout() -> None:
     assert Rulebook().of_server("S1") is RAFT
 
 
-@pytest.mark.parametrize("names, cause", [(["start_pre_vote"], "causes"), (["start_election", "start_pre_vote"], "cause")])
-def test_rules_that_stop_simulated_time_are_reported(names: list[str], cause: str, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(
+    "names, cause",
+    [(["start_pre_vote"], "causes"), (["start_election", "start_pre_vote"], "cause")],
+)
+def test_rules_that_stop_simulated_time_are_reported(
+    names: list[str], cause: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     def again(me: NodeState) -> None:
         me.deadline_ms = me.now_ms
 
-    monkeypatch.setattr("raftcore.custom_rules.rulebook.with_timer_check", lambda rules: rules)  # it would report these rules first
+    # it would report these rules first
+    monkeypatch.setattr("raftcore.custom_rules.rulebook.with_timer_check", lambda rules: rules)
     monkeypatch.setattr(supervisor, "MAX_PER_INSTANT", 2_000)
-    with pytest.raises(RuleError, match=rf"{names[-1]} \(\S+\) {cause} an endless run: 2,000 things happened at the same time"):
-        Cluster(size=3, seed=1, rules=Rules(**dict.fromkeys(names, again)), trace=False).run_for(1_000)
+    with pytest.raises(
+        RuleError,
+        match=(
+            rf"{names[-1]} \(\S+\) {cause} an endless run: 2,000 things happened at the same time"
+        ),
+    ):
+        Cluster(size=3, seed=1, rules=Rules(**dict.fromkeys(names, again)), trace=False).run_for(
+            1_000
+        )
 
 
 def test_a_rule_that_lets_time_hardly_pass_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -172,7 +201,13 @@ def test_a_rule_that_lets_time_hardly_pass_is_reported(monkeypatch: pytest.Monke
         me.deadline_ms = me.now_ms + 1e-3
 
     monkeypatch.setattr(supervisor, "MAX_PER_INTERVAL", 2_000)
-    with pytest.raises(RuleError, match=r"start_pre_vote \(\S+\) causes an endless run: 2,900 things happened within one heartbeat"):
+    with pytest.raises(
+        RuleError,
+        match=(
+            r"start_pre_vote \(\S+\) causes an endless run: 2,900 things happened "
+            r"within one heartbeat"
+        ),
+    ):
         Cluster(size=3, seed=1, rules=Rules(start_pre_vote=soon), trace=False).run_for(300)
 
 
@@ -182,7 +217,11 @@ def test_a_rule_that_lets_time_hardly_pass_is_reported(monkeypatch: pytest.Monke
 @pytest.mark.parametrize("rule", RAISED, ids=lambda rule: rule.__name__)
 def test_an_exception_in_a_rule_is_reported_with_its_line_and_a_short_traceback(rule) -> None:
     with pytest.raises(
-        RuleError, match=rf"^the rule answer_request_vote \({rule.__name__}\) {RAISED[rule]}.*\(line \d+ of .*\)$"
+        RuleError,
+        match=(
+            rf"^the rule answer_request_vote \({rule.__name__}\) "
+            rf"{RAISED[rule]}.*\(line \d+ of .*\)$"
+        ),
     ) as caught:
         Cluster(size=3, seed=1, rules=elections(rule, 5.0)).run_for(1_000)
     assert frames_below(caught.value) <= 7
@@ -193,11 +232,15 @@ def test_an_exception_in_a_rule_is_reported_with_its_line_and_a_short_traceback(
 def test_a_hunt_finds_what_a_rule_raises_with_its_seed(rule) -> None:
     found = hunt(Rules(answer_request_vote=rule), seeds=1, cores=1, on_progress=silent)
     assert found is not None
-    assert str(found).startswith(f"seed 0: the rule answer_request_vote ({rule.__name__}) {RAISED[rule]}")
+    assert str(found).startswith(
+        f"seed 0: the rule answer_request_vote ({rule.__name__}) {RAISED[rule]}"
+    )
 
 
 def test_the_model_checker_reports_an_exception_in_a_rule() -> None:
-    with pytest.raises(RuleError, match=r"the rule answer_request_vote \(divide\) raised ZeroDivisionError") as caught:
+    with pytest.raises(
+        RuleError, match=r"the rule answer_request_vote \(divide\) raised ZeroDivisionError"
+    ) as caught:
         explore(Bounds(terms=1, commands=0, rules=Rules(answer_request_vote=divide)))
     assert frames_below(caught.value) <= 5
 
@@ -207,7 +250,10 @@ def test_a_hunt_reports_the_seed_and_the_line_of_an_exception(cores: int) -> Non
     def forget(_me, _ask):
         pass
 
-    sentence = rf"^seed 0: the rule answer_request_vote \(forget\) returned None; .* \(defined in line \d+ of {re.escape(__file__)}\)$"
+    sentence = (
+        r"^seed 0: the rule answer_request_vote \(forget\) returned None; "
+        rf".* \(defined in line \d+ of {re.escape(__file__)}\)$"
+    )
     with pytest.raises(RuleError, match=sentence) as caught:
         hunt(Rules(answer_request_vote=forget), seeds=3, cores=cores, on_progress=silent)
     assert frames_below(caught.value) <= 7
@@ -235,7 +281,10 @@ def test_a_wrong_type_in_the_state_is_reported(place: str, value: object, told: 
     def mine(me: NodeState) -> None:
         setattr(me, place, value)
 
-    with pytest.raises(RuleError, match=rf"^the rule advance_commit_index \(.*mine\) {told} \(defined in line \d+ of "):
+    with pytest.raises(
+        RuleError,
+        match=rf"^the rule advance_commit_index \(.*mine\) {told} \(defined in line \d+ of ",
+    ):
         Cluster(size=3, seed=1, rules=Rules(advance_commit_index=mine)).run_for(1_000)
 
 
@@ -248,7 +297,9 @@ def test_a_wrong_type_in_the_log_is_reported() -> None:
 
 
 def believing_every_reply():
-    """A run whose leader takes matchIndex from each successful reply, and the values that it lost."""
+    """A run whose leader takes matchIndex from each successful reply, and the values
+    that it lost.
+    """
     lowered = []
 
     def mine(me, reply):
@@ -294,7 +345,14 @@ Cluster(size=1)
 
 def test_a_debugger_can_be_used_after_a_rule_that_does_not_return() -> None:
     where = {**os.environ, "PYTHONPATH": str(ROOT)}
-    done = subprocess.run([sys.executable, "-c", DEBUGGED], env=where, timeout=60, check=True, capture_output=True, text=True)
+    done = subprocess.run(
+        [sys.executable, "-c", DEBUGGED],
+        env=where,
+        timeout=60,
+        check=True,
+        capture_output=True,
+        text=True,
+    )
     assert "the rule answer_request_vote (forever) has not returned" in done.stdout
 
 
@@ -310,15 +368,22 @@ if __name__ == "__main__":
 """
 
 
-@pytest.mark.skipif(not Path("/proc/self/task").exists(), reason="children are found by way of /proc")
+@pytest.mark.skipif(
+    not Path("/proc/self/task").exists(), reason="children are found by way of /proc"
+)
 def test_workers_end_when_their_parent_is_killed(tmp_path: Path) -> None:
     (tmp_path / "script.py").write_text(HUNT)
     where = {**os.environ, "PYTHONPATH": str(ROOT)}
-    with subprocess.Popen([sys.executable, "script.py"], cwd=tmp_path, stdout=subprocess.PIPE, env=where) as parent:
+    with subprocess.Popen(
+        [sys.executable, "script.py"], cwd=tmp_path, stdout=subprocess.PIPE, env=where
+    ) as parent:
         children: list[int] = []
         while len(children) < 2:
             assert parent.poll() is None, "the hunt ended"
-            children = [int(it) for it in Path(f"/proc/{parent.pid}/task/{parent.pid}/children").read_text().split()]
+            children = [
+                int(it)
+                for it in Path(f"/proc/{parent.pid}/task/{parent.pid}/children").read_text().split()
+            ]
             time.sleep(0.1)
         parent.send_signal(signal.SIGKILL)
     deadline = time.monotonic() + 60

@@ -29,7 +29,10 @@ from raftcore.vocabulary.reasons import Reason
 def answer_request_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
     if request.term < me.current_term:
         return RequestVoteReply(me.current_term, me.id, False)
-    up_to_date = (request.last_log_term, request.last_log_index) >= (me.log.last_term, me.log.last_index)
+    up_to_date = (request.last_log_term, request.last_log_index) >= (
+        me.log.last_term,
+        me.log.last_index,
+    )
     if me.voted_for in (None, request.candidate_id) and up_to_date:
         me.voted_for = request.candidate_id
         me.reset_election_timer()
@@ -114,7 +117,9 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
     if index > me.commit_index:
         me.log.reset(index, term, request.configuration)
         me.synced_index = 0
-        me.snapshot = me.installed_snapshot = Snapshot(index, term, request.configuration, request.data)
+        me.snapshot = me.installed_snapshot = Snapshot(
+            index, term, request.configuration, request.data
+        )
         me.commit_index = me.last_applied = index
     return InstallSnapshotReply(me.current_term, me.id, index, 0, installed=True)
 
@@ -129,7 +134,9 @@ def test_a_follower_continues_with_entries_after_a_snapshot() -> None:
 
 def test_a_leader_that_refuses_what_it_appends_is_found() -> None:
     def append_and_refuse(me: NodeState, request: ClientRequest) -> ClientReply | None:
-        refusal = ClientReply(request.client_id, request.sequence_num, me.id, ok=False, leader_id=me.leader_id)
+        refusal = ClientReply(
+            request.client_id, request.sequence_num, me.id, ok=False, leader_id=me.leader_id
+        )
         return replication.answer_client_request(me, request) or refusal
 
     cluster = Cluster(3, rules=Rules(answer_client_request=append_and_refuse))
@@ -138,7 +145,9 @@ def test_a_leader_that_refuses_what_it_appends_is_found() -> None:
 
 
 def test_a_server_asks_its_own_rule_whether_it_hears_a_leader_before_a_pre_vote() -> None:
-    cluster = Cluster(3, config=Config(heartbeat_ms=140), rules=Rules(hears_leader=lambda _me, _request: False))
+    cluster = Cluster(
+        3, config=Config(heartbeat_ms=140), rules=Rules(hears_leader=lambda _me, _request: False)
+    )
     leader = cluster.run_until_elected()
     cluster.run_for(40)
     cluster.time_out(next(name for name in cluster.server_ids if name != leader))
@@ -171,18 +180,33 @@ def skip_conflicting_term(me: NodeState, reply: AppendEntriesReply) -> None:
     if reply.success:
         handle_append_entries_reply(me, reply)
         return
-    of_term = [index for index in range(1, me.log.last_index + 1) if me.log.term_at(index) == reply.conflict_term]
+    of_term = [
+        index
+        for index in range(1, me.log.last_index + 1)
+        if me.log.term_at(index) == reply.conflict_term
+    ]
     hint = of_term[-1] + 1 if of_term else reply.conflict_index
     follower.next_index = max(follower.match_index + 1, hint)
 
 
 def test_a_leader_continues_after_a_refusal_from_an_earlier_term() -> None:
     """Its sender leads again when it arrives, so the terms are equal."""
-    cluster = Cluster(3, config=FIGURE_2, rules=Rules(handle_append_entries_reply=skip_conflicting_term))
+    cluster = Cluster(
+        3, config=FIGURE_2, rules=Rules(handle_append_entries_reply=skip_conflicting_term)
+    )
     cluster.time_out("S1")
     cluster.run_for(100)
-    cluster.run_until(lambda view: "S3" in [it.target for it in view.messages.values() if isinstance(it.message, AppendEntries)])
-    late = next(number for number, it in cluster.view.messages.items() if isinstance(it.message, AppendEntries) and it.target == "S3")
+    cluster.run_until(
+        lambda view: (
+            "S3"
+            in [it.target for it in view.messages.values() if isinstance(it.message, AppendEntries)]
+        )
+    )
+    late = next(
+        number
+        for number, it in cluster.view.messages.items()
+        if isinstance(it.message, AppendEntries) and it.target == "S3"
+    )
     cluster.hold_message(late)
     for server in ("S2", "S1"):
         cluster.time_out(server)
@@ -203,7 +227,14 @@ def test_a_retry_after_a_refusal_from_an_earlier_term_leaves_nothing_old_in_flig
 
 
 def test_a_refused_vote_has_its_reason() -> None:
-    cluster = Cluster(3, config=FIGURE_2, logs={"S2": "1 1", "S3": "1 1"}, rules=Rules(answer_request_vote=answer_request_vote))
+    cluster = Cluster(
+        3,
+        config=FIGURE_2,
+        logs={"S2": "1 1", "S3": "1 1"},
+        rules=Rules(answer_request_vote=answer_request_vote),
+    )
     cluster.time_out("S1")
     cluster.run_for(50)
-    assert [event.reason for event in cluster.trace if type(event).__name__ == "VoteDenied"] == [Reason.LOG_BEHIND] * 2
+    assert [event.reason for event in cluster.trace if type(event).__name__ == "VoteDenied"] == [
+        Reason.LOG_BEHIND
+    ] * 2

@@ -18,23 +18,46 @@ from raftcore.vocabulary.persistent_state import HardState
 MISTAKES = {
     "a reply is forgotten": (
         Rules(answer_request_vote=lambda _me, _ask: None),
-        r"the rule answer_request_vote \(<lambda>\) returned None; it must return a RequestVoteReply",
+        (
+            r"the rule answer_request_vote \(<lambda>\) returned None; "
+            r"it must return a RequestVoteReply"
+        ),
     ),
     "an index instead of a deed": (
         Rules(advance_commit_index=lambda me: me.log.last_index),
-        "the rule advance_commit_index .* returned 1; it must return nothing and write its decision into the state",
+        (
+            "the rule advance_commit_index .* returned 1; it must return nothing and write its "
+            "decision into the state"
+        ),
     ),
     "the fields of a reply in the wrong order": (
         Rules(answer_request_vote=lambda me, _ask: RequestVoteReply(me.id, me.current_term, True)),  # type: ignore[arg-type]
-        r"the rule answer_request_vote .* returned RequestVoteReply\(term='S.', .*; its term is 'S.', and must be an int",
+        (
+            r"the rule answer_request_vote .* returned RequestVoteReply\(term='S.', .*; "
+            r"its term is 'S.', and must be an int"
+        ),
     ),
     "a message with such fields": (
-        Rules(start_election=lambda me: me.become_candidate() or me.send("S2", RequestVote(me.id, me.current_term, 0, 0))),
-        r"the rule start_election .* produced RequestVote\(term='S.', .*; its term is 'S.', and must be an int",
+        Rules(
+            start_election=lambda me: (
+                me.become_candidate() or me.send("S2", RequestVote(me.id, me.current_term, 0, 0))
+            )
+        ),
+        (
+            r"the rule start_election .* produced RequestVote\(term='S.', .*; its term is 'S.', "
+            r"and must be an int"
+        ),
     ),
     "the request in place of the candidate": (
-        Rules(answer_request_vote=lambda me, request: setattr(me, "voted_for", request) or RequestVoteReply(me.current_term, me.id, True)),
-        r"the rule answer_request_vote .* wrote me.voted_for = RequestVote\(.*; it must be a str or None",
+        Rules(
+            answer_request_vote=lambda me, request: (
+                setattr(me, "voted_for", request) or RequestVoteReply(me.current_term, me.id, True)
+            )
+        ),
+        (
+            r"the rule answer_request_vote .* wrote me.voted_for = RequestVote\(.*; "
+            r"it must be a str or None"
+        ),
     ),
 }
 
@@ -67,7 +90,13 @@ def test_default_rules_are_not_wrapped() -> None:
 
 
 def test_rule_must_be_callable() -> None:
-    with pytest.raises(ConfigError, match=r"answer_request_vote=42 is not a rule; give a function: Rules\(answer_request_vote=mine\)"):
+    with pytest.raises(
+        ConfigError,
+        match=(
+            r"answer_request_vote=42 is not a rule; give a function: "
+            r"Rules\(answer_request_vote=mine\)"
+        ),
+    ):
         Rules(answer_request_vote=42)  # type: ignore[arg-type]
 
 
@@ -77,15 +106,29 @@ def test_rule_must_be_callable() -> None:
         (
             "answer_request_vote",
             lambda me: me,
-            r"answer_request_vote is given \(NodeState, RequestVote\), and <lambda>\(me\) does not accept that",
+            (
+                r"answer_request_vote is given \(NodeState, RequestVote\), "
+                r"and <lambda>\(me\) does not accept that"
+            ),
         ),
         (
             "hears_leader",
             lambda me: me,
-            r"hears_leader is given \(NodeState, a message\), and <lambda>\(me\) does not accept that",
+            (
+                r"hears_leader is given \(NodeState, a message\), "
+                r"and <lambda>\(me\) does not accept that"
+            ),
         ),
-        ("start_election", lambda me, term: (me, term), r"is given \(NodeState\), and <lambda>\(me, term\) does not accept that"),
-        ("start_election", partial(hash, 1), r"and functools.partial\(<built-in function hash>, 1\)\(\) does not accept that"),
+        (
+            "start_election",
+            lambda me, term: (me, term),
+            r"is given \(NodeState\), and <lambda>\(me, term\) does not accept that",
+        ),
+        (
+            "start_election",
+            partial(hash, 1),
+            r"and functools.partial\(<built-in function hash>, 1\)\(\) does not accept that",
+        ),
     ],
 )
 def test_rule_must_accept_its_arguments(name: str, rule: object, sentence: str) -> None:
@@ -99,7 +142,9 @@ def test_exception_names_the_rule() -> None:
 
     with pytest.raises(RuleError) as caught:
         Cluster(size=3, rules=Rules(answer_request_vote=divide)).run_for(3_000)  # type: ignore[arg-type]
-    assert str(caught.value).startswith("the rule answer_request_vote (divide) raised ZeroDivisionError: division by zero (line ")
+    assert str(caught.value).startswith(
+        "the rule answer_request_vote (divide) raised ZeroDivisionError: division by zero (line "
+    )
 
 
 def test_invalid_write_names_the_rule() -> None:
@@ -109,7 +154,10 @@ def test_invalid_write_names_the_rule() -> None:
 
     with pytest.raises(RuleError) as caught:
         Cluster(size=3, rules=Rules(start_election=count_grants)).run_for(3_000)
-    assert "the rule start_election (count_grants) wrote me.votes = 1; it must be a set of str" in str(caught.value)
+    assert (
+        "the rule start_election (count_grants) wrote me.votes = 1; it must be a set of str"
+        in str(caught.value)
+    )
 
 
 def test_control_error_from_a_rule_is_a_rule_error() -> None:
@@ -120,6 +168,8 @@ def test_control_error_from_a_rule_is_a_rule_error() -> None:
         raise ControlError("not today")
 
     cluster = Cluster(3, rules=Rules(start_election=refuse), config=Config(pre_vote=False))
-    with pytest.raises(RuleError, match=r"the rule start_election \(.*refuse\) raised ControlError: not today"):
+    with pytest.raises(
+        RuleError, match=r"the rule start_election \(.*refuse\) raised ControlError: not today"
+    ):
         cluster.time_out("S1")
     assert [type(action) for action in cluster.scenario.actions] == [TimeOut]

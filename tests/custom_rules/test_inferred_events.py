@@ -1,4 +1,6 @@
-"""Custom rules that assign fields as Figure 2 does produce the same events as the state's methods."""
+"""Custom rules that assign fields as Figure 2 does produce the same events as the
+state's methods.
+"""
 
 import re
 from functools import partial
@@ -22,8 +24,18 @@ from raftcore.modelcheck import Bounds, explore
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.events import MembershipChangeEnded, MessageSent, TransferEnded, VoteGranted
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.events import (
+    MembershipChangeEnded,
+    MessageSent,
+    TransferEnded,
+    VoteGranted,
+)
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    RequestVote,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
 
 RAFT = Rules()
@@ -31,9 +43,13 @@ RAFT = Rules()
 # ---- correct rules are accepted
 
 
-@pytest.mark.parametrize("names", [*([name] for name in FIGURE_2), list(FIGURE_2)], ids=[*FIGURE_2, "all of them"])
+@pytest.mark.parametrize(
+    "names", [*([name] for name in FIGURE_2), list(FIGURE_2)], ids=[*FIGURE_2, "all of them"]
+)
 def test_assigned_fields_produce_the_same_view_as_methods(names: list[str]) -> None:
-    cluster = Cluster(5, seed=1, config=FIGURE_2_CONFIG, rules=Rules(**{name: FIGURE_2[name] for name in names}))
+    cluster = Cluster(
+        5, seed=1, config=FIGURE_2_CONFIG, rules=Rules(**{name: FIGURE_2[name] for name in names})
+    )
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(300)
     cluster.crash(cluster.leader)
@@ -45,10 +61,20 @@ def test_assigned_fields_produce_the_same_view_as_methods(names: list[str]) -> N
     assert cluster.violations == ()
     leader = cluster.view.servers[cluster.leader]
     last_index = leader.log.last_index
-    assert {server.commit_index for server in cluster.view.servers.values() if server.alive} == {last_index}
-    assert {server.leader for server in cluster.view.servers.values() if server.alive} == {leader.id}
-    assert {server.voted_for for server in cluster.view.servers.values() if server.alive} >= {leader.id}
-    assert {progress.match_index for name, progress in leader.progress.items() if cluster.view.servers[name].alive} == {last_index}
+    assert {server.commit_index for server in cluster.view.servers.values() if server.alive} == {
+        last_index
+    }
+    assert {server.leader for server in cluster.view.servers.values() if server.alive} == {
+        leader.id
+    }
+    assert {server.voted_for for server in cluster.view.servers.values() if server.alive} >= {
+        leader.id
+    }
+    assert {
+        progress.match_index
+        for name, progress in leader.progress.items()
+        if cluster.view.servers[name].alive
+    } == {last_index}
 
 
 def test_votes_count_that_a_rule_adds_before_it_becomes_leader() -> None:
@@ -60,7 +86,12 @@ def test_votes_count_that_a_rule_adds_before_it_becomes_leader() -> None:
             if len(me.votes) > len(me.configuration.voters) / 2:
                 me.become_leader()
 
-    cluster = Cluster(3, seed=1, config=FIGURE_2_CONFIG, rules=Rules(handle_request_vote_reply=handle_request_vote_reply))
+    cluster = Cluster(
+        3,
+        seed=1,
+        config=FIGURE_2_CONFIG,
+        rules=Rules(handle_request_vote_reply=handle_request_vote_reply),
+    )
     cluster.run_until_elected()
     assert cluster.violations == ()
 
@@ -74,11 +105,15 @@ def test_transfer_with_such_rules_emits_its_result() -> None:
     cluster.run_for(300)
 
     assert cluster.leader == target
-    assert [(event.target, event.done) for event in cluster.trace if isinstance(event, TransferEnded)] == [(target, True)]
+    assert [
+        (event.target, event.done) for event in cluster.trace if isinstance(event, TransferEnded)
+    ] == [(target, True)]
 
 
 def test_model_checker_accepts_such_rules() -> None:
-    rules = Rules(**{name: FIGURE_2[name] for name in FIGURE_2 if name != "handle_append_entries_reply"})
+    rules = Rules(
+        **{name: FIGURE_2[name] for name in FIGURE_2 if name != "handle_append_entries_reply"}
+    )
     explored = explore(Bounds(terms=1, commands=1, rules=rules))
     assert explored.passed, explored
 
@@ -92,7 +127,9 @@ def test_rules_that_use_methods_emit_nothing_twice(seed: int) -> None:
         run.run_faults(lambda: False)
         return run.cluster.trace.to_bytes()
 
-    assert trace_of(Rules(**{name: partial(getattr(RAFT, name)) for name in Rules.__struct_fields__})) == trace_of(None)
+    assert trace_of(
+        Rules(**{name: partial(getattr(RAFT, name)) for name in Rules.__struct_fields__})
+    ) == trace_of(None)
 
 
 def begin_a_term_and_vote_by_moves(me: NodeState) -> None:
@@ -131,7 +168,9 @@ def test_return_to_the_same_leader_is_emitted() -> None:
     cluster.run_for(60)
     cluster.heal()
     cluster.run_for(100)
-    assert [(server.leader, server.current_term) for server in cluster.view.servers.values()] == [("S1", 2)] * 3
+    assert [(server.leader, server.current_term) for server in cluster.view.servers.values()] == [
+        ("S1", 2)
+    ] * 3
 
 
 # ---- errors are found
@@ -142,11 +181,15 @@ def commit_what_is_counted(me: NodeState) -> None:
 
 
 def test_figure_8_is_found_with_an_assigned_commit_index() -> None:
-    assert run_seed(4, Rules(advance_commit_index=commit_what_is_counted), wanted="Commit Only Own Term").failure
+    assert run_seed(
+        4, Rules(advance_commit_index=commit_what_is_counted), wanted="Commit Only Own Term"
+    ).failure
 
 
 def vote_again(me: NodeState, request: RequestVote) -> RequestVoteReply:
-    if request.term < me.current_term or me.log.is_ahead_of(request.last_log_index, request.last_log_term):
+    if request.term < me.current_term or me.log.is_ahead_of(
+        request.last_log_index, request.last_log_term
+    ):
         return election.deny_vote(me, Reason.STALE_TERM)
     me.voted_for = request.candidate_id
     return RequestVoteReply(me.current_term, me.id, True)
@@ -185,10 +228,19 @@ def commit_nothing(me: NodeState) -> None:
 
 
 def test_commit_index_that_rises_and_falls_in_one_step_is_found() -> None:
-    explored = explore(Bounds(size=1, terms=1, rules=Rules(start_leading=commit_at_once, advance_commit_index=commit_nothing)))
+    explored = explore(
+        Bounds(
+            size=1,
+            terms=1,
+            rules=Rules(start_leading=commit_at_once, advance_commit_index=commit_nothing),
+        )
+    )
     assert explored.violation
     assert explored.violation.property == "Monotonic Commit"
-    assert explored.violation.sentence == "S1 has committed up to 0, then 1, then 0, in a log of length 1"
+    assert (
+        explored.violation.sentence
+        == "S1 has committed up to 0, then 1, then 0, in a log of length 1"
+    )
 
 
 @pytest.mark.parametrize("role", [LEADER, FOLLOWER])
@@ -198,7 +250,11 @@ def test_leadership_must_begin_and_end_with_methods(role) -> None:
 
     name = "start_leading" if role is LEADER else "advance_commit_index"
     with pytest.raises(
-        RuleError, match=rf"the rule {name} .*wrote me.role = {role}; leadership begins with me.become_leader\(\), and ends with"
+        RuleError,
+        match=(
+            rf"the rule {name} .*wrote me.role = {role}; leadership begins with "
+            r"me.become_leader\(\), and ends with"
+        ),
     ):
         Cluster(3, seed=1, rules=Rules(**{name: write})).run_for(3_000)
 
@@ -209,16 +265,32 @@ def test_rules_must_not_write_last_applied() -> None:
         while me.last_applied < me.commit_index:
             me.last_applied += 1
 
-    with pytest.raises(RuleError, match=r"the rule advance_commit_index .* wrote me.last_applied; the server applies what is committed"):
+    with pytest.raises(
+        RuleError,
+        match=(
+            r"the rule advance_commit_index .* wrote me.last_applied; "
+            r"the server applies what is committed"
+        ),
+    ):
         Cluster(3, seed=1, rules=Rules(advance_commit_index=apply)).run_for(3_000)
 
 
 def test_vote_event_precedes_the_reply() -> None:
-    cluster = Cluster(3, seed=1, config=FIGURE_2_CONFIG, rules=Rules(answer_request_vote=answer_request_vote))
+    cluster = Cluster(
+        3, seed=1, config=FIGURE_2_CONFIG, rules=Rules(answer_request_vote=answer_request_vote)
+    )
     cluster.time_out("S1")
     cluster.run_for(30)
-    told = next(at for at, it in enumerate(cluster.trace) if isinstance(it, VoteGranted) and it.server == "S2")
-    given = next(at for at, it in enumerate(cluster.trace) if isinstance(it, MessageSent) and isinstance(it.message, RequestVoteReply))
+    told = next(
+        at
+        for at, it in enumerate(cluster.trace)
+        if isinstance(it, VoteGranted) and it.server == "S2"
+    )
+    given = next(
+        at
+        for at, it in enumerate(cluster.trace)
+        if isinstance(it, MessageSent) and isinstance(it.message, RequestVoteReply)
+    )
     assert told < given
 
 
@@ -260,14 +332,21 @@ def drop_change(me: NodeState) -> None:
 
 
 @pytest.mark.parametrize(
-    "rule, why", [(end_change_by_assignment, ""), (drop_change, "a custom rule has ended it"), (partial(RAFT.advance_change), "")]
+    "rule, why",
+    [
+        (end_change_by_assignment, ""),
+        (drop_change, "a custom rule has ended it"),
+        (partial(RAFT.advance_change), ""),
+    ],
 )
 def test_change_that_is_assigned_none_ends_once(rule, why: str) -> None:
     cluster = Cluster(3, rules=Rules(advance_change=rule))
     cluster.run_for(1_000)
     cluster.add_server()
     cluster.run_for(1_000)
-    assert [event.why for event in cluster.trace if isinstance(event, MembershipChangeEnded)] == [why]
+    assert [event.why for event in cluster.trace if isinstance(event, MembershipChangeEnded)] == [
+        why
+    ]
     assert not any(server.changes_membership for server in cluster.view.servers.values())
 
 
@@ -284,4 +363,6 @@ def test_transfer_that_is_assigned_none_ends_once(rule) -> None:
     cluster.crash(target)
     cluster.transfer_leadership(target)
     cluster.run_for(1_000)
-    assert [(event.target, event.done) for event in cluster.trace if isinstance(event, TransferEnded)] == [(target, False)]
+    assert [
+        (event.target, event.done) for event in cluster.trace if isinstance(event, TransferEnded)
+    ] == [(target, False)]

@@ -1,4 +1,6 @@
-"""Custom rules that write invalid values are reported, and the run before that can be viewed, saved and loaded."""
+"""Custom rules that write invalid values are reported, and the run before that can be viewed, saved
+and loaded.
+"""
 
 from collections.abc import Callable
 from typing import Any
@@ -16,7 +18,11 @@ from raftcore.vocabulary.persistent_state import Snapshot
 
 
 def replies(**changes: Any) -> Rules:
-    return Rules(answer_append_entries=lambda me, ask: replace(replication.answer_append_entries(me, ask), **changes))
+    return Rules(
+        answer_append_entries=lambda me, ask: replace(
+            replication.answer_append_entries(me, ask), **changes
+        )
+    )
 
 
 def writes(name: str, value: Any) -> Rules:
@@ -48,22 +54,58 @@ def raises(error: Exception) -> Rules:
 
 
 MISTAKES = {
-    "beyond 64 bits": (replies(match_index=1 << 64), "its match_index is 18446744073709551616, and must be at most"),
-    "beyond 53 bits": (writes("current_term", (1 << 53) + 1), "wrote me.current_term = 9007199254740993; it must be at most"),
-    "of many digits": (replies(round=10**5_000), "its round is a number of 16,610 bits, and must be at most"),
-    "below the first index": (replies(match_index=-1), "its match_index is -1, and must not be negative"),
-    "half a character": (writes("voted_for", "\ud800"), r"wrote me.voted_for = '\\ud800'; it must be text: its character 1 is half of a"),
-    "no server": (replies(follower_id="me"), "its follower_id is 'me', and must be a server's name: S1, S2 …"),
-    "what was told": (writes("events", []), "removed events from me.events; add events with me.emit"),
+    "beyond 64 bits": (
+        replies(match_index=1 << 64),
+        "its match_index is 18446744073709551616, and must be at most",
+    ),
+    "beyond 53 bits": (
+        writes("current_term", (1 << 53) + 1),
+        "wrote me.current_term = 9007199254740993; it must be at most",
+    ),
+    "of many digits": (
+        replies(round=10**5_000),
+        "its round is a number of 16,610 bits, and must be at most",
+    ),
+    "below the first index": (
+        replies(match_index=-1),
+        "its match_index is -1, and must not be negative",
+    ),
+    "half a character": (
+        writes("voted_for", "\ud800"),
+        r"wrote me.voted_for = '\\ud800'; it must be text: its character 1 is half of a",
+    ),
+    "no server": (
+        replies(follower_id="me"),
+        "its follower_id is 'me', and must be a server's name: S1, S2 …",
+    ),
+    "what was told": (
+        writes("events", []),
+        "removed events from me.events; add events with me.emit",
+    ),
     "no log": (writes("log", None), "wrote me.log = None; it must be a Log"),
-    "a snapshot of junk": (takes(b"junk"), "wrote me.snapshot, a snapshot whose data is not from the state machine"),
-    "a snapshot of the future": (takes(b"", ahead=99), r"wrote me.snapshot, a snapshot up to \d+; me.log ends at \d+"),
+    "a snapshot of junk": (
+        takes(b"junk"),
+        "wrote me.snapshot, a snapshot whose data is not from the state machine",
+    ),
+    "a snapshot of the future": (
+        takes(b"", ahead=99),
+        r"wrote me.snapshot, a snapshot up to \d+; me.log ends at \d+",
+    ),
     "a piece of no snapshot": (
-        sends(lambda me: InstallSnapshot(me.current_term, me.id, 9, 1, me.configuration, 0, b"junk", True)),
+        sends(
+            lambda me: InstallSnapshot(
+                me.current_term, me.id, 9, 1, me.configuration, 0, b"junk", True
+            )
+        ),
         "it must be a chunk of me.snapshot, and done only in the last one",
     ),
     "a message to nobody": (
-        Rules(start_election=lambda me: me.become_candidate() or me.send("S99", election.RequestVote(me.current_term, me.id, 0, 0))),
+        Rules(
+            start_election=lambda me: (
+                me.become_candidate()
+                or me.send("S99", election.RequestVote(me.current_term, me.id, 0, 0))
+            )
+        ),
         r"the rule start_election .* a message goes to S99, and there is no S99",
     ),
     "a candidate that is not there": (

@@ -20,7 +20,8 @@ def test_a_recursion_through_two_functions_is_the_same_failure_at_any_depth_of_t
             Cluster(size=3, seed=1, rules=Rules(answer_request_vote=ping)).run_for(1_000)
         return caught.value.finding, str(caught.value)
 
-    assert len({failure(depth) for depth in range(4)}) == 1  # else a hunt can't repeat it, and calls the rule nondeterministic
+    # else a hunt can't repeat it, and calls the rule nondeterministic
+    assert len({failure(depth) for depth in range(4)}) == 1
     assert failure(0)[0] == "RecursionError in ping"
 
 
@@ -31,5 +32,9 @@ def test_a_decorator_that_is_called_twice_is_not_taken_for_the_recursion() -> No
     def endless(me, request):
         return endless(me, request)
 
-    with pytest.raises(RuleError, match=rf"RecursionError.*\(line {endless.__code__.co_firstlineno + 1} of"):
-        Cluster(size=3, seed=1, rules=Rules(answer_request_vote=logged(logged(endless)))).run_for(1_000)
+    with pytest.raises(
+        RuleError, match=rf"RecursionError.*\(line {endless.__code__.co_firstlineno + 1} of"
+    ):
+        Cluster(size=3, seed=1, rules=Rules(answer_request_vote=logged(logged(endless)))).run_for(
+            1_000
+        )

@@ -22,11 +22,15 @@ Rule = Callable[[NodeState, str], object]
 
 
 def server() -> NodeState:
-    """A leader with a snapshot, which sends an older one to S2. It has sent a message and emitted an event earlier in the step."""
+    """A leader with a snapshot, which sends an older one to S2.
+
+    It has sent a message and emitted an event earlier in the step.
+    """
     me = leader()
     me.snapshot = SNAPSHOT
     me.progress["S2"].snapshot = OLDER
-    me.send("S3", RequestVote("invalid", "S1", 0, 0))  # type: ignore[arg-type]  # by another rule, which was checked
+    # by another rule, which was checked
+    me.send("S3", RequestVote("invalid", "S1", 0, 0))  # type: ignore[arg-type]
     me.emit(Paused(NOW_MS, "S1"))
     return me
 
@@ -41,7 +45,9 @@ def run(rule: Rule) -> str:
 
 
 def chunk(data: bytes, offset: int = 0, *, done: bool = True) -> Rule:
-    return lambda me, follower: me.send(follower, InstallSnapshot(2, "S1", 2, 1, THREE, offset, data, done))
+    return lambda me, follower: me.send(
+        follower, InstallSnapshot(2, "S1", 2, 1, THREE, offset, data, done)
+    )
 
 
 def entries(*sent: Entry) -> Rule:
@@ -76,23 +82,68 @@ NO_CHUNK = "it must be a chunk of me.snapshot, and done only in the last one"
 @pytest.mark.parametrize(
     "rule, flaw",
     [
-        (lambda _me, _follower: 3, "returned 3; it must return nothing and write its decision into the state"),
-        (lambda me, _follower: me.events.clear(), "removed events from me.events; add events with me.emit(event)"),
-        (lambda me, _follower: setattr(me, "events", [*me.events]), "removed events from me.events; add events with me.emit(event)"),
-        (lambda me, _follower: setattr(me, "outbox", ()), "wrote me.outbox = (); it must be a list"),
-        (lambda me, _follower: setattr(me, "role", CANDIDATE), f"wrote me.role = {CANDIDATE}; leadership begins with me.become_leader()"),
-        (lambda me, _follower: setattr(me, "last_applied", 3), "wrote me.last_applied; the server applies what is committed"),
-        (lambda me, _follower: me.emit(Paused(5.0, "S1")), "produced Paused(at_ms=5.0, server='S1'); its at_ms must be me.now_ms"),
-        (lambda me, _follower: me.emit(RoleChanged(NOW_MS, "S1", LEADER, None)), "produced RoleChanged("),
-        (lambda me, _follower: me.outbox.append("hello"), "put 'hello' into me.outbox; use me.send(target, message)"),
-        (lambda me, _follower: setattr(me, "outbox", ["hello"]), "put 'hello' into me.outbox; use me.send(target, message)"),
-        (lambda me, _follower: me.outbox.append(("S2",)), "put ('S2',) into me.outbox; use me.send(target, message)"),
-        (lambda me, _follower: me.outbox.append(["S2", 1]), "put ['S2', 1] into me.outbox; use me.send(target, message)"),
+        (
+            lambda _me, _follower: 3,
+            "returned 3; it must return nothing and write its decision into the state",
+        ),
+        (
+            lambda me, _follower: me.events.clear(),
+            "removed events from me.events; add events with me.emit(event)",
+        ),
+        (
+            lambda me, _follower: setattr(me, "events", [*me.events]),
+            "removed events from me.events; add events with me.emit(event)",
+        ),
+        (
+            lambda me, _follower: setattr(me, "outbox", ()),
+            "wrote me.outbox = (); it must be a list",
+        ),
+        (
+            lambda me, _follower: setattr(me, "role", CANDIDATE),
+            f"wrote me.role = {CANDIDATE}; leadership begins with me.become_leader()",
+        ),
+        (
+            lambda me, _follower: setattr(me, "last_applied", 3),
+            "wrote me.last_applied; the server applies what is committed",
+        ),
+        (
+            lambda me, _follower: me.emit(Paused(5.0, "S1")),
+            "produced Paused(at_ms=5.0, server='S1'); its at_ms must be me.now_ms",
+        ),
+        (
+            lambda me, _follower: me.emit(RoleChanged(NOW_MS, "S1", LEADER, None)),
+            "produced RoleChanged(",
+        ),
+        (
+            lambda me, _follower: me.outbox.append("hello"),
+            "put 'hello' into me.outbox; use me.send(target, message)",
+        ),
+        (
+            lambda me, _follower: setattr(me, "outbox", ["hello"]),
+            "put 'hello' into me.outbox; use me.send(target, message)",
+        ),
+        (
+            lambda me, _follower: me.outbox.append(("S2",)),
+            "put ('S2',) into me.outbox; use me.send(target, message)",
+        ),
+        (
+            lambda me, _follower: me.outbox.append(["S2", 1]),
+            "put ['S2', 1] into me.outbox; use me.send(target, message)",
+        ),
         (lambda me, _follower: me.send(2, RequestVote(2, "S1", 0, 0)), "produced RequestVote("),
-        (lambda me, _follower: me.send("S2", RequestVote(None, "S1", 0, 0)), "produced RequestVote("),
+        (
+            lambda me, _follower: me.send("S2", RequestVote(None, "S1", 0, 0)),
+            "produced RequestVote(",
+        ),
         (entries(OWN[1], Entry(None)), "produced AppendEntries("),  # type: ignore[arg-type]
-        (lambda me, _follower: me.send("S2", AppendEntries(2, "S1", None, 1, (), 2)), "produced AppendEntries("),
-        (lambda me, _follower: me.send("S2", AppendEntries(2, "S1", 1, 1, None, 2)), "produced AppendEntries("),
+        (
+            lambda me, _follower: me.send("S2", AppendEntries(2, "S1", None, 1, (), 2)),
+            "produced AppendEntries(",
+        ),
+        (
+            lambda me, _follower: me.send("S2", AppendEntries(2, "S1", 1, 1, None, 2)),
+            "produced AppendEntries(",
+        ),
     ],
 )
 def test_invalid_result_is_described(rule: Rule, flaw: str) -> None:
@@ -121,16 +172,26 @@ def test_built_in_rules_are_not_checked() -> None:
 def test_pure_rule_gets_copies_of_sets_and_must_return_its_type() -> None:
     kept: list[Any] = []
     agreeing = {"S1", "S2"}
-    keep = guarded(Rules(is_quorum=lambda configuration, names: not kept.extend((configuration, names))))
+    keep = guarded(
+        Rules(is_quorum=lambda configuration, names: not kept.extend((configuration, names)))
+    )
     assert keep.is_quorum(THREE, agreeing) is True
     agreeing.clear()
     assert kept == [THREE, {"S1", "S2"}]
-    with pytest.raises(RuleError, match=r"the rule is_quorum \(<lambda>\) returned 2; it must return a bool"):
-        guarded(Rules(is_quorum=lambda _configuration, names: len(names))).is_quorum(THREE, {"S1", "S2"})
+    with pytest.raises(
+        RuleError, match=r"the rule is_quorum \(<lambda>\) returned 2; it must return a bool"
+    ):
+        guarded(Rules(is_quorum=lambda _configuration, names: len(names))).is_quorum(
+            THREE, {"S1", "S2"}
+        )
 
 
-@pytest.mark.parametrize("name, arguments", [("is_quorum", (THREE, set())), ("start_heartbeat", (follower(), "S2"))])
-def test_errors_of_a_rule_are_replaced_except_for_an_interrupt(name: str, arguments: tuple[Any, ...]) -> None:
+@pytest.mark.parametrize(
+    "name, arguments", [("is_quorum", (THREE, set())), ("start_heartbeat", (follower(), "S2"))]
+)
+def test_errors_of_a_rule_are_replaced_except_for_an_interrupt(
+    name: str, arguments: tuple[Any, ...]
+) -> None:
     def fail(kind: type[BaseException]) -> Callable[..., None]:
         def rule(_one: object, _other: object) -> None:
             raise kind
@@ -146,5 +207,7 @@ def test_errors_of_a_rule_are_replaced_except_for_an_interrupt(name: str, argume
 def test_received_entries_are_not_checked_again() -> None:
     """They come from another server, whose rules were checked."""
     request = AppendEntries(2, "S2", 3, 2, (Entry(None),), 2)  # type: ignore[arg-type]
-    rules = guarded(Rules(answer_append_entries=lambda me, ask: Rules().answer_append_entries(me, ask)))
+    rules = guarded(
+        Rules(answer_append_entries=lambda me, ask: Rules().answer_append_entries(me, ask))
+    )
     assert rules.answer_append_entries(follower(), request).success

@@ -59,10 +59,22 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
         (follower, put(config=Config()), "wrote me.config = Config("),
         (follower, put(commit_index=None), "wrote me.commit_index = None; it must be an int"),
         (follower, put(voted_for=2), "wrote me.voted_for = 2; it must be a str or None"),
-        (follower, put(leader_heard_ms="now"), "wrote me.leader_heard_ms = 'now'; it must be a number"),
-        (follower, put(deadline_ms=NOW_MS - 1), "wrote me.deadline_ms = 999; it must not be earlier than now, 1,000 ms"),
+        (
+            follower,
+            put(leader_heard_ms="now"),
+            "wrote me.leader_heard_ms = 'now'; it must be a number",
+        ),
+        (
+            follower,
+            put(deadline_ms=NOW_MS - 1),
+            "wrote me.deadline_ms = 999; it must not be earlier than now, 1,000 ms",
+        ),
         (candidate, lambda me: me.votes.add(3), "wrote me.votes = {"),
-        (leader, lambda me: me.progress.update(S2=None), "wrote into me.progress['S2']: it must be a Progress"),
+        (
+            leader,
+            lambda me: me.progress.update(S2=None),
+            "wrote into me.progress['S2']: it must be a Progress",
+        ),
         (
             leader,
             lambda me: me.progress.update(S2=Progress(0)),
@@ -71,9 +83,21 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
                 "next_index stays above match_index, also after a late refusal: use max"
             ),
         ),
-        (leader, lambda me: setattr(me.progress["S2"], "match_index", -1), "wrote into me.progress['S2']: its match_index is -1"),
-        (leader, put(progress=None), "wrote me.progress = None; it must be a dict of str and Progress"),
-        (leader, lambda me: setattr(me.leader_state, "round", None), "wrote into me.leader_state: its round is None, and must be an int"),
+        (
+            leader,
+            lambda me: setattr(me.progress["S2"], "match_index", -1),
+            "wrote into me.progress['S2']: its match_index is -1",
+        ),
+        (
+            leader,
+            put(progress=None),
+            "wrote me.progress = None; it must be a dict of str and Progress",
+        ),
+        (
+            leader,
+            lambda me: setattr(me.leader_state, "round", None),
+            "wrote into me.leader_state: its round is None, and must be an int",
+        ),
         (
             follower,
             put(snapshot=replace(SNAPSHOT, last_included_index=4)),
@@ -84,7 +108,11 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
             put(snapshot=replace(SNAPSHOT, configuration=Configuration())),
             "wrote me.snapshot, a snapshot whose configuration has no",
         ),
-        (follower, put(installed_snapshot=replace(SNAPSHOT, data=b"")), "wrote me.installed_snapshot, a snapshot whose data is not from"),
+        (
+            follower,
+            put(installed_snapshot=replace(SNAPSHOT, data=b"")),
+            "wrote me.installed_snapshot, a snapshot whose data is not from",
+        ),
         (follower, lambda me: me.log.append(Entry(None)), "wrote Entry(term=None"),  # type: ignore[arg-type]
         (follower, lambda me: me.log.entries.append(Entry(2)), LOG_ADVICE),
         (follower, lambda me: setattr(me.log, "entries", ()), LOG_ADVICE),
@@ -100,8 +128,12 @@ def test_entries_that_were_received_are_not_checked_again() -> None:
     assert flaw_of(follower, lambda me: me.log.append(invalid), (invalid, Entry(2)))
 
 
-@pytest.mark.parametrize("before, by_rule, expected", [(0, 0, 0), (3, 0, 3), (0, 2, 2), (3, 2, 2), (2, 3, 2)])
-def test_log_is_saved_from_the_first_change_in_the_step(before: int, by_rule: int, expected: int) -> None:
+@pytest.mark.parametrize(
+    "before, by_rule, expected", [(0, 0, 0), (3, 0, 3), (0, 2, 2), (3, 2, 2), (2, 3, 2)]
+)
+def test_log_is_saved_from_the_first_change_in_the_step(
+    before: int, by_rule: int, expected: int
+) -> None:
     me = follower()
     if before:
         me.log.replace_from(before, (Entry(2),) * (4 - before))

@@ -35,7 +35,9 @@ WAYS: dict[str, Callable[[Cluster], object]] = {
     "run_for": lambda cluster: cluster.run_for(400),
     "run_to": lambda cluster: cluster.run_to(cluster.now_ms + 400),
     "step": lambda cluster: [cluster.step() for _ in range(40)],
-    "run_until": lambda cluster: cluster.run_until(lambda view: has_leader(view) and view.at_ms > 900),
+    "run_until": lambda cluster: cluster.run_until(
+        lambda view: has_leader(view) and view.at_ms > 900
+    ),
     "a client": lambda cluster: cluster.client("C1").set("x", "1"),
     "actions": act_in_many_ways,
     "a fork": lambda cluster: cluster.fork().run_for(100),
@@ -76,7 +78,9 @@ def test_an_interrupted_run_equals_its_scenario(way: Callable[[Cluster], object]
 
 
 @pytest.mark.parametrize("way", WAYS.values(), ids=WAYS)
-def test_after_an_exception_a_run_refuses_to_continue_or_equals_its_scenario(way: Callable[[Cluster], object]):
+def test_after_an_exception_a_run_refuses_to_continue_or_equals_its_scenario(
+    way: Callable[[Cluster], object],
+):
     refused = 0
     for line in moments(way):
         cluster = made()
@@ -96,7 +100,8 @@ def test_after_an_exception_a_run_refuses_to_continue_or_equals_its_scenario(way
 
 
 def test_timer_interrupts_change_no_run():
-    rang: list[int] = []  # an interrupt is lost where Python can't raise, as in a callback of the garbage collector
+    # an interrupt is lost where Python can't raise, as in a callback of the garbage collector
+    rang: list[int] = []
 
     def boom(*_: object) -> None:
         rang.append(seed)
@@ -156,7 +161,8 @@ def broken() -> Cluster:
 def test_a_broken_run_refuses_to_continue_and_says_why(broken: Cluster):
     before, actions = broken.trace.to_bytes(), broken.scenario.actions
     sentence = (
-        r"interrupted half-way through a step at .* ms \(RuleError: .* ZeroDivisionError: a student's mistake \(line .*\)\), "
+        r"interrupted half-way through a step at .* ms \(RuleError: .* ZeroDivisionError: "
+        r"a student's mistake \(line .*\)\), "
         r"and can't continue.* fork\(at_ms=\d+\)"
     )
     for go_on in (

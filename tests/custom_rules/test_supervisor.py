@@ -51,7 +51,9 @@ def test_a_server_class_is_named_with_the_line_that_the_exception_came_through()
 
     with pytest.raises(RuleError, match="Careless left an invalid state behind") as caught:
         Cluster(size=3, rules=Rulebook(server=Careless)).run_for(1_000)
-    assert str(caught.value).endswith(f"(line {Careless.receive.__code__.co_firstlineno + 1} of {__file__})")
+    assert str(caught.value).endswith(
+        f"(line {Careless.receive.__code__.co_firstlineno + 1} of {__file__})"
+    )
 
 
 class Exits(Server):
@@ -66,12 +68,20 @@ class Endless(Server):
         sys.exit()
 
 
-RUNS = [lambda book: Cluster(3, rules=book).run_for(1_000), lambda book: explore(Bounds(rules=book))]
+RUNS = [
+    lambda book: Cluster(3, rules=book).run_for(1_000),
+    lambda book: explore(Bounds(rules=book)),
+]
 
 
 @pytest.mark.parametrize("run", RUNS)
-@pytest.mark.parametrize("server, timeout_s, what", [(Exits, 60, "raised SystemExit"), (Endless, 0.2, "has not returned")])
-def test_a_server_class_that_exits_or_does_not_return_is_named(run, server: type[Server], timeout_s: float, what: str) -> None:
+@pytest.mark.parametrize(
+    "server, timeout_s, what",
+    [(Exits, 60, "raised SystemExit"), (Endless, 0.2, "has not returned")],
+)
+def test_a_server_class_that_exits_or_does_not_return_is_named(
+    run, server: type[Server], timeout_s: float, what: str
+) -> None:
     with pytest.raises(RuleError, match=rf"^the server class {server.__name__} {what}"):
         run(Rulebook(server=server, timeout_s=timeout_s))
 
@@ -85,15 +95,28 @@ def raising(method: str, kind: type[BaseException]) -> Rulebook:
 
 @pytest.mark.parametrize("run", RUNS)
 @pytest.mark.parametrize("method", ["__init__", "receive"])
-@pytest.mark.parametrize("kind", [ControlError, ValueError, StopIteration, CancelledError, SystemExit])
-def test_a_server_class_is_named_with_what_it_raises(run, method: str, kind: type[BaseException]) -> None:
+@pytest.mark.parametrize(
+    "kind", [ControlError, ValueError, StopIteration, CancelledError, SystemExit]
+)
+def test_a_server_class_is_named_with_what_it_raises(
+    run, method: str, kind: type[BaseException]
+) -> None:
     with pytest.raises(RuleError) as caught:
         run(raising(method, kind))
     line = raising.__code__.co_firstlineno + 2
-    assert str(caught.value) == f"the server class Mine raised {kind.__name__}: two lines (line {line} of {__file__})"
+    assert (
+        str(caught.value)
+        == f"the server class Mine raised {kind.__name__}: two lines (line {line} of {__file__})"
+    )
 
 
-@pytest.mark.parametrize("run", [lambda book: explore(Bounds(rules=book)), lambda book: swarm(book, cores=1, on_progress=silent)])
+@pytest.mark.parametrize(
+    "run",
+    [
+        lambda book: explore(Bounds(rules=book)),
+        lambda book: swarm(book, cores=1, on_progress=silent),
+    ],
+)
 def test_the_traceback_of_a_constructor_is_short(run) -> None:
     with pytest.raises(RuleError) as caught:
         run(raising("__init__", ValueError))
@@ -124,30 +147,47 @@ def test_a_snapshot_that_cannot_be_restored_ends_the_run_and_names_the_state_mac
     for _ in range(3):
         cluster.client("C1").set("x", "1")
     cluster.restart("S1")
-    with pytest.raises(RuleError, match=r"^the server class Mine left an invalid state behind: CorruptSnapshotError") as caught:
+    with pytest.raises(
+        RuleError,
+        match=r"^the server class Mine left an invalid state behind: CorruptSnapshotError",
+    ) as caught:
         cluster.run_for(1_000)
-    assert str(caught.value).endswith(f"(defined in line {Machine.snapshot_data.__code__.co_firstlineno} of {__file__})")
+    assert str(caught.value).endswith(
+        f"(defined in line {Machine.snapshot_data.__code__.co_firstlineno} of {__file__})"
+    )
     with pytest.raises(IncompleteStepError):
         cluster.run_for(1)
 
 
 @pytest.mark.parametrize("data", [b'{"x": "1"}', "text", None])
-def test_a_snapshot_that_views_cannot_read_ends_the_run_and_names_the_state_machine(data: bytes) -> None:
+def test_a_snapshot_that_views_cannot_read_ends_the_run_and_names_the_state_machine(
+    data: bytes,
+) -> None:
     class Machine(StateMachine):
         def snapshot_data(self) -> bytes:
             return data
 
     cluster = Cluster(3, rules=Rulebook(server=type("Mine", (Server,), {"machine_type": Machine})))
     cluster.client("C1").set("x", "1")
-    with pytest.raises(RuleError, match=r"^the state machine Machine made a snapshot that views and checks can't read") as caught:
+    with pytest.raises(
+        RuleError,
+        match=r"^the state machine Machine made a snapshot that views and checks can't read",
+    ) as caught:
         cluster.take_snapshot(cluster.leader)
-    assert str(caught.value).endswith(f"(defined in line {Machine.snapshot_data.__code__.co_firstlineno} of {__file__})")
+    assert str(caught.value).endswith(
+        f"(defined in line {Machine.snapshot_data.__code__.co_firstlineno} of {__file__})"
+    )
     assert not any(server.snapshots for server in cluster.view.servers.values())
 
 
 def test_the_constructor_of_a_server_class_has_a_timeout() -> None:
     with pytest.raises(RuleError, match=r"^the server class Mine has not returned for (?!0 s)"):
-        Cluster(rules=Rulebook(server=type("Mine", (Server,), {"start": lambda me: Endless.receive(me, None)}), timeout_s=0.1))
+        Cluster(
+            rules=Rulebook(
+                server=type("Mine", (Server,), {"start": lambda me: Endless.receive(me, None)}),
+                timeout_s=0.1,
+            )
+        )
 
 
 def test_the_model_checker_names_a_server_class_that_is_not_deterministic() -> None:
@@ -158,10 +198,14 @@ def test_the_model_checker_names_a_server_class_that_is_not_deterministic() -> N
             if next(calls) % 3:
                 super().receive(stimulus)
 
-    assert "the server class Moody is not deterministic" in str(explore(Bounds(rules=Rulebook(server=Moody)), limit=1_000))
+    assert "the server class Moody is not deterministic" in str(
+        explore(Bounds(rules=Rulebook(server=Moody)), limit=1_000)
+    )
 
 
-def test_a_swarm_ends_at_code_that_does_not_return_and_names_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_swarm_ends_at_code_that_does_not_return_and_names_it(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(runner, "RULE_CPU_LIMIT_S", 0.2)
     result = swarm(Rulebook(server=Endless, timeout_s=0.2), seeds=3, cores=1, on_progress=silent)
     [(_, failure)] = result.failed

@@ -22,7 +22,9 @@ def run_endless_rule() -> None:
             pass
 
     with pytest.raises(RuleError, match="has not returned"):
-        Cluster(size=3, rules=Rulebook(everywhere=Rules(answer_request_vote=forever), timeout_s=0.1)).run_for(300)
+        Cluster(
+            size=3, rules=Rulebook(everywhere=Rules(answer_request_vote=forever), timeout_s=0.1)
+        ).run_for(300)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, nobody forks by default")
@@ -30,7 +32,8 @@ def test_endless_rules_also_end_in_a_forked_process() -> None:
     timeout.limited(lambda: None, 1.0, "a rule")()  # starts the watchdog, whose thread no fork has
     process = get_context("fork").Process(target=run_endless_rule)
     with warnings.catch_warnings():
-        warnings.simplefilter("ignore", DeprecationWarning)  # from Python 3.12 on: this process has threads
+        # from Python 3.12 on: this process has threads
+        warnings.simplefilter("ignore", DeprecationWarning)
         process.start()
     process.join(60)
     process.kill()
@@ -38,11 +41,15 @@ def test_endless_rules_also_end_in_a_forked_process() -> None:
 
 
 def test_an_interrupted_call_is_not_watched_any_longer(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Otherwise the watchdog would end whatever runs when the timeout is over, such as the notebook's kernel."""
+    """Otherwise the watchdog would end whatever runs when the timeout is over, such as the
+    notebook's kernel.
+    """
     watchdog = timeout.Watchdog()
     monkeypatch.setattr(timeout, "WATCHDOG", watchdog)
-    monkeypatch.setattr(watchdog, "_is_watching", True)  # so no thread starts, and each call has the same lines
-    monkeypatch.setattr(watchdog, "_lock", nullcontext())  # a tracer can interrupt between a lock's last line and its release
+    # so no thread starts, and each call has the same lines
+    monkeypatch.setattr(watchdog, "_is_watching", True)
+    # a tracer can interrupt between a lock's last line and its release
+    monkeypatch.setattr(watchdog, "_lock", nullcontext())
     rule = timeout.limited(lambda: None, 1.0, "a rule")
     for line in range(1, lines_of(rule) + 1):
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):

@@ -9,7 +9,10 @@ from raftcore.fuzz.runner import run_seed
 from raftcore.modelcheck import Bounds, explore
 from raftcore.vocabulary.errors import RuleError
 
-SENTENCE = r"left the election timer expired, .*; call me.reset_election_timer\(\) \(defined in line \d+ of .*test_timer_check.py\)$"
+SENTENCE = (
+    r"left the election timer expired, .*; call me.reset_election_timer\(\) \(defined in line \d+ "
+    r"of .*test_timer_check.py\)$"
+)
 
 
 def forgetful(name: str) -> Rules:
@@ -34,10 +37,17 @@ def test_a_forgotten_timer_is_reported_at_the_first_timeout(name: str, pre_vote:
 
 
 def test_a_random_run_names_the_timer() -> None:
-    assert run_seed(0, forgetful("start_election"), config=FIGURE_2).verdict == "Election timer not reset"
+    assert (
+        run_seed(0, forgetful("start_election"), config=FIGURE_2).verdict
+        == "Election timer not reset"
+    )
 
 
-@pytest.mark.parametrize("rules", [forgetful("start_election"), Rules(start_election=start_and_expire)], ids=["forgotten", "expired"])
+@pytest.mark.parametrize(
+    "rules",
+    [forgetful("start_election"), Rules(start_election=start_and_expire)],
+    ids=["forgotten", "expired"],
+)
 def test_the_model_checker_names_the_timer(rules: Rules) -> None:
     with pytest.raises(RuleError, match=SENTENCE):
         explore(Bounds(size=2, terms=1, commands=0, rules=rules))

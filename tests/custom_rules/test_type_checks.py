@@ -80,11 +80,19 @@ REFUSED: list[tuple[Any, Any, str]] = [
     (dict[str, int], {"a": "b"}, "'b' is in it, and must be an int"),
     (str, "a\ud83d", "it must be text: its character 2 is half of a surrogate pair"),
     (_Named, _Named("nobody"), "its voter_id is 'nobody', and must be a server's name: S1, S2 …"),
-    (_Named, _Named(client_id="S1"), "its client_id is 'S1', and must be a client's name: C1, C2 …"),
+    (
+        _Named,
+        _Named(client_id="S1"),
+        "its client_id is 'S1', and must be a client's name: C1, C2 …",
+    ),
     (_Named, _Named(sequence_num=1.0), "its sequence_num is 1.0, and must be an int"),
     (_Leaf, {"term": 1}, "it must be a _Leaf"),
     (_Leaf, _Leaf("a"), "its term is 'a', and must be an int"),  # type: ignore[arg-type]
-    (_Tree, _Tree("a", _Leaf(None)), "its leaf is _Leaf(term=None), and its term is None, and must be an int"),  # type: ignore[arg-type]
+    (
+        _Tree,
+        _Tree("a", _Leaf(None)),
+        "its leaf is _Leaf(term=None), and its term is None, and must be an int",
+    ),  # type: ignore[arg-type]
 ]
 
 

@@ -1,4 +1,6 @@
-"""`hunt` finds a violation, shrinks it, and returns it as a scenario, a cluster, code and a test."""
+"""`hunt` finds a violation, shrinks it, and returns it as a scenario, a cluster, code
+and a test.
+"""
 
 import multiprocessing
 from collections.abc import Callable
@@ -90,7 +92,13 @@ def test_counterexample_as_code_repeats_the_run(found: Counterexample) -> None:
 
 def test_counterexample_as_test_fails_until_the_rule_is_corrected(found: Counterexample) -> None:
     run_the_test(found, fails=True)
-    run_the_test(found, fails=False, correct=lambda text: text.replace("Rules(handle_request_vote_reply=count_any_vote)", "None"))
+    run_the_test(
+        found,
+        fails=False,
+        correct=lambda text: text.replace(
+            "Rules(handle_request_vote_reply=count_any_vote)", "None"
+        ),
+    )
 
 
 def run_the_test(found: Counterexample, fails: bool, correct: Callable[[str], str] = str) -> None:
@@ -106,7 +114,12 @@ def run_the_test(found: Counterexample, fails: bool, correct: Callable[[str], st
 
 def test_two_cores_find_the_same_and_leave_no_process(found: Counterexample) -> None:
     """Also if the seeds have no end."""
-    assert hunt(PLANTED_BUGS["10"].rules, seeds=count(), wanted="Vote Once", cores=2, on_progress=silent) == found
+    assert (
+        hunt(
+            PLANTED_BUGS["10"].rules, seeds=count(), wanted="Vote Once", cores=2, on_progress=silent
+        )
+        == found
+    )
     assert multiprocessing.active_children() == []
 
 
@@ -144,7 +157,10 @@ def test_undecided_run_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(runner, "MAX_CHECK_STEPS", 1)
     messages: list[str] = []
     assert hunt(faults="commands", seeds=[7], cores=1, on_progress=messages.append) is None
-    assert hunt(faults="commands", seeds=[7], wanted="Vote Once", cores=1, on_progress=messages.append) is None
+    assert (
+        hunt(faults="commands", seeds=[7], wanted="Vote Once", cores=1, on_progress=messages.append)
+        is None
+    )
     assert [messages[0], messages[2]] == ["seed 7: undecided", "seed 7: no violation"]
     summary, _, idle = messages[1].partition("; not exercised: ")
     assert summary == "1 run, 1 undecided: no violation"
@@ -166,8 +182,13 @@ def test_correct_raft_of_figure_2_is_not_blamed_for_retries() -> None:
 def test_a_property_whose_violations_do_not_count_is_not_exercised() -> None:
     messages: list[str] = []
     assert hunt(seeds=[8], cores=1, config=FIGURE_2, on_progress=messages.append) is None
-    assert {"Client Integrity", "Linearizability"} <= set(messages[-1].partition("; not exercised: ")[2].split(", "))
-    assert "Client Integrity" in runner.run_seed(8, config=FIGURE_2, wanted="Client Integrity").properties
+    assert {"Client Integrity", "Linearizability"} <= set(
+        messages[-1].partition("; not exercised: ")[2].split(", ")
+    )
+    assert (
+        "Client Integrity"
+        in runner.run_seed(8, config=FIGURE_2, wanted="Client Integrity").properties
+    )
     assert "Client Integrity" in runner.run_seed(8).properties
 
 
@@ -182,7 +203,9 @@ def test_cluster_without_a_leader_needs_no_action() -> None:
 
 
 def test_linearizability_violation_is_found() -> None:
-    stale = hunt(Rules(answer_read=read_at_once), seeds=range(8, 100), wanted="Linearizability", cores=1)
+    stale = hunt(
+        Rules(answer_read=read_at_once), seeds=range(8, 100), wanted="Linearizability", cores=1
+    )
     assert stale
     assert len(stale.scenario.actions) <= 8
     run_the_test(stale, fails=True)
@@ -197,7 +220,9 @@ def test_exception_of_a_rule_is_a_violation() -> None:
 
 
 def test_exception_of_a_rule_is_raised_while_another_property_is_wanted() -> None:
-    with pytest.raises(RuleError, match=r"seed 0: the rule answer_request_vote \(divide\) raised ZeroDivisionError"):
+    with pytest.raises(
+        RuleError, match=r"seed 0: the rule answer_request_vote \(divide\) raised ZeroDivisionError"
+    ):
         hunt(Rules(answer_request_vote=divide), seeds=10, wanted="Election Safety", cores=1)
 
 
@@ -208,7 +233,12 @@ def test_hunt_keeps_a_longer_timeout(timeout_s: float, expected_s: float) -> Non
 
 def test_exception_at_time_0_opens_as_a_cluster() -> None:
     rules = Rulebook(everywhere=Rules(start_pre_vote=wait_at_first))
-    failure = replay(Scenario(size=3, seed=1, actions=(TimeOut(0.0, "S1"),)), rules, "ValueError in wait_at_first", 0)
+    failure = replay(
+        Scenario(size=3, seed=1, actions=(TimeOut(0.0, "S1"),)),
+        rules,
+        "ValueError in wait_at_first",
+        0,
+    )
     assert failure
     broken = minimize(1, failure, rules)
     assert broken.cluster().scenario.actions == broken.scenario.actions == (TimeOut(0.0, "S1"),)
@@ -216,7 +246,11 @@ def test_exception_at_time_0_opens_as_a_cluster() -> None:
 
 def test_lambda_is_tested_in_worker_processes() -> None:
     broken = hunt(
-        Rules(answer_request_vote=lambda me, request: RequestVoteReply(divide(me, request).term, me.id, vote_granted=True)),
+        Rules(
+            answer_request_vote=lambda me, request: RequestVoteReply(
+                divide(me, request).term, me.id, vote_granted=True
+            )
+        ),
         seeds=10,
         cores=2,
     )
@@ -225,7 +259,12 @@ def test_lambda_is_tested_in_worker_processes() -> None:
 
 
 def test_rule_with_a_wrong_return_type_is_named() -> None:
-    with pytest.raises(RuleError, match=r"the rule answer_request_vote \(yes\) returned True; it must return a RequestVoteReply"):
+    with pytest.raises(
+        RuleError,
+        match=(
+            r"the rule answer_request_vote \(yes\) returned True; it must return a RequestVoteReply"
+        ),
+    ):
         hunt(Rules(answer_request_vote=yes), seeds=10, cores=1)
 
 
@@ -256,7 +295,10 @@ def test_single_kind_of_fault() -> None:
 @pytest.mark.parametrize(
     "given, sentence",
     [
-        ({"faults": "lightning"}, "unknown kind of fault 'lightning'; choose from commands, links, crashes"),
+        (
+            {"faults": "lightning"},
+            "unknown kind of fault 'lightning'; choose from commands, links, crashes",
+        ),
         ({"faults": ["crashes", "floods"]}, "unknown kind of fault 'floods'"),
         ({"seeds": 0}, "seeds=0 must be a number of seeds, 1 or more"),
         ({"seeds": []}, "must be a number of seeds"),

@@ -1,4 +1,6 @@
-"""Liveness after a heal, and while a quorum stays connected: a leader is elected and clients are answered, each within a time limit."""
+"""Liveness after a heal, and while a quorum stays connected: a leader is elected and clients are
+answered, each within a time limit.
+"""
 
 import pytest
 
@@ -7,11 +9,25 @@ from raftcore.bugs.availability import lead_without_no_op, never_lose_a_majority
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
 from raftcore.checks.liveness.eligible_leaders import eligible_leaders, has_disruptive_server
 from raftcore.consensus.extensions.reads import answer_read
-from raftcore.consensus.replication import advance_commit_index, answer_client_request, handle_append_entries_reply
+from raftcore.consensus.replication import (
+    advance_commit_index,
+    answer_client_request,
+    handle_append_entries_reply,
+)
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import FaultMix, hunt, silent
-from raftcore.fuzz.availability import NOT_APPLICABLE, PROBE_KEY, LivenessResult, check_while_connected
-from raftcore.fuzz.liveness_after_heal import check_after_heal, heal_all, why_not_live, why_not_live_after_heal
+from raftcore.fuzz.availability import (
+    NOT_APPLICABLE,
+    PROBE_KEY,
+    LivenessResult,
+    check_while_connected,
+)
+from raftcore.fuzz.liveness_after_heal import (
+    check_after_heal,
+    heal_all,
+    why_not_live,
+    why_not_live_after_heal,
+)
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Append, Cas, ReadMode
@@ -20,11 +36,16 @@ from raftcore.vocabulary.reasons import Reason
 from tests.helpers.led_clusters import led
 
 REFUSING = Rules(answer_client_request=refuse_everything, answer_read=refuse_everything)
-ONLY_PARTIAL_PARTITIONS = FaultMix(**dict.fromkeys(FaultMix.__struct_fields__, 0) | {"commands": 1, "partial_partitions": 1})
+ONLY_PARTIAL_PARTITIONS = FaultMix(
+    **dict.fromkeys(FaultMix.__struct_fields__, 0) | {"commands": 1, "partial_partitions": 1}
+)
 
 
 def connect_by_bridge_only(cluster: Cluster) -> tuple[str, str]:
-    """Leave one follower connected to the leader and to two others, and cut all other links. Returns the leader and that follower."""
+    """Leave one follower connected to the leader and to two others, and cut all other links.
+
+    Returns the leader and that follower.
+    """
     leader = cluster.leader
     assert leader
     bridge, *others = [name for name in cluster.server_ids if name != leader]
@@ -47,7 +68,11 @@ def refuse_writes(me: NodeState, request: ClientRequest) -> ClientReply:
 
 
 def refuse_appends(me: NodeState, request: ClientRequest) -> ClientReply | None:
-    return refuse_everything(me, request) if isinstance(request.command, Append) else answer_client_request(me, request)
+    return (
+        refuse_everything(me, request)
+        if isinstance(request.command, Append)
+        else answer_client_request(me, request)
+    )
 
 
 def leave_unanswered(me: NodeState, request: ClientRequest) -> None:
@@ -73,7 +98,9 @@ def test_converged_cluster_that_answers_no_client_is_not_live(rules: Rules) -> N
 
 
 def test_scenario_of_a_missing_convergence_leads_up_to_the_heal() -> None:
-    """Else a replay heals another state, does not fail, and the rule seems not to be deterministic."""
+    """Else a replay heals another state, does not fail, and the rule seems not to be
+    deterministic.
+    """
 
     def ignore_some_refusals(me: NodeState, reply: AppendEntriesReply) -> None:
         if reply.success or reply.prev_log_index % 3:
@@ -82,7 +109,10 @@ def test_scenario_of_a_missing_convergence_leads_up_to_the_heal() -> None:
     failure = run_seed(187, Rules(handle_append_entries_reply=ignore_some_refusals)).failure
     assert failure is not None
     assert failure.violation.property == CONVERGENCE
-    assert any(isinstance(action, Submit) and action.command.key == PROBE_KEY for action in failure.scenario.actions)
+    assert any(
+        isinstance(action, Submit) and action.command.key == PROBE_KEY
+        for action in failure.scenario.actions
+    )
     after_heal = failure.full_scenario.actions[len(failure.scenario.actions) :]
     assert not [action for action in after_heal if isinstance(action, Submit)]
 
@@ -137,14 +167,19 @@ def cluster_without_member(config: Config) -> Cluster:
 
 @pytest.mark.parametrize("pre_vote, guard", [(True, True), (True, False), (False, True)])
 def test_removed_server_that_cannot_disrupt_is_no_excuse(pre_vote: bool, guard: bool) -> None:
-    not_live = why_not_live_after_heal(cluster_without_member(Config(pre_vote=pre_vote, leader_guard=guard)))
+    not_live = why_not_live_after_heal(
+        cluster_without_member(Config(pre_vote=pre_vote, leader_guard=guard))
+    )
     assert not_live is not None
     assert not_live.property == "Answered"
 
 
 def test_check_is_not_applicable_with_a_disruptive_server() -> None:
     """Thesis 4.2.3."""
-    assert check_after_heal(cluster_without_member(Config(pre_vote=False, leader_guard=False))) == NOT_APPLICABLE
+    assert (
+        check_after_heal(cluster_without_member(Config(pre_vote=False, leader_guard=False)))
+        == NOT_APPLICABLE
+    )
 
 
 @pytest.mark.parametrize("config", [Config(loss=0.6), Config(delay_ms=(200, 400))])
@@ -157,7 +192,9 @@ def test_removed_server_that_is_down_is_not_disruptive() -> None:
     config = Config(pre_vote=False, leader_guard=False)
     cluster = cluster_without_member(config)
     assert has_disruptive_server(cluster.view, cluster.config)
-    cluster.crash(next(name for name in cluster.server_ids if name not in cluster.view.configuration.members))
+    cluster.crash(
+        next(name for name in cluster.server_ids if name not in cluster.view.configuration.members)
+    )
     assert not has_disruptive_server(cluster.view, cluster.config)
 
 
@@ -183,7 +220,9 @@ def test_leader_that_never_steps_down_blocks_a_connected_quorum() -> None:
 
 
 def test_clients_are_answered_though_the_leader_receives_nothing() -> None:
-    """All servers hear the leader, but it hears none, and check-quorum makes it step down (thesis 6.2)."""
+    """All servers hear the leader, but it hears none, and check-quorum makes it step down
+    (thesis 6.2).
+    """
     cluster = led()
     leader = str(cluster.leader)
     for name in cluster.server_ids:
@@ -256,7 +295,10 @@ def test_time_limit_grows_with_the_number_of_servers() -> None:
 @pytest.mark.parametrize("block", range(2))
 def test_raft_answers_clients_in_random_partial_partitions(block: int) -> None:
     config = Config()
-    results = [run_seed(seed, faults=ONLY_PARTIAL_PARTITIONS, size=5, config=config) for seed in range(block * 10, block * 10 + 10)]
+    results = [
+        run_seed(seed, faults=ONLY_PARTIAL_PARTITIONS, size=5, config=config)
+        for seed in range(block * 10, block * 10 + 10)
+    ]
     assert not [result.failure for result in results if result.failure]
     assert sum("Answered" in result.properties for result in results) >= 8
 
@@ -270,15 +312,29 @@ def test_a_heal_releases_held_messages() -> None:
 
 
 def test_answers_may_take_longer_while_little_is_in_flight() -> None:
-    config = Config(max_entries_per_message=1, max_messages_in_flight=1, snapshot_every=2, snapshot_chunk_bytes=1, sync_ms=30)
+    config = Config(
+        max_entries_per_message=1,
+        max_messages_in_flight=1,
+        snapshot_every=2,
+        snapshot_chunk_bytes=1,
+        sync_ms=30,
+    )
     assert run_seed(18, config=config).failure is None
 
 
 @pytest.mark.parametrize(
-    "seed, sessions", [(2, True), (5, False), (24, False)], ids=["without a leader at first", "after the heal", "by a later leader"]
+    "seed, sessions",
+    [(2, True), (5, False), (24, False)],
+    ids=["without a leader at first", "after the heal", "by a later leader"],
 )
 def test_a_backlog_of_impatient_clients_may_be_worked_off(seed: int, sessions: bool) -> None:
-    config = Config(max_entries_per_message=1, max_messages_in_flight=1, client_retry_ms=10, sync_ms=20, client_sessions=sessions)
+    config = Config(
+        max_entries_per_message=1,
+        max_messages_in_flight=1,
+        client_retry_ms=10,
+        sync_ms=20,
+        client_sessions=sessions,
+    )
     assert run_seed(seed, config=config, size=3).failure is None
 
 
@@ -299,27 +355,43 @@ def test_progress_right_after_a_heal_is_no_excuse_for_a_later_standstill() -> No
         (3, Config(delay_ms=(1, 2), late_replies_ms=(100, 100), session_timeout_ms=90)),
         (3, Config(delay_ms=(1, 2), reply_delays_ms=(100, 100), session_timeout_ms=90)),
     ],
-    ids=["a compare-and-set fails after a retry", "a session expires before a late reply", "or before a slow one"],
+    ids=[
+        "a compare-and-set fails after a retry",
+        "a session expires before a late reply",
+        "or before a slow one",
+    ],
 )
-def test_unknown_outcomes_that_the_configuration_causes_are_no_violation(size: int, config: Config) -> None:
+def test_unknown_outcomes_that_the_configuration_causes_are_no_violation(
+    size: int, config: Config
+) -> None:
     assert why_not_live(Cluster(size, 4, config)) is None
 
 
 def test_refused_compare_and_set_is_found_without_sessions() -> None:
     def refuse_cas(me: NodeState, request: ClientRequest) -> ClientReply | None:
-        return refuse_everything(me, request) if isinstance(request.command, Cas) else answer_client_request(me, request)
+        return (
+            refuse_everything(me, request)
+            if isinstance(request.command, Cas)
+            else answer_client_request(me, request)
+        )
 
-    not_live = why_not_live_after_heal(led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=refuse_cas)))
+    not_live = why_not_live_after_heal(
+        led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=refuse_cas))
+    )
     assert not_live is not None
     assert "no answer to CAS" in not_live.sentence
 
 
 def test_compare_and_set_that_a_server_calls_unknown_is_found_without_sessions() -> None:
     def forget_cas(me: NodeState, request: ClientRequest) -> ClientReply | None:
-        unknown = ClientReply(request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.SESSION_EXPIRED)
+        unknown = ClientReply(
+            request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.SESSION_EXPIRED
+        )
         return unknown if isinstance(request.command, Cas) else answer_client_request(me, request)
 
-    not_live = why_not_live_after_heal(led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=forget_cas)))
+    not_live = why_not_live_after_heal(
+        led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=forget_cas))
+    )
     assert not_live is not None
     assert "no answer to CAS" in not_live.sentence
 
@@ -371,7 +443,9 @@ def test_hunt_finds_a_membership_change_that_never_ends() -> None:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_the_guard_of_a_leader_with_rare_heartbeats_need_not_stop_a_removed_server(seed: int) -> None:
+def test_the_guard_of_a_leader_with_rare_heartbeats_need_not_stop_a_removed_server(
+    seed: int,
+) -> None:
     cluster = led(3, seed, Config(pre_vote=False, heartbeat_ms=120, delay_ms=(40, 40)))
     removed = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.isolate(removed)

@@ -23,7 +23,10 @@ def answering(times: int) -> Rules:
 
 
 def test_a_storm_ends_a_hunt() -> None:
-    with pytest.raises(RuleError, match=r"^seed \d: the rule \w+ \(again\) causes an endless run: an idle cluster sent"):
+    with pytest.raises(
+        RuleError,
+        match=r"^seed \d: the rule \w+ \(again\) causes an endless run: an idle cluster sent",
+    ):
         hunt(answering(1), seeds=3, cores=1, on_progress=silent, size=5, config=FIGURE_2)
 
 
@@ -39,7 +42,9 @@ def test_a_storm_that_grows_ends_a_swarm(monkeypatch: pytest.MonkeyPatch) -> Non
     assert "(again) causes an endless run: 500 messages and timers are pending" in str(result)
 
 
-def test_only_a_run_with_many_actions_may_have_many_pending_messages(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_a_run_with_many_actions_may_have_many_pending_messages(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 100)
     with pytest.raises(RuleError, match=r": \d{3} messages and timers are pending"):
         Cluster(3, rules=answering(2)).run_for(1_000)
@@ -51,7 +56,11 @@ def test_only_a_run_with_many_actions_may_have_many_pending_messages(monkeypatch
 
 def test_heartbeats_on_slow_links_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 100)
-    cluster = Cluster(3, config=Config(heartbeat_ms=1, delay_ms=(200, 200), election_timeout_ms=(1_000, 2_000)), rules=answering(0))
+    cluster = Cluster(
+        3,
+        config=Config(heartbeat_ms=1, delay_ms=(200, 200), election_timeout_ms=(1_000, 2_000)),
+        rules=answering(0),
+    )
     cluster.run_until_elected()
     assert cluster.client("C1").set("x", "1").ok
 
@@ -67,9 +76,16 @@ def start_clients(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("load", [speed_up_clocks, start_clients])
-def test_retries_on_slow_links_are_no_storm(load: Callable[[Cluster], None], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_retries_on_slow_links_are_no_storm(
+    load: Callable[[Cluster], None], monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 100)
-    cluster = Cluster(9, config=Config(delay_ms=(20_000, 20_000), client_retry_ms=50), rules=answering(0), trace=False)
+    cluster = Cluster(
+        9,
+        config=Config(delay_ms=(20_000, 20_000), client_retry_ms=50),
+        rules=answering(0),
+        trace=False,
+    )
     load(cluster)
     cluster.run_for(10_000)
 
@@ -81,7 +97,9 @@ def test_a_storm_on_slow_links_is_reported(monkeypatch: pytest.MonkeyPatch) -> N
         Cluster(3, config=config, rules=answering(2), trace=False).run_for(6_000)
 
 
-def test_a_storm_that_lasts_many_heartbeats_is_reported_at_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_storm_that_lasts_many_heartbeats_is_reported_at_the_limit(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 10_000)
     cluster = Cluster(3, config=Config(heartbeat_ms=2), rules=answering(3), trace=False)
     with pytest.raises(RuleError, match="10,180 messages and timers are pending"):
@@ -102,7 +120,9 @@ def test_commands_that_take_no_time_are_no_storm(monkeypatch: pytest.MonkeyPatch
 def test_a_snapshot_in_many_chunks_is_no_storm(limit: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, limit, 300)
     config = Config(delay_ms=(0, 0), snapshot_every=4, snapshot_chunk_bytes=1)
-    catch_up(Cluster(3, config=config, rules=answering(0)), [f"{number:2000}" for number in range(8)])
+    catch_up(
+        Cluster(3, config=config, rules=answering(0)), [f"{number:2000}" for number in range(8)]
+    )
 
 
 def test_entries_that_are_sent_one_by_one_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:

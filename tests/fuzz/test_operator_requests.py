@@ -1,4 +1,6 @@
-"""After a heal, a cluster with custom rules must still take snapshots, change its membership and transfer leadership."""
+"""After a heal, a cluster with custom rules must still take snapshots, change its membership and
+transfer leadership.
+"""
 
 import re
 from functools import partial
@@ -28,7 +30,11 @@ CORRECT = Rules(
 
 
 def refuse_joint_changes(me: NodeState, wanted: Configuration) -> str:
-    return "too many" if len(set(wanted.voters) ^ set(me.configuration.voters)) > 1 else membership.why_no_change(me, wanted)
+    return (
+        "too many"
+        if len(set(wanted.voters) ^ set(me.configuration.voters)) > 1
+        else membership.why_no_change(me, wanted)
+    )
 
 
 def never_promote(me: NodeState) -> None:
@@ -45,7 +51,9 @@ def ignore_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
 
 def refuse_after_timeout_now(me: NodeState, request: ClientRequest) -> ClientReply | None:
     if me.leader_state and me.leader_state.transferred:
-        return ClientReply(request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.TRANSFERRING)
+        return ClientReply(
+            request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.TRANSFERRING
+        )
     return replication.answer_client_request(me, request)
 
 
@@ -56,18 +64,31 @@ def wait_for_the_target(me: NodeState) -> None:
 
 
 def requests_in(cluster: Cluster) -> list[type]:
-    return [type(it) for it in cluster.scenario.actions if isinstance(it, TakeSnapshot | ChangeMembership | TransferLeadership)]
+    return [
+        type(it)
+        for it in cluster.scenario.actions
+        if isinstance(it, TakeSnapshot | ChangeMembership | TransferLeadership)
+    ]
 
 
 @pytest.mark.parametrize(
     "rules, expected",
     [
         (Rules(take_snapshot=lambda *_: None), r"take a snapshot on S\d had no effect"),
-        (Rules(why_no_change=lambda *_: "never"), r"change the voters to S\d, S\d were refused: never"),
-        (Rules(why_no_change=refuse_joint_changes), r"change the voters to S\d were refused: too many"),
+        (
+            Rules(why_no_change=lambda *_: "never"),
+            r"change the voters to S\d, S\d were refused: never",
+        ),
+        (
+            Rules(why_no_change=refuse_joint_changes),
+            r"change the voters to S\d were refused: too many",
+        ),
         (Rules(advance_change=never_promote), "change the voters to S1, S2, S3 had no effect"),
         (Rules(answer_timeout_now=ignore_timeout_now), r"transfer leadership to S\d had no effect"),
-        (Rules(advance_transfer=lambda _: None), r"transfer leadership to S\d were refused: .* already transferring .*"),
+        (
+            Rules(advance_transfer=lambda _: None),
+            r"transfer leadership to S\d were refused: .* already transferring .*",
+        ),
     ],
 )
 def test_a_request_that_is_never_carried_out_is_reported(rules: Rules, expected: str) -> None:
@@ -78,24 +99,44 @@ def test_a_request_that_is_never_carried_out_is_reported(rules: Rules, expected:
 
 @pytest.mark.parametrize("config", [Config(), FIGURE_2, replace(FIGURE_2, delay_ms=(20.0, 30.0))])
 @pytest.mark.parametrize("size, changes, transfers", [(1, 0, 0), (2, 2, 1), (5, 4, 1)])
-def test_correct_rules_carry_out_each_request_at_once(config: Config, size: int, changes: int, transfers: int) -> None:
+def test_correct_rules_carry_out_each_request_at_once(
+    config: Config, size: int, changes: int, transfers: int
+) -> None:
     cluster = led(size, config=config, rules=CORRECT)
     assert why_not_live_after_heal(cluster) is None
-    assert requests_in(cluster) == [TakeSnapshot] + [ChangeMembership] * changes + [TransferLeadership] * transfers
+    assert (
+        requests_in(cluster)
+        == [TakeSnapshot] + [ChangeMembership] * changes + [TransferLeadership] * transfers
+    )
     assert len(cluster.view.configuration.voters) == size
 
 
-@pytest.mark.parametrize("rules", [Rules(answer_client_request=refuse_after_timeout_now), Rules(advance_transfer=wait_for_the_target)])
+@pytest.mark.parametrize(
+    "rules",
+    [
+        Rules(answer_client_request=refuse_after_timeout_now),
+        Rules(advance_transfer=wait_for_the_target),
+    ],
+)
 def test_a_leader_that_refuses_commands_after_a_failed_transfer_is_reported(rules: Rules) -> None:
     not_live = why_not_live_after_heal(led(3, rules=rules))
     assert not_live is not None
-    assert re.search(r"no answer to SET .* although a transfer to S\d, which is down, must end", not_live.sentence)
+    assert re.search(
+        r"no answer to SET .* although a transfer to S\d, which is down, must end",
+        not_live.sentence,
+    )
 
 
 @pytest.mark.parametrize("config", [Config(), FIGURE_2])
 @pytest.mark.parametrize("size, transfers", [(1, 0), (2, 0), (3, 2)])
-def test_correct_rules_answer_after_a_failed_transfer(config: Config, size: int, transfers: int) -> None:
-    cluster = led(size, config=config, rules=Rules(answer_client_request=partial(replication.answer_client_request)))
+def test_correct_rules_answer_after_a_failed_transfer(
+    config: Config, size: int, transfers: int
+) -> None:
+    cluster = led(
+        size,
+        config=config,
+        rules=Rules(answer_client_request=partial(replication.answer_client_request)),
+    )
     assert why_not_live_after_heal(cluster) is None
     assert requests_in(cluster) == [TransferLeadership] * transfers
 
@@ -107,7 +148,14 @@ def test_only_requests_with_a_custom_rule_are_made() -> None:
 
 
 def test_counterexample_of_an_ignored_timeout_now_fails_until_the_rule_is_corrected() -> None:
-    found = hunt(Rules(answer_timeout_now=ignore_timeout_now), "commands", seeds=1, cores=1, size=3, config=Config())
+    found = hunt(
+        Rules(answer_timeout_now=ignore_timeout_now),
+        "commands",
+        seeds=1,
+        cores=1,
+        size=3,
+        config=Config(),
+    )
     assert found is not None
     assert found.violation.property == "Answered"
     assert "transfer leadership" in found.violation.sentence

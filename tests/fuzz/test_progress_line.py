@@ -15,7 +15,9 @@ class Terminal(StringIO):
 
 
 def seen(screen: StringIO) -> list[str]:
-    """The lines on the screen in the end, where text after a carriage return overwrites the line."""
+    """The lines on the screen in the end, where text after a carriage return
+    overwrites the line.
+    """
     lines = []
     for line in screen.getvalue().split("\n"):
         shown = ""
@@ -59,7 +61,9 @@ def test_notebook_is_interactive(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("pause_s, lines", [(1_000.0, ""), (0.0, "one\ntwo\n")])
-def test_log_gets_a_line_from_time_to_time(pause_s: float, lines: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_log_gets_a_line_from_time_to_time(
+    pause_s: float, lines: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(progress_line, "LOG_INTERVAL_S", pause_s)
     log = StringIO()
     show = ProgressLine(log)
@@ -70,7 +74,9 @@ def test_log_gets_a_line_from_time_to_time(pause_s: float, lines: str, monkeypat
     assert log.getvalue() == lines
 
 
-def test_hunt_shows_its_progress_by_default(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_hunt_shows_its_progress_by_default(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(sys, "ps1", "In : ", raising=False)
     monkeypatch.setattr(progress_line, "INTERACTIVE_INTERVAL_S", 0.0)
     assert hunt(seeds=[7, 11], cores=1, on_progress=silent) is None

@@ -8,9 +8,14 @@ from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
 from tests.helpers.led_clusters import led
 
 
-@pytest.mark.parametrize("config", [Config(), Config(client_retry_ms=60), Config(delay_ms=(55, 65)), Config(client_limit_ms=1e9)])
+@pytest.mark.parametrize(
+    "config",
+    [Config(), Config(client_retry_ms=60), Config(delay_ms=(55, 65)), Config(client_limit_ms=1e9)],
+)
 def test_a_retry_must_be_answered_after_a_heal(config: Config) -> None:
-    not_live = why_not_live_after_heal(led(3, config=config, rules=Rules(answer_client_request=ignore_repeated_request)))
+    not_live = why_not_live_after_heal(
+        led(3, config=config, rules=Rules(answer_client_request=ignore_repeated_request))
+    )
     assert not_live is not None
     assert not_live.sentence.endswith("although all faults were healed and only one reply was lost")
 
@@ -23,9 +28,13 @@ def test_a_client_need_not_retry_in_time(retry_ms: float, limit_ms: float) -> No
 
 
 def test_a_retry_must_not_be_refused_while_its_session_lasts() -> None:
-    not_live = why_not_live_after_heal(led(3, rules=Rules(answer_repeated_command=refuse_repeated_command)))
+    not_live = why_not_live_after_heal(
+        led(3, rules=Rules(answer_repeated_command=refuse_repeated_command))
+    )
     assert not_live is not None
-    assert not_live.sentence.startswith("a retry of C9 was refused while its session had the answer")
+    assert not_live.sentence.startswith(
+        "a retry of C9 was refused while its session had the answer"
+    )
 
 
 def test_a_retry_may_be_refused_after_its_session_has_expired() -> None:

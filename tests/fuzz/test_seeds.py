@@ -37,7 +37,9 @@ def vanish(seed: int) -> int:
 
 
 def hold(seed: int) -> int:
-    """Hold the interpreter lock for all seeds but 0, so that no thread and no signal handler can run."""
+    """Hold the interpreter lock for all seeds but 0, so that no thread and no signal handler can
+    run.
+    """
     return len(re.findall("(a+)+b", "a" * 60)) if seed else seed
 
 
@@ -88,7 +90,9 @@ def test_worker_without_heartbeat_is_killed_and_reported(monkeypatch: pytest.Mon
     monkeypatch.setattr(process, "SILENCE_LIMIT_S", 1)
     results = map_seeds(hold, range(8), cores=2)
     assert next(results) == (0, 0)
-    with pytest.raises(RuntimeError, match="seed 1: a worker process was killed after 1 s without a heartbeat"):
+    with pytest.raises(
+        RuntimeError, match="seed 1: a worker process was killed after 1 s without a heartbeat"
+    ):
         next(results)
     assert multiprocessing.active_children() == []
 
@@ -104,14 +108,19 @@ if __name__ == "__main__":
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="elsewhere only a thread watches the parent")
-def test_a_worker_that_holds_the_interpreter_lock_ends_when_its_parent_is_killed(tmp_path: Path) -> None:
+def test_a_worker_that_holds_the_interpreter_lock_ends_when_its_parent_is_killed(
+    tmp_path: Path,
+) -> None:
     (tmp_path / "script.py").write_text(PARENT)
     where = {**os.environ, "PYTHONPATH": str(ROOT)}
-    with subprocess.Popen([sys.executable, "script.py"], cwd=tmp_path, stdout=subprocess.PIPE, env=where) as parent:
+    with subprocess.Popen(
+        [sys.executable, "script.py"], cwd=tmp_path, stdout=subprocess.PIPE, env=where
+    ) as parent:
         assert parent.stdout
         worker = int(parent.stdout.read(9))
         parent.kill()
-        is_closed, _, _ = select.select([parent.stdout], [], [], 20)  # by the last process that could write to it
+        # by the last process that could write to it
+        is_closed, _, _ = select.select([parent.stdout], [], [], 20)
         if not is_closed:
             os.kill(worker, signal.SIGKILL)
     assert is_closed

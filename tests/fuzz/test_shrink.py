@@ -1,4 +1,6 @@
-"""Shrinking keeps the signature of a failure, and must not leave the range in which correct rules hold."""
+"""Shrinking keeps the signature of a failure, and must not leave the range in which correct rules
+hold.
+"""
 
 from collections.abc import Callable
 
@@ -71,9 +73,16 @@ def test_shrinking_does_not_speed_up_the_messages_of_a_possible_livelock() -> No
 
 
 def test_shrinking_keeps_the_cause_of_a_convergence_failure() -> None:
-    """The rules have two bugs. The one that needs no action must not replace the one that was found."""
+    """The rules have two bugs.
+
+    The one that needs no action must not replace the one that was found.
+    """
     book = Rulebook(everywhere=NOBODY, server=StartsOnce)
-    actions = (Submit(100, "C1", Set("x", "1"), None), Crash(1_000, "S1"), Submit(1_100, "C1", Set("x", "2"), None))
+    actions = (
+        Submit(100, "C1", Set("x", "1"), None),
+        Crash(1_000, "S1"),
+        Submit(1_100, "C1", Set("x", "2"), None),
+    )
     failure = failure_of(Scenario(size=3, seed=1, actions=actions), book)
     found = minimize(1, failure, book)
     assert found.scenario.actions[0] == Crash(1_000, "S1")
@@ -149,14 +158,19 @@ def test_no_action_of_a_simplified_failure_can_be_left_out() -> None:
     actions = shrinking.failure.scenario.actions
     assert actions
     for place in range(len(actions)):
-        assert not shrinking.try_scenario(replace(shrinking.failure.scenario, actions=actions[:place] + actions[place + 1 :]))
+        assert not shrinking.try_scenario(
+            replace(shrinking.failure.scenario, actions=actions[:place] + actions[place + 1 :])
+        )
 
 
 def test_replay_with_a_mistaken_rule_is_no_failure() -> None:
     def say_yes(me: NodeState, request: RequestVote) -> RequestVoteReply:
         return True  # type: ignore[return-value]
 
-    assert replay(Scenario(size=3, seed=1), Rules(answer_request_vote=say_yes), "Vote Once", 1_000) is None
+    assert (
+        replay(Scenario(size=3, seed=1), Rules(answer_request_vote=say_yes), "Vote Once", 1_000)
+        is None
+    )
 
 
 # ---- explicit timeouts
@@ -181,7 +195,9 @@ def test_expired_timers_become_actions(pre_vote: bool) -> None:
     explicit = shrinking.failure
     assert explicit.signature == failure.signature
     assert explicit.expired_timers == ()
-    assert [action for action in explicit.scenario.actions if isinstance(action, TimeOut)] == [*failure.expired_timers]
+    assert [action for action in explicit.scenario.actions if isinstance(action, TimeOut)] == [
+        *failure.expired_timers
+    ]
     assert explicit.violation.at_ms == failure.violation.at_ms
 
 
@@ -196,4 +212,6 @@ def test_pair_of_actions_is_removed() -> None:
     three = Scenario(size=1, seed=1, actions=(*commands, TakeSnapshot(2_000, "S1")))
     failure = replay(three, rules, "ValueError in no_even_snapshot", 3_000)
     assert failure
-    assert [type(action) for action in shrink(failure, rules, silent).scenario.actions] == [TakeSnapshot]
+    assert [type(action) for action in shrink(failure, rules, silent).scenario.actions] == [
+        TakeSnapshot
+    ]

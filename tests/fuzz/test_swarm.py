@@ -42,16 +42,24 @@ def test_run_is_deterministic_and_converges_after_a_heal() -> None:
     assert one.cluster.trace.to_bytes() == other.cluster.trace.to_bytes()
     assert why_not_converged(one.cluster.view) == ""
     assert all(earlier.at_ms <= later.at_ms for earlier, later in pairwise(one.cluster.trace))
-    assert all(isinstance(event.reason, Reason) for event in one.cluster.trace if isinstance(event, MessageDropped))
+    assert all(
+        isinstance(event.reason, Reason)
+        for event in one.cluster.trace
+        if isinstance(event, MessageDropped)
+    )
 
 
 @pytest.mark.parametrize("seed", [2, 6, 8])
-def test_disruption_by_removed_servers_is_no_violation_without_leader_guard(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_disruption_by_removed_servers_is_no_violation_without_leader_guard(
+    seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Thesis 4.2.3."""
     unguarded = Config(pre_vote=False, check_quorum=False, leader_guard=False)
     assert run_seed(seed, config=unguarded).verdict == "no violation"
     monkeypatch.setattr(liveness_after_heal, "has_disruptive_server", lambda *_: False)
-    assert run_seed(seed, config=unguarded).verdict != "no violation", "this run has no disruptive server"
+    assert run_seed(seed, config=unguarded).verdict != "no violation", (
+        "this run has no disruptive server"
+    )
 
 
 def test_fault_mix_limits_the_actions() -> None:
@@ -70,7 +78,13 @@ BROKEN = Rules(answer_request_vote=deny_every_vote)
 def test_each_failure_is_reported_at_once_and_counted() -> None:
     reported: list[tuple[int, Failure]] = []
     counts: list[int] = []
-    result = swarm(BROKEN, 5, 1, on_failure=lambda *failure: reported.append(failure), on_progress=lambda _: counts.append(len(reported)))
+    result = swarm(
+        BROKEN,
+        5,
+        1,
+        on_failure=lambda *failure: reported.append(failure),
+        on_progress=lambda _: counts.append(len(reported)),
+    )
     assert result.failed == tuple(reported)
     assert reported
     assert {failure.violation.property for _, failure in reported} == {"Answered", "Convergence"}
@@ -127,7 +141,9 @@ def test_command_line_repeats_one_run(capsys: pytest.CaptureFixture[str]) -> Non
     assert "truncation" in situations.removeprefix("situations: ").split(", ")
 
 
-def test_command_line_repeats_and_shrinks_a_failure(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_command_line_repeats_and_shrinks_a_failure(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     for name in ("raftcore.fuzz.command_line", "raftcore.custom_rules.rulebook"):
         monkeypatch.setattr(f"{name}.CORRECT", Rulebook.of(PLANTED_BUGS["2"].rules))
     assert main(["swarm", "--seeds", "2", "--cores", "1"]) == 1
@@ -142,7 +158,9 @@ def test_command_line_repeats_and_shrinks_a_failure(capsys: pytest.CaptureFixtur
     assert "0 actions" in out
 
 
-def test_command_line_reports_progress_after_an_interrupt(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_command_line_reports_progress_after_an_interrupt(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     def interrupted_at_42(seed: int, *given: Any) -> RandomRun:
         if seed == 42:
             raise KeyboardInterrupt
@@ -164,7 +182,9 @@ def test_command_line_reports_progress_after_an_interrupt(capsys: pytest.Capture
         ([], "required: command"),
     ],
 )
-def test_invalid_arguments_are_refused(arguments: list[str], sentence: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_invalid_arguments_are_refused(
+    arguments: list[str], sentence: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     with pytest.raises(SystemExit) as refused:
         main(arguments)
     assert refused.value.code == 2

@@ -18,7 +18,14 @@ from raftcore.fuzz.workload import RandomRun
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, PreVote, PreVoteReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    PreVote,
+    PreVoteReply,
+    RequestVote,
+    RequestVoteReply,
+)
 
 
 def vote_without_log_check(me: NodeState, request: RequestVote) -> RequestVoteReply:
@@ -29,7 +36,9 @@ def vote_without_log_check(me: NodeState, request: RequestVote) -> RequestVoteRe
 
 
 def pre_vote_without_log_check(me: NodeState, request: PreVote) -> PreVoteReply:
-    return PreVoteReply(me.current_term, request.next_term, me.id, vote_granted=True, asked_ms=request.asked_ms)
+    return PreVoteReply(
+        me.current_term, request.next_term, me.id, vote_granted=True, asked_ms=request.asked_ms
+    )
 
 
 def skip_consistency_check(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
@@ -43,10 +52,16 @@ def skip_consistency_check(me: NodeState, request: AppendEntries) -> AppendEntri
 
 
 def truncate_when_refusing(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
-    """A follower may delete conflicting entries as soon as it refuses, since no leader of this term has them (openraft)."""
+    """A follower may delete conflicting entries as soon as it refuses, since no leader of this term
+    has them (openraft).
+    """
     prev, current = request.prev_log_index, request.term >= me.current_term
     reply = replication.answer_append_entries(me, request)
-    if current and me.commit_index < prev <= me.log.last_index and not me.log.has(prev, request.prev_log_term):
+    if (
+        current
+        and me.commit_index < prev <= me.log.last_index
+        and not me.log.has(prev, request.prev_log_term)
+    ):
         me.log.replace_from(prev, ())
     return reply
 
@@ -55,17 +70,27 @@ def test_runs_of_figure_2_use_no_extensions() -> None:
     for seed in range(10):
         run = RandomRun(seed, config=replace(FIGURE_2, heartbeat_ms=40), checks=False)
         run.run_faults()
-        assert not any(isinstance(action, ChangeMembership | TakeSnapshot | TransferLeadership) for action in run.cluster.scenario.actions)
+        assert not any(
+            isinstance(action, ChangeMembership | TakeSnapshot | TransferLeadership)
+            for action in run.cluster.scenario.actions
+        )
 
 
 def test_runs_with_the_shortest_heartbeat_may_change_it() -> None:
     for seed in range(10):
-        RandomRun(seed, faults=FaultMix.only(["timing"]), config=replace(FIGURE_2, heartbeat_ms=1), checks=False).run_faults(rounds=20)
+        RandomRun(
+            seed,
+            faults=FaultMix.only(["timing"]),
+            config=replace(FIGURE_2, heartbeat_ms=1),
+            checks=False,
+        ).run_faults(rounds=20)
 
 
 @pytest.mark.parametrize("seed", [4, 70, 74, 78, 96, 342])
 def test_rule_that_truncates_without_appending_is_correct(seed: int) -> None:
-    """The log must notice its new end, and the leader must not take a refusal for a loss of data."""
+    """The log must notice its new end, and the leader must not take a refusal for a
+    loss of data.
+    """
     assert run_seed(seed, Rules(answer_append_entries=truncate_when_refusing)).failure is None
 
 
@@ -76,7 +101,9 @@ def test_nemesis_tolerates_a_successor_that_steps_down(seed: int) -> None:
 
 WRONG_RULES = {
     "votes without looking at logs": (
-        Rules(answer_request_vote=vote_without_log_check, answer_pre_vote=pre_vote_without_log_check),
+        Rules(
+            answer_request_vote=vote_without_log_check, answer_pre_vote=pre_vote_without_log_check
+        ),
         "Leader Completeness",
     ),
     "votes twice a term": (Rules(answer_request_vote=vote_twice), "Vote Once"),
@@ -84,20 +111,27 @@ WRONG_RULES = {
     "older terms committed by counting": (PLANTED_BUGS["1"].rules, "Commit Only Own Term"),
     "truncates at every append": (PLANTED_BUGS["5"].rules, "Committed Is Durable"),
     "commits up to its own end": (PLANTED_BUGS["7"].rules, "State Machine Safety"),
-    "appends without the consistency check": (Rules(answer_append_entries=skip_consistency_check), "Log Matching"),
+    "appends without the consistency check": (
+        Rules(answer_append_entries=skip_consistency_check),
+        "Log Matching",
+    ),
 }
 
 
 @pytest.mark.parametrize("name", WRONG_RULES)
 def test_wrong_rule_violates_an_invariant(name: str) -> None:
     rules, invariant = WRONG_RULES[name]
-    cluster = first_violation(invariant, rules, first_seed=26 if invariant == "State Machine Safety" else 0)
+    cluster = first_violation(
+        invariant, rules, first_seed=26 if invariant == "State Machine Safety" else 0
+    )
     monitor = monitor_without_fast_path(cluster.trace.server_ids, cluster.config)
     monitor.absorb(cluster.trace)
     assert trace_violations(cluster) == monitor.violations
 
 
-def test_server_that_does_not_wait_for_its_disk_violates_invariants(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_server_that_does_not_wait_for_its_disk_violates_invariants(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     def act_before_sync(self: Server, ready: Ready) -> None:
         process_ready(self, ready)
         if ready in self._held:

@@ -42,4 +42,6 @@ def first_violation(invariant: str, rules: Rules | None = None, first_seed: int 
 def trace_violations(cluster: Cluster) -> list[Violation]:
     """The violations that the trace shows, without those of state invariants."""
     state_invariants = {invariant.name for invariant in STATE_INVARIANTS}
-    return [violation for violation in cluster.violations if violation.property not in state_invariants]
+    return [
+        violation for violation in cluster.violations if violation.property not in state_invariants
+    ]

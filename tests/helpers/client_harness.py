@@ -18,7 +18,10 @@ SET_X = Set("x", "1")
 
 
 class ClientHarness:
-    """A client C1 of three servers. `asked` has the time, the server and the sequence number of each request."""
+    """A client C1 of three servers.
+
+    `asked` has the time, the server and the sequence number of each request.
+    """
 
     def __init__(self, config: Config = CONFIG) -> None:
         self.clock = VirtualClock()
@@ -26,7 +29,9 @@ class ClientHarness:
         self.asked: list[tuple[float, str, int]] = []
         self.requests: list[ClientRequest] = []
         self.events: list[Event] = []
-        self.client = SimClient("C1", self.server_ids, config, self.clock, self._send, self.events.append)
+        self.client = SimClient(
+            "C1", self.server_ids, config, self.clock, self._send, self.events.append
+        )
 
     def _send(self, _source: str, envelopes: Iterable[Envelope]) -> None:
         for target, message in envelopes:
@@ -44,7 +49,9 @@ class ClientHarness:
     def answer(self, server: str, number: int = 1, **result: object) -> None:
         self.client.receive(ClientReply("C1", number, server, **{"ok": True, **result}))
 
-    def redirect(self, server: str, leader: str | None, number: int = 1, reason: Reason = Reason.NOT_LEADER) -> None:
+    def redirect(
+        self, server: str, leader: str | None, number: int = 1, reason: Reason = Reason.NOT_LEADER
+    ) -> None:
         self.answer(server, number, ok=False, leader_id=leader, reason=reason)
 
     def servers(self) -> list[str]:

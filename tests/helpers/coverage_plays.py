@@ -66,7 +66,10 @@ def followed_by_a_split(last: Play) -> Play:
 
 
 def old_entry(*holders: str, own: bool = False) -> Play:
-    """S1 leads again in term 3, with an entry of term 1 that these servers have too. own: and one of term 3."""
+    """S1 leads again in term 3, with an entry of term 1 that these servers have too.
+
+    own: and one of term 3.
+    """
 
     def play(trace: TraceBuilder) -> None:
         leading_alone(trace)
@@ -105,14 +108,21 @@ def commit_of_both(term_of_the_first: int) -> Play:
 
 
 def chunks(*grows: bool) -> Play:
-    """S1 sends a snapshot in chunks. grows: whether it appends a command before each later chunk."""
+    """S1 sends a snapshot in chunks.
+
+    grows: whether it appends a command before each later chunk.
+    """
 
     def play(trace: TraceBuilder) -> None:
         leading(trace)
         for number, grown in enumerate((False, *grows)):
             if grown:
                 trace.append_and_save("S1", put(1, number))
-            trace.send("S1", "S3", InstallSnapshot(1, "S1", 1, 1, Configuration(), number, b"x", number == len(grows)))
+            trace.send(
+                "S1",
+                "S3",
+                InstallSnapshot(1, "S1", 1, 1, Configuration(), number, b"x", number == len(grows)),
+            )
 
     return play
 
@@ -128,7 +138,9 @@ def configured(configuration: Configuration, last: Play = nothing_more) -> Play:
 
 
 def truncated(last_index: int) -> Play:
-    return configured(JOINT, lambda trace: (trace.follow(2, "S2"), trace.emit(ev.LogTruncated, "S2", last_index)))
+    return configured(
+        JOINT, lambda trace: (trace.follow(2, "S2"), trace.emit(ev.LogTruncated, "S2", last_index))
+    )
 
 
 def two_writers(second: str, number: int) -> Play:
@@ -176,7 +188,13 @@ def applied(entry: Entry, *servers: str, repeated: bool = False) -> Play:
     return play
 
 
-def restarted(term: int, kept_index: int, saved: bool = True, entries: tuple[Entry, ...] = (), snapshot_index: int = 0) -> Play:
+def restarted(
+    term: int,
+    kept_index: int,
+    saved: bool = True,
+    entries: tuple[Entry, ...] = (),
+    snapshot_index: int = 0,
+) -> Play:
     """S2 has an entry, which its disk has kept or not, and comes back like this."""
 
     def play(trace: TraceBuilder) -> None:
@@ -225,7 +243,9 @@ def alone(*events: tuple[object, ...]) -> Play:
 
 
 def snapshot_sent(offset: int) -> Play:
-    return lambda trace: trace.send("S1", "S3", InstallSnapshot(1, "S1", 1, 1, Configuration(), offset, b"x", done=False))
+    return lambda trace: trace.send(
+        "S1", "S3", InstallSnapshot(1, "S1", 1, 1, Configuration(), offset, b"x", done=False)
+    )
 
 
 def commit_by_s3(trace: TraceBuilder) -> None:
@@ -236,7 +256,9 @@ def commit_by_s3(trace: TraceBuilder) -> None:
 
 
 def matched(leader: str, match_index: int) -> Play:
-    return lambda trace: trace.emit(ev.ProgressChanged, leader, "S3", match_index + 1, match_index, REPLICATE)
+    return lambda trace: trace.emit(
+        ev.ProgressChanged, leader, "S3", match_index + 1, match_index, REPLICATE
+    )
 
 
 CLIENT_CUT, CLIENT_WHOLE = (ev.LinkChanged, "C1", "S1", CUT), (ev.LinkChanged, "C1", "S1", WHOLE)

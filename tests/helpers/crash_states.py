@@ -1,4 +1,6 @@
-"""A disk that lists all contents that a power failure may leave (Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014)."""
+"""A disk that lists all contents that a power failure may leave (Pillai et al., "All File Systems
+Are Not Created Equal", OSDI 2014).
+"""
 
 from collections.abc import Callable, Iterator, Mapping
 from itertools import product
@@ -11,12 +13,16 @@ Files = Mapping[str, bytes]
 
 
 class CrashStateDisk:
-    """A Disk whose syncs end when the test says so. `before_each` is called before each operation that changes something."""
+    """A Disk whose syncs end when the test says so.
+
+    `before_each` is called before each operation that changes something.
+    """
 
     def __init__(self, kept: Files, before_each: Callable[[], None] = lambda: None) -> None:
         self.synced = dict(kept)
         self.written = dict(kept)
-        self.changes: list[tuple[str, bytes | None]] = []  # since the last sync that ended: bytes appended, or None for a removal
+        # since the last sync that ended: bytes appended, or None for a removal
+        self.changes: list[tuple[str, bytes | None]] = []
         self.syncs: list[tuple[int, Callable[[bool], None]]] = []
         self.before_each = before_each
 
@@ -65,7 +71,10 @@ class CrashStateDisk:
                 yield dict(zip(names, chosen, strict=True))
 
     def _directories(self) -> Iterator[dict[str, int | None]]:
-        """The names that there may be, and the change with which each file began; None: it is kept. The directory changes in order."""
+        """The names that there may be, and the change with which each file began; None: it is kept.
+
+        The directory changes in order.
+        """
         names: dict[str, int | None] = dict.fromkeys(self.synced)
         yield dict(names)
         for number, (name, data) in enumerate(self.changes):
@@ -78,7 +87,9 @@ class CrashStateDisk:
             yield dict(names)
 
     def _contents(self, name: str, begun: int | None) -> set[bytes]:
-        """What the file may contain: each sector as it was at any moment since the last sync that kept it."""
+        """What the file may contain: each sector as it was at any moment since the last sync that
+        kept it.
+        """
         base = self.synced[name] if begun is None else b""
         full, ends = base, [len(base)]
         for changed, data in self.changes[begun:]:
@@ -88,7 +99,9 @@ class CrashStateDisk:
                 full += data
                 ends.append(len(full))
         begins = range(len(base) // SECTOR * SECTOR, len(full), SECTOR)
-        versions = [sorted({min(max(end, begin), begin + SECTOR) for end in ends}) for begin in begins]
+        versions = [
+            sorted({min(max(end, begin), begin + SECTOR) for end in ends}) for begin in begins
+        ]
         found = set()
         for chosen in product(*versions):
             for fill in FILLS:
@@ -96,8 +109,12 @@ class CrashStateDisk:
         return found
 
 
-def _with_gaps(base: bytes, full: bytes, begins: range, ends: tuple[int, ...], fill: bytes) -> Iterator[bytes]:
-    """The file in which each of these sectors was written up to its end, as it is read: as long as it grew, or as was written."""
+def _with_gaps(
+    base: bytes, full: bytes, begins: range, ends: tuple[int, ...], fill: bytes
+) -> Iterator[bytes]:
+    """The file in which each of these sectors was written up to its end, as it is read: as long as
+    it grew, or as was written.
+    """
     content = bytearray(base[: begins.start])
     for begin, end in zip(begins, ends, strict=True):
         is_new = begin >= len(base)
@@ -105,5 +122,7 @@ def _with_gaps(base: bytes, full: bytes, begins: range, ends: tuple[int, ...], f
         rest = min(begin + SECTOR, len(full)) - end
         content += full[begin:end] + (fill if is_unwritten else b"\0") * rest
     yield bytes(content)
-    written = max([len(base), *(end for begin, end in zip(begins, ends, strict=True) if end > begin)])
+    written = max(
+        [len(base), *(end for begin, end in zip(begins, ends, strict=True) if end > begin)]
+    )
     yield bytes(content[:written])

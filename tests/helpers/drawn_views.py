@@ -6,7 +6,9 @@ from widgets.play.frame import Frame
 from widgets.views.ring.ring import Ring
 
 
-def sent(number: int, source: str, target: str, message: object, at_ms: float = 990.0) -> MessageSent:
+def sent(
+    number: int, source: str, target: str, message: object, at_ms: float = 990.0
+) -> MessageSent:
     return MessageSent(at_ms, number, source, target, message, at_ms + 20)
 
 

@@ -9,7 +9,11 @@ def led_by_s1(size: int = 5, config: Config = PLAIN) -> Cluster:
     """A cluster with leader S1, whose no-op is committed on all servers."""
     cluster = Cluster(size=size, seed=1, config=config)
     time_out_s1(cluster)
-    cluster.run_until(lambda view: view.leader == "S1" and all(it.commit_index == 1 for it in view.servers.values()))
+    cluster.run_until(
+        lambda view: (
+            view.leader == "S1" and all(it.commit_index == 1 for it in view.servers.values())
+        )
+    )
     return cluster
 
 

@@ -1,4 +1,6 @@
-"""Rules as a student writes them beside Figure 2: straight into the state, correct, and simpler than Raft's own."""
+"""Rules as a student writes them beside Figure 2: straight into the state, correct, and simpler
+than Raft's own.
+"""
 
 from collections.abc import Callable
 from typing import Any
@@ -6,7 +8,12 @@ from typing import Any
 from raftcore import Config
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    RequestVote,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.quorum import quorum_index
 from raftcore.vocabulary.reasons import Reason
 
@@ -14,7 +21,10 @@ FIGURE_2_CONFIG = Config(pre_vote=False, check_quorum=False, leader_guard=False)
 
 
 def majority_index(me: NodeState) -> int:
-    return quorum_index(me.configuration, {peer: it.match_index for peer, it in me.progress.items()} | {me.id: me.synced_index})
+    return quorum_index(
+        me.configuration,
+        {peer: it.match_index for peer, it in me.progress.items()} | {me.id: me.synced_index},
+    )
 
 
 def advance_commit_index(me: NodeState) -> None:
@@ -37,7 +47,9 @@ def start_election(me: NodeState) -> None:
 def answer_request_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
     if request.term < me.current_term:
         return RequestVoteReply(me.current_term, me.id, False, Reason.STALE_TERM)
-    if me.voted_for in (None, request.candidate_id) and not me.log.is_ahead_of(request.last_log_index, request.last_log_term):
+    if me.voted_for in (None, request.candidate_id) and not me.log.is_ahead_of(
+        request.last_log_index, request.last_log_term
+    ):
         me.voted_for = request.candidate_id
         me.reset_election_timer()
         return RequestVoteReply(me.current_term, me.id, True)
@@ -57,7 +69,15 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
     me.reset_election_timer()
     if not me.log.has(request.prev_log_index, request.prev_log_term):
         return AppendEntriesReply(
-            me.current_term, me.id, False, 0, request.prev_log_index, 0, request.prev_log_index, Reason.LOG_GAP, request.round
+            me.current_term,
+            me.id,
+            False,
+            0,
+            request.prev_log_index,
+            0,
+            request.prev_log_index,
+            Reason.LOG_GAP,
+            request.round,
         )
     last_new_index = me.log.merge(request.prev_log_index, request.entries)
     if request.leader_commit > me.commit_index:

@@ -23,12 +23,22 @@ def refused(path, data: bytes) -> str:
     return str(caught.value)
 
 
-def forged(data: bytes, change: Callable[[pa.Table], pa.Table] = lambda table: table, **changes) -> bytes:
-    """The same file with other columns and another header, sealed as if the lab had written it so."""
+def forged(
+    data: bytes, change: Callable[[pa.Table], pa.Table] = lambda table: table, **changes
+) -> bytes:
+    """The same file with other columns and another header, sealed as if the lab had
+    written it so.
+    """
     table, header = from_parquet(data, "good")
     said = json.dumps(json.loads(msgspec.json.encode(header)) | changes).encode()
     file = BytesIO()
-    with pq.ParquetWriter(file, table.schema, compression="zstd", use_dictionary=list(STRING_COLUMNS), write_statistics=False) as writer:
+    with pq.ParquetWriter(
+        file,
+        table.schema,
+        compression="zstd",
+        use_dictionary=list(STRING_COLUMNS),
+        write_statistics=False,
+    ) as writer:
         writer.write_table(change(table))
         writer.add_key_value_metadata({b"raftlab": said, b"raftlab_checksum": b"0" * 8})
     return sealed(file)
@@ -39,7 +49,9 @@ def with_column(name: str, *values: object) -> Callable[[pa.Table], pa.Table]:
 
     def change(table: pa.Table) -> pa.Table:
         field = table.schema.field(name)
-        column = pa.array([*values, *table.column(name).to_pylist()[len(values) :]][: len(table)], field.type)
+        column = pa.array(
+            [*values, *table.column(name).to_pylist()[len(values) :]][: len(table)], field.type
+        )
         return table.set_column(table.schema.get_field_index(name), field, column)
 
     return change

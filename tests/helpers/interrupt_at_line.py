@@ -1,6 +1,7 @@
 """Interrupts code at a chosen line, as a signal or an exception from outside would.
 
-Python runs signal handlers between lines at the earliest, so a test can try every moment of an interrupt, and repeat it exactly.
+Python runs signal handlers between lines at the earliest, so a test can try every moment of an
+interrupt, and repeat it exactly.
 """
 
 import signal
@@ -17,9 +18,11 @@ OURS = tuple(str(ROOT / package) for package in ("raftcore", "widgets"))
 
 @contextmanager
 def at_line(count: int, act: Callable[[], None]) -> Iterator[None]:
-    """Call a function before the `count`-th line of this project that the block executes in this thread. Its exceptions are raised there.
+    """Call a function before the `count`-th line of this project that the block executes in this
+    thread. Its exceptions are raised there.
 
-    If the block has fewer lines, the function is called at its end: the number of lines may depend on how long other processes take.
+    If the block has fewer lines, the function is called at its end: the number of lines may depend
+    on how long other processes take.
     """
     left = count
 

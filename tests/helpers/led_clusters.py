@@ -3,7 +3,9 @@
 from raftcore import Cluster, Config, Rules
 
 
-def led(size: int = 5, seed: int = 4, config: Config | None = None, rules: Rules | None = None) -> Cluster:
+def led(
+    size: int = 5, seed: int = 4, config: Config | None = None, rules: Rules | None = None
+) -> Cluster:
     """A cluster that has had a leader for a while."""
     cluster = Cluster(size, seed, config or Config(), rules)
     cluster.run_until(lambda view: view.leader is not None)

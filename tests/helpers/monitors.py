@@ -20,14 +20,27 @@ def state_of(monitor: Monitor) -> dict[str, object]:
     """All that a monitor knows of the run after an event."""
     state = monitor._state
     return {
-        "servers": {name: {field: _plain(value) for field, value in vars(server).items()} for name, server in state.servers.items()},
-        "entries": {index: [_plain(node) for node in _siblings(latest)] for index, latest in state.entry_tree._latest.items()},
+        "servers": {
+            name: {field: _plain(value) for field, value in vars(server).items()}
+            for name, server in state.servers.items()
+        },
+        "entries": {
+            index: [_plain(node) for node in _siblings(latest)]
+            for index, latest in state.entry_tree._latest.items()
+        },
         "committed": _plain(state.committed),
         "commitments": state.commitments,
-        "requests": {client: [asdict(it) for it in requests.values()] for client, requests in state.requests.items()},
+        "requests": {
+            client: [asdict(it) for it in requests.values()]
+            for client, requests in state.requests.items()
+        },
         "duplicates": state.duplicates,
         "answered": (state.answered_index, state.answered_at),
-        "applied": (state.reference_kv.applied, state.reference_kv.applied_at, state.reference_kv._values),
+        "applied": (
+            state.reference_kv.applied,
+            state.reference_kv.applied_at,
+            state.reference_kv._values,
+        ),
         "latest_leader_term": state.latest_leader_term,
         "leases": vars(state.leases),
         "coverage": monitor.coverage.first_seen,
@@ -43,5 +56,11 @@ def _siblings(node: EntryNode | None) -> Iterable[EntryNode]:
 def _plain(value: object) -> object:
     """A value without references to nodes, which are compared by identity."""
     if isinstance(value, EntryNode):
-        return value.index, value.entry, value.at, value.server, value.parent and (value.parent.index, value.parent.entry)
+        return (
+            value.index,
+            value.entry,
+            value.at,
+            value.server,
+            value.parent and (value.parent.index, value.parent.entry),
+        )
     return [_plain(item) for item in value] if isinstance(value, list) else value

@@ -11,7 +11,9 @@ from raftcore.vocabulary.quorum import majority
 
 
 class Scene:
-    """What a sentence is about: the events of a simulated time, and the servers before and after them."""
+    """What a sentence is about: the events of a simulated time, and the servers before and after
+    them.
+    """
 
     def __init__(self, trace: Trace, at_ms: float) -> None:
         self.trace, self.end = trace, trace.position_at(at_ms)
@@ -21,12 +23,24 @@ class Scene:
 
     def has(self, kind: type[ev.Event], **fields: object) -> bool:
         """Whether there was such an event."""
-        return any(isinstance(it, kind) and all(getattr(it, name) == value for name, value in fields.items()) for it in self.events)
+        return any(
+            isinstance(it, kind)
+            and all(getattr(it, name) == value for name, value in fields.items())
+            for it in self.events
+        )
 
     def was_cut(self, source: str, target: str) -> bool:
         """Whether a message between these was dropped that had been sent into a cut link."""
-        dropped = {it.id for it in self.events if isinstance(it, ev.MessageDropped) and (it.source, it.target) == (source, target)}
-        sent = [place for place, it in enumerate(self.trace[: self.end]) if isinstance(it, ev.MessageSent) and it.id in dropped]
+        dropped = {
+            it.id
+            for it in self.events
+            if isinstance(it, ev.MessageDropped) and (it.source, it.target) == (source, target)
+        }
+        sent = [
+            place
+            for place, it in enumerate(self.trace[: self.end])
+            if isinstance(it, ev.MessageSent) and it.id in dropped
+        ]
         return any(not self.trace.view_after(place).links[source, target].up for place in sent)
 
     def leads(self, name: str, term: str) -> bool:
@@ -39,7 +53,10 @@ class Scene:
         for event in self.trace[: self.end]:
             if getattr(event, "server", None) != name:
                 continue
-            if isinstance(event, ev.PreVoteStarted if pre_vote else ev.RoleChanged) and getattr(event, "role", None) is not Role.LEADER:
+            if (
+                isinstance(event, ev.PreVoteStarted if pre_vote else ev.RoleChanged)
+                and getattr(event, "role", None) is not Role.LEADER
+            ):
                 votes = set()
             elif isinstance(event, ev.VoteCounted) and event.pre_vote == pre_vote:
                 votes.add(event.voter)
@@ -48,7 +65,11 @@ class Scene:
     def holders(self, name: str, index: int) -> set[str]:
         """The servers whose logs have the same entry as this server's."""
         own = self.after.servers[name]
-        return {it.id for it in self.after.servers.values() if _term(it, index) in (0, _term(own, index))}
+        return {
+            it.id
+            for it in self.after.servers.values()
+            if _term(it, index) in (0, _term(own, index))
+        }
 
 
 def _term(server: ServerView, index: int) -> int:
@@ -58,8 +79,12 @@ def _term(server: ServerView, index: int) -> int:
     return server.log.term_at(index) if index > server.log.base_index else 0
 
 
-def counts(text: str, server: ServerView, counted: Iterable[str], *, at_least: bool = False) -> bool:
-    """Whether "3 of 5", or "2 of 3 and 1 of 3", is how many voters of each group count, or `at_least` that many."""
+def counts(
+    text: str, server: ServerView, counted: Iterable[str], *, at_least: bool = False
+) -> bool:
+    """Whether "3 of 5", or "2 of 3 and 1 of 3", is how many voters of each group count, or
+    `at_least` that many.
+    """
     found = [len(set(voters).intersection(counted)) for voters in server.configuration.voter_groups]
     told = [tuple(map(int, part.split(" of "))) for part in text.split(" and ")]
     sizes = [len(voters) for voters in server.configuration.voter_groups]
@@ -68,10 +93,16 @@ def counts(text: str, server: ServerView, counted: Iterable[str], *, at_least: b
     )
 
 
-def vote_decides(scene: Scene, voter: str, what: str, name: str, count: str, then: str, term: str) -> bool:
+def vote_decides(
+    scene: Scene, voter: str, what: str, name: str, count: str, then: str, term: str
+) -> bool:
     server, votes = scene.after.servers[name], scene.votes(name, pre_vote=what == "pre-vote")
     role = Role.LEADER if then == "leads" else Role.CANDIDATE
-    return (server.role, server.current_term) == (role, int(term)) and voter in votes and counts(count, server, votes)
+    return (
+        (server.role, server.current_term) == (role, int(term))
+        and voter in votes
+        and counts(count, server, votes)
+    )
 
 
 def vote_arrives(scene: Scene, voter: str, what: str, name: str, count: str) -> bool:
@@ -80,7 +111,10 @@ def vote_arrives(scene: Scene, voter: str, what: str, name: str, count: str) -> 
     return (
         voter in held
         and counts(count, server, held)
-        and not all(len(set(held) & set(voters)) >= majority(len(voters)) for voters in server.configuration.voter_groups)
+        and not all(
+            len(set(held) & set(voters)) >= majority(len(voters))
+            for voters in server.configuration.voter_groups
+        )
     )
 
 
@@ -91,17 +125,25 @@ def has_committed(scene: Scene, name: str, last: str, applies: str | None) -> bo
 
 def commits(scene: Scene, name: str, last: str, count: str, applies: str | None) -> bool:
     holders = scene.holders(name, int(last))
-    return has_committed(scene, name, last, applies) and counts(count, scene.before.servers[name], holders, at_least=True)
+    return has_committed(scene, name, last, applies) and counts(
+        count, scene.before.servers[name], holders, at_least=True
+    )
 
 
 def waits_for_own_term(scene: Scene, name: str, count: str, index: str) -> bool:
     leader = scene.after.servers[name]
-    is_waiting = leader.commit_index < int(index) and _term(leader, int(index)) < leader.current_term
+    is_waiting = (
+        leader.commit_index < int(index) and _term(leader, int(index)) < leader.current_term
+    )
     return is_waiting and counts(count, leader, scene.holders(name, int(index)), at_least=True)
 
 
 def refuses_for_log(scene: Scene, voter: str, candidate: str, asked: str, own: str) -> bool:
-    refusals = [place for place, event in enumerate(scene.events) if isinstance(event, ev.VoteDenied) and event.server == voter]
+    refusals = [
+        place
+        for place, event in enumerate(scene.events)
+        if isinstance(event, ev.VoteDenied) and event.server == voter
+    ]
     before = scene.trace.view_after(scene.begin + refusals[-1]).servers
     return candidate in before and asked != own and int(own) in before[voter].log.end
 
@@ -109,10 +151,14 @@ def refuses_for_log(scene: Scene, voter: str, candidate: str, asked: str, own: s
 S, N, COUNT = r"(S\d+)", r"(\d+)", r"(\d+ of \d+(?: and \d+ of \d+)?)"
 
 CLAIMS: dict[str, Callable[..., object]] = {
-    rf"{S}'s (pre-vote|vote) reaches {S}: {COUNT}\. \3 (leads|becomes a candidate in) term {N}\.": vote_decides,
+    (
+        rf"{S}'s (pre-vote|vote) reaches {S}: {COUNT}\. \3 (leads|becomes a "
+        rf"candidate in) term {N}\."
+    ): vote_decides,
     rf"{S}'s (pre-vote|vote) reaches {S}: {COUNT}\.": vote_arrives,
     rf"(?:{S} is the only voter and needs no other vote\. )?{S} leads term {N}\.": lambda s, alone, name, term: (
-        s.leads(name, term) and (alone is None or s.after.servers[name].configuration.all_voters == (name,))
+        s.leads(name, term)
+        and (alone is None or s.after.servers[name].configuration.all_voters == (name,))
     ),
     rf"{S} votes for {S} in term {N}\.": lambda s, name, whom, term: (
         s.after.servers[name].voted_for == whom and s.after.servers[name].current_term == int(term)
@@ -126,58 +172,97 @@ CLAIMS: dict[str, Callable[..., object]] = {
         (s.before.servers[name].role, s.after.servers[name].role) == (Role.LEADER, Role.FOLLOWER)
         and s.before.servers[name].current_term == s.after.servers[name].current_term
     ),
-    rf"{S} is no longer a voter and steps down\.": lambda s, name: name not in s.after.servers[name].configuration.all_voters,
-    rf"{S} commits (?:entry |entries \d+–){N}: it knows that {COUNT} have [^.]*\.( It applies .*)?": commits,
+    rf"{S} is no longer a voter and steps down\.": lambda s, name: (
+        name not in s.after.servers[name].configuration.all_voters
+    ),
+    (
+        rf"{S} commits (?:entry |entries \d+–){N}: it knows that {COUNT} have [^.]*\.( "
+        r"It applies .*)?"
+    ): commits,
     rf"{S} knows that {COUNT} have entry {N}, but can't commit it: its term is too old\.": waits_for_own_term,
-    rf"{S}, the only voter, commits (?:entry |entries \d+–){N}.*\.": lambda s, name, last: s.after.servers[name].commit_index == int(last),
-    rf"{S} (?:appends .* and )?learns(?: from S\d+)? that (?:entry |entries \d+–){N} \w+ committed(, and applies \w+)?\.": has_committed,
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \2's last entry is of term {N}, and \1's of term {N}\.": refuses_for_log,
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \2's log ends at entry {N}, and \1's at entry {N}\.": refuses_for_log,
+    rf"{S}, the only voter, commits (?:entry |entries \d+–){N}.*\.": lambda s, name, last: (
+        s.after.servers[name].commit_index == int(last)
+    ),
+    (
+        rf"{S} (?:appends .* and )?learns(?: from S\d+)? that (?:entry |entries \d+–){N} \w+ "
+        r"committed(, and applies \w+)?\."
+    ): has_committed,
+    (
+        rf"{S} refuses {S} (?:its vote|a pre-vote): \2's last entry is of term {N}, "
+        rf"and \1's of term {N}\."
+    ): refuses_for_log,
+    (
+        rf"{S} refuses {S} (?:its vote|a pre-vote): \2's log ends at entry {N}, "
+        rf"and \1's at entry {N}\."
+    ): refuses_for_log,
     rf"{S} refuses {S} (?:its vote|a pre-vote): \1 has voted for (S\d+|itself) in term {N}\.": lambda s, name, _, whom, term: (
-        s.after.servers[name].voted_for == (name if whom == "itself" else whom) and s.after.servers[name].current_term == int(term)
+        s.after.servers[name].voted_for == (name if whom == "itself" else whom)
+        and s.after.servers[name].current_term == int(term)
     ),
     rf"{S} refuses {S} (?:its vote|a pre-vote): \1 is already in term {N}\.": lambda s, name, _, term: (
         s.after.servers[name].current_term == int(term)
     ),
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 itself leads\.": lambda s, name, _: s.after.servers[name].role is Role.LEADER,
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 heard from {S} less than an election timeout ago\.": lambda s, name, _, leader: (
-        s.after.servers[name].leader == leader
+    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 itself leads\.": lambda s, name, _: (
+        s.after.servers[name].role is Role.LEADER
     ),
+    (
+        rf"{S} refuses {S} (?:its vote|a pre-vote): \1 heard from {S} less than an "
+        r"election timeout ago\."
+    ): lambda s, name, _, leader: s.after.servers[name].leader == leader,
     rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, which \1 lacks\.": lambda s, name, _, index: (
         s.before.servers[name].log.last_index < int(index)
     ),
-    rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, which has another term in \1's log\.": lambda s, name, _, index: (
-        _term(s.before.servers[name], int(index)) > 0
-    ),
+    (
+        rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, "
+        r"which has another term in \1's log\."
+    ): lambda s, name, _, index: _term(s.before.servers[name], int(index)) > 0,
     rf"{S} refuses {S}'s AppendEntries: \2 sent it in term {N}, and \1 is in term {N}\.": lambda s, name, _, old, term: (
         int(old) < int(term) == s.after.servers[name].current_term
     ),
     rf"{S} deletes (?:entry |entries \d+–){N}(?:: the log of {S}, its leader, differs there)?\.": lambda s, name, last, leader: (
-        s.before.servers[name].log.last_index == int(last) and leader in (None, s.after.servers[name].leader)
+        s.before.servers[name].log.last_index == int(last)
+        and leader in (None, s.after.servers[name].leader)
     ),
     rf"{S}(?:, the leader of term {N},)? crashes\. Its disk keeps .*\.": lambda s, name, term: (
-        not s.after.servers[name].alive and (s.before.servers[name].role is Role.LEADER) == (term is not None)
+        not s.after.servers[name].alive
+        and (s.before.servers[name].role is Role.LEADER) == (term is not None)
     ),
     rf"{S} restarts as a follower\. Its disk kept term {N} and .*\.": lambda s, name, term: (
         s.after.servers[name].alive and s.has(ev.Restarted, server=name, current_term=int(term))
     ),
     rf"{S}'s (\S+) to (\S+) is lost: the link is cut\.": lambda s, source, _, target: any(
-        not s.before.links[pair].up for pair in ((source, target), (target, source)) if pair in s.before.links
+        not s.before.links[pair].up
+        for pair in ((source, target), (target, source))
+        if pair in s.before.links
     ),
-    rf"{S}'s (\S+) to (\S+) is lost: the link was cut when it was sent\.": lambda s, source, _, target: s.was_cut(source, target),
+    rf"{S}'s (\S+) to (\S+) is lost: the link was cut when it was sent\.": lambda s, source, _, target: (
+        s.was_cut(source, target)
+    ),
     r"(\S+)'s (\S+) to (\S+) is lost: the link loses some messages\.": lambda s, source, _, target: (
         s.before.links.get((source, target), s.before.config.healthy_link).loss > 0
     ),
-    rf"(\S+)'s (\S+) to {S} is lost: \3 is down\.": lambda s, _, _what, name: not s.before.servers[name].alive,
-    rf"{S} replaces its log up to entry {N} with a snapshot\.": lambda s, name, last: s.after.servers[name].log.base_index >= int(last),
+    rf"(\S+)'s (\S+) to {S} is lost: \3 is down\.": lambda s, _, _what, name: (
+        not s.before.servers[name].alive
+    ),
+    rf"{S} replaces its log up to entry {N} with a snapshot\.": lambda s, name, last: (
+        s.after.servers[name].log.base_index >= int(last)
+    ),
     rf"{S} installs (?:S\d+'s|a) snapshot: the store as it was after entry {N}\.": lambda s, name, last: (
         s.after.servers[name].last_applied >= int(last)
     ),
-    rf"{S} has stored entry {N}, and tells {S}\.": lambda s, name, last, _: s.after.servers[name].synced_index >= int(last),
-    rf"{S} is cut off from all other servers\. .*": lambda s, name: (
-        not any(link.up for (source, target), link in s.after.links.items() if name in (source, target) and source[0] == target[0] == "S")
+    rf"{S} has stored entry {N}, and tells {S}\.": lambda s, name, last, _: (
+        s.after.servers[name].synced_index >= int(last)
     ),
-    r"All servers can reach each other again\.|All links work again: .*": lambda s: all(link.up for link in s.after.links.values()),
+    rf"{S} is cut off from all other servers\. .*": lambda s, name: (
+        not any(
+            link.up
+            for (source, target), link in s.after.links.items()
+            if name in (source, target) and source[0] == target[0] == "S"
+        )
+    ),
+    r"All servers can reach each other again\.|All links work again: .*": lambda s: all(
+        link.up for link in s.after.links.values()
+    ),
     r"The network is split: (.*)\. Only a majority can elect a leader\.": lambda s, sides: all(
         not s.after.links[one, other].up
         for side in sides.split(" | ")
@@ -188,19 +273,24 @@ CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} learns that {S} leads term {N}\.": lambda s, name, leader, term: (
         (s.after.servers[name].leader, s.after.servers[name].current_term) == (leader, int(term))
     ),
-    rf"{S} learns that {S}'s log equals its own up to entry {N}\.": lambda s, name, follower, last: s.has(
-        ev.ProgressChanged, server=name, follower=follower, match_index=int(last)
+    rf"{S} learns that {S}'s log equals its own up to entry {N}\.": lambda s, name, follower, last: (
+        s.has(ev.ProgressChanged, server=name, follower=follower, match_index=int(last))
     ),
     rf"For {S} the voters are now (.*?)(?:; .* (?:is a learner|are learners))?\.": lambda s, name, voters: (
         list(s.after.servers[name].configuration.voters) == re.findall(S, voters)
     ),
 }
-"""By form of the sentence: whether it is true. Sentences that no pattern matches say only what a single event says."""
+"""By form of the sentence: whether it is true.
+
+Sentences that no pattern matches say only what a single event says.
+"""
 
 
 def claims_of(text: str) -> list[tuple[str, tuple[str, ...]]]:
     """The forms that the sentence has, and the words in them."""
-    sentence = re.sub(r" (?:§[\d.]+|Thesis [\d.]+|Figure 2)(?: \(At the same time: .*\))?$", "", text)
+    sentence = re.sub(
+        r" (?:§[\d.]+|Thesis [\d.]+|Figure 2)(?: \(At the same time: .*\))?$", "", text
+    )
     found = ((form, re.fullmatch(form, sentence)) for form in CLAIMS)
     return [(form, match.groups()) for form, match in found if match]
 

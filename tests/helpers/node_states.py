@@ -17,7 +17,9 @@ NOW_MS = 1_000.0
 
 def follower(name: str = "S1") -> NodeState:
     """A follower in term 2, with a log of three entries, two of which are committed."""
-    log = [Entry(term, Set("x", str(index)), "C1", index) for index, term in enumerate((1, 1, 2), 1)]
+    log = [
+        Entry(term, Set("x", str(index)), "C1", index) for index, term in enumerate((1, 1, 2), 1)
+    ]
     me = NodeState(name, THREE, Config(), lambda: 0.5, HardState(2, None), None, log)
     me.commit_index = me.last_applied = 2
     me.now_ms, me.leader_heard_ms, me.deadline_ms = NOW_MS, NOW_MS - 10, NOW_MS + 200
@@ -25,11 +27,16 @@ def follower(name: str = "S1") -> NodeState:
 
 
 def leader() -> NodeState:
-    """S1 as leader of term 2. S2 has all its entries and has answered round 2 of 3; nothing is known of S3."""
+    """S1 as leader of term 2.
+
+    S2 has all its entries and has answered round 2 of 3; nothing is known of S3.
+    """
     me = follower()
     me.role, me.voted_for, me.leader_id, me.deadline_ms = LEADER, "S1", "S1", NOW_MS + 50
     me.progress = {"S2": Progress(4, 3, state=REPLICATE), "S3": Progress(4)}
-    me.leader_state = LeaderState(NOW_MS - 20, round=3, answered={"S1": 3, "S2": 2}, lease_until_ms=NOW_MS + 100)
+    me.leader_state = LeaderState(
+        NOW_MS - 20, round=3, answered={"S1": 3, "S2": 2}, lease_until_ms=NOW_MS + 100
+    )
     me.leader_state.sent.append((3, NOW_MS - 5))
     return me
 

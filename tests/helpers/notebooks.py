@@ -17,8 +17,13 @@ def code_cells(name: str) -> list[str]:
 
 
 def experiment(name: str, number: int) -> str:
-    """The code of one code cell of a lab. number: 1 for the first one; those with only a question do not count."""
-    return [code for code in code_cells(name) if not code.startswith("from widgets import predict\n")][number - 1]
+    """The code of one code cell of a lab.
+
+    number: 1 for the first one; those with only a question do not count.
+    """
+    return [
+        code for code in code_cells(name) if not code.startswith("from widgets import predict\n")
+    ][number - 1]
 
 
 def cluster_of(name: str, number: int) -> Cluster:

@@ -18,7 +18,9 @@ class Recorded(Struct, frozen=True, eq=False):
 
 
 def recorded(cluster: Cluster) -> Recorded:
-    return Recorded(cluster.trace, cluster.scenario, cluster.config, cluster.server_ids, cluster.now_ms)
+    return Recorded(
+        cluster.trace, cluster.scenario, cluster.config, cluster.server_ids, cluster.now_ms
+    )
 
 
 def forked(head: Playhead) -> Cluster:

@@ -1,7 +1,8 @@
-"""A network of Raft nodes in which only the test decides who campaigns, who receives messages and who crashes.
+"""A network of Raft nodes in which only the test decides who campaigns, who receives messages and
+who crashes.
 
-What a node asks to save is on its disk at once. Messages reach the servers in `heard_by`, which may answer; all others are dropped, or kept
-if the method says so.
+What a node asks to save is on its disk at once. Messages reach the servers in `heard_by`, which may
+answer; all others are dropped, or kept if the method says so.
 """
 
 from collections.abc import Iterable, Mapping
@@ -9,7 +10,15 @@ from typing import TypeVar
 
 from raftcore.consensus.extensions.membership import why_no_change
 from raftcore.consensus.node import RaftNode
-from raftcore.consensus.node_io import DeadlineReached, ProposeConfChange, ProposeTransfer, Ready, Saved, SnapshotReady, Stimulus
+from raftcore.consensus.node_io import (
+    DeadlineReached,
+    ProposeConfChange,
+    ProposeTransfer,
+    Ready,
+    Saved,
+    SnapshotReady,
+    Stimulus,
+)
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, ServerId, Term
@@ -49,7 +58,8 @@ def terms_of(log: Iterable[Entry]) -> str:
 class RaftNetwork:
     """Servers S1 … Sn, what each has saved and applied, and the messages between them.
 
-    `configuration` is the initial one, by default with all servers as voters. Servers outside of it start without a configuration.
+    `configuration` is the initial one, by default with all servers as voters. Servers outside of it
+    start without a configuration.
     """
 
     def __init__(
@@ -66,9 +76,13 @@ class RaftNetwork:
         self.config = config
         self.configuration = configuration or Configuration(self.members)
         self.snapshots: dict[ServerId, Snapshot | None] = dict.fromkeys(self.members)
-        self.disks = {name: (HardState(term), list(log_of((logs or {}).get(name, "")))) for name in self.members}
+        self.disks = {
+            name: (HardState(term), list(log_of((logs or {}).get(name, ""))))
+            for name in self.members
+        }
         self.applied: dict[ServerId, list[Entry]] = {}
-        self.served_reads: list[tuple[ServerId, int, Index]] = []  # server, sequence number, applied index
+        # server, sequence number, applied index
+        self.served_reads: list[tuple[ServerId, int, Index]] = []
         self.messages: list[tuple[ServerId, Address, Message]] = []
         self.events: list[Event] = []
         self.now_ms = 0.0
@@ -83,7 +97,16 @@ class RaftNetwork:
         """Crash and start from the disk."""
         saved, entries = self.disks[name]
         rules = self.rules.get(name, RULES_WITHOUT_NO_OP)
-        self.nodes[name] = RaftNode(name, self.configuration, self.config, lambda: 0.5, rules, saved, self.snapshots[name], entries)
+        self.nodes[name] = RaftNode(
+            name,
+            self.configuration,
+            self.config,
+            lambda: 0.5,
+            rules,
+            saved,
+            self.snapshots[name],
+            entries,
+        )
         self.applied[name] = []
         self.handle_ready(name, self.nodes[name].start(self.now_ms))
 
@@ -94,7 +117,9 @@ class RaftNetwork:
         if ready.install:
             self.applied[name] = []  # the entries in the snapshot are not listed
         self.applied[name] += ready.apply
-        self.served_reads += [(name, request.sequence_num, self.state(name).last_applied) for request in ready.reads]
+        self.served_reads += [
+            (name, request.sequence_num, self.state(name).last_applied) for request in ready.reads
+        ]
         self.events += ready.events
         if ready.save:
             self.step(name, Saved())
@@ -128,7 +153,10 @@ class RaftNetwork:
     # ---- messages
 
     def deliver_between(self, *names: ServerId) -> int:
-        """Deliver messages between these servers until there are none, and drop all others. Returns the number of delivered messages."""
+        """Deliver messages between these servers until there are none, and drop all others.
+
+        Returns the number of delivered messages.
+        """
         heard = 0
         while self.messages:
             source, target, message = self.messages.pop(0)
@@ -180,9 +208,16 @@ class RaftNetwork:
         """Let a server take a snapshot of everything that it has applied (§7)."""
         self.step(name, SnapshotReady(self.state(name).last_applied, data))
 
-    def change_membership(self, leader: ServerId, voters: str, learners: str = "", heard_by: str = "") -> None:
+    def change_membership(
+        self, leader: ServerId, voters: str, learners: str = "", heard_by: str = ""
+    ) -> None:
         """Ask the leader to change the configuration (§6)."""
-        self.step(leader, ProposeConfChange(Configuration(tuple(voters.split()), learners=tuple(learners.split()))))
+        self.step(
+            leader,
+            ProposeConfChange(
+                Configuration(tuple(voters.split()), learners=tuple(learners.split()))
+            ),
+        )
         self.deliver_between(leader, *heard_by.split())
 
     def transfer(self, leader: ServerId, target: ServerId) -> None:
@@ -190,7 +225,10 @@ class RaftNetwork:
         self.step(leader, ProposeTransfer(target))
 
     def read(self, name: ServerId, mode: ReadMode = ReadMode.READ_INDEX) -> int:
-        """Let a client send a read that bypasses the log, and return its sequence number. The server's messages are queued."""
+        """Let a client send a read that bypasses the log, and return its sequence number.
+
+        The server's messages are queued.
+        """
         self.requests += 1
         self.step(name, ClientRequest("C1", self.requests, Get("x", mode)))
         return self.requests
@@ -247,7 +285,9 @@ def three_of(size: int, config: Config = WITHOUT_SNAPSHOTS) -> RaftNetwork:
 
 def objection(network: RaftNetwork, voters: str, learners: str = "") -> str:
     """Why S1 can't start this membership change; "" if it can."""
-    return why_no_change(network.state("S1"), Configuration(tuple(voters.split()), learners=tuple(learners.split())))
+    return why_no_change(
+        network.state("S1"), Configuration(tuple(voters.split()), learners=tuple(learners.split()))
+    )
 
 
 def outcomes(network: RaftNetwork) -> list[str]:

@@ -10,7 +10,10 @@ from msgspec.structs import replace
 from raftcore.vocabulary.events import AnyEvent, Event, MessageSent
 from raftcore.vocabulary.messages import Message
 
-EVENT_TYPES: tuple[type, ...] = (*(it for it in get_args(AnyEvent) if it is not MessageSent), *get_args(Message))
+EVENT_TYPES: tuple[type, ...] = (
+    *(it for it in get_args(AnyEvent) if it is not MessageSent),
+    *get_args(Message),
+)
 """The type of a message stands for a MessageSent with such a message, as in checks/dispatch.py."""
 
 _FIXED = ("at_ms", "id", "source", "target", "message", "deliver_at_ms")
@@ -36,14 +39,19 @@ class RandomEvents:
 
     def draw(self, event_type: type, random: Random) -> Event:
         """An event of this type, with up to two fields changed."""
-        return self.change(random.choice(self.examples[event_type]), random, random.choice([0, 1, 2]))
+        return self.change(
+            random.choice(self.examples[event_type]), random, random.choice([0, 1, 2])
+        )
 
     def change(self, event: Any, random: Random, count: int = 1) -> Event:
         """An event with so many fields changed, those of the message for a MessageSent."""
         struct = event.message if type(event) is MessageSent else event
         fields = [field for field in struct.__struct_fields__ if field not in _FIXED]
         changed = random.sample(fields, min(len(fields), count))
-        struct = replace(struct, **{field: self._value(field, getattr(struct, field), random) for field in changed})
+        struct = replace(
+            struct,
+            **{field: self._value(field, getattr(struct, field), random) for field in changed},
+        )
         return replace(event, message=struct) if type(event) is MessageSent else struct
 
     def _value(self, field: str, value: Any, random: Random) -> Any:

@@ -22,7 +22,10 @@ def run_of(seed: int) -> Cluster:
 
 def plain(table: pd.DataFrame) -> list[tuple]:
     """The rows, with None for missing values."""
-    return [tuple(None if pd.isna(value) else value for value in row) for row in table.itertuples(index=False, name=None)]
+    return [
+        tuple(None if pd.isna(value) else value for value in row)
+        for row in table.itertuples(index=False, name=None)
+    ]
 
 
 every_run = pytest.mark.parametrize("seed", SEEDS)

@@ -1,7 +1,8 @@
 """Gives a simulated server the stimuli that a live one had, and compares what both do.
 
-The server's trace file has the messages, the ends of syncs, and everything that the server did. What no stimulus explains, it did because
-of a timer. Messages that arrived together wait, as in the live server, until it does something.
+The server's trace file has the messages, the ends of syncs, and everything that the server did.
+What no stimulus explains, it did because of a timer. Messages that arrived together wait, as in the
+live server, until it does something.
 """
 
 from collections import deque
@@ -29,9 +30,14 @@ from raftcore.vocabulary.membership import Configuration
 
 
 class ReplayedServer:
-    """A server without a network, which is its own clock. No event may be missing in the file, so the live server must not be killed."""
+    """A server without a network, which is its own clock.
 
-    def __init__(self, name: ServerId, trace_file: Path, voters: tuple[ServerId, ...], config: Config) -> None:
+    No event may be missing in the file, so the live server must not be killed.
+    """
+
+    def __init__(
+        self, name: ServerId, trace_file: Path, voters: tuple[ServerId, ...], config: Config
+    ) -> None:
         self.now_ms = 0.0
         self._config = config
         self._disk = HarnessDisk({}, is_slow=True)
@@ -39,7 +45,9 @@ class ReplayedServer:
         self._done: deque[Event] = deque()  # not compared yet
         self._timers: list[tuple[float, Callable[[float], None], float]] = []
         around = self._disk, self, lambda _source, _envelopes: None, self._done.append, self._halt
-        self.server = Server(name, Configuration(voters=voters), config, self._draw, Rules(), *around)
+        self.server = Server(
+            name, Configuration(voters=voters), config, self._draw, Rules(), *around
+        )
 
     def run(self) -> None:
         """Process all stimuli until the live server ended. AssertionError where the two differ."""
@@ -77,9 +85,14 @@ class ReplayedServer:
             due[1](due[2])
 
     def _draw(self) -> float:
-        """The random number that leads to the next timeout that the live server had. Several steps may follow one sync."""
+        """The random number that leads to the next timeout that the live server had.
+
+        Several steps may follow one sync.
+        """
         known = sum(isinstance(event, TimerSet) for event in self._done)
-        deadlines_ms = (event.deadline_ms for event in self._expected if isinstance(event, TimerSet))
+        deadlines_ms = (
+            event.deadline_ms for event in self._expected if isinstance(event, TimerSet)
+        )
         deadline_ms = next(islice(deadlines_ms, known, None), self.now_ms)
         low_ms, high_ms = self._config.election_timeout_ms
         return (deadline_ms - self.now_ms - low_ms) / (high_ms - low_ms)

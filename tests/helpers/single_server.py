@@ -29,11 +29,21 @@ SYNC_MS = 5.0
 class SingleServer:
     """Server S1 with its clock and disk. `sent` holds (time, target, message)."""
 
-    def __init__(self, size: int = 3, sync_ms: float = SYNC_MS, rules: Rules = Rules(), config: Config = FIGURE_2_CONFIG) -> None:  # noqa: B008  # a constant
+    # a constant
+    def __init__(
+        self,
+        size: int = 3,
+        sync_ms: float = SYNC_MS,
+        rules: Rules = Rules(),
+        config: Config = FIGURE_2_CONFIG,
+    ) -> None:  # noqa: B008
         self.rules, self.config = rules, config
         self.members = tuple(f"S{number}" for number in range(1, size + 1))
         self.clock = VirtualClock()
-        self.disk = SimDisk(lambda delay_ms, act: self.clock.call_after(delay_ms, lambda _: act(), None), DiskState(sync_ms))
+        self.disk = SimDisk(
+            lambda delay_ms, act: self.clock.call_after(delay_ms, lambda _: act(), None),
+            DiskState(sync_ms),
+        )
         self.sent: list[tuple[float, str, Message]] = []
         self.events: list[Event] = []
         self.halted: list[str] = []
@@ -45,7 +55,16 @@ class SingleServer:
 
         draw: Callable[[], float] = lambda: 0.5  # noqa: E731
         self.server = Server(
-            "S1", Configuration(self.members), self.config, draw, self.rules, self.disk, self.clock, send, self.events.append, self.halt
+            "S1",
+            Configuration(self.members),
+            self.config,
+            draw,
+            self.rules,
+            self.disk,
+            self.clock,
+            send,
+            self.events.append,
+            self.halt,
         )
         self.server.start()
 

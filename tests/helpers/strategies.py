@@ -11,7 +11,9 @@ values = texts | tricky
 keys = values.filter(bool)
 
 
-def commands(keys: st.SearchStrategy[str], values: st.SearchStrategy[str]) -> st.SearchStrategy[Command]:
+def commands(
+    keys: st.SearchStrategy[str], values: st.SearchStrategy[str]
+) -> st.SearchStrategy[Command]:
     return st.one_of(
         st.builds(Set, keys, values),
         st.builds(Get, keys, st.none() | st.sampled_from(ReadMode)),

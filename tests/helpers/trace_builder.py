@@ -1,4 +1,6 @@
-"""Traces made by hand, to show a check what no correct server would do: each call tells what happened, and nothing is believed but that."""
+"""Traces made by hand, to show a check what no correct server would do: each call tells what
+happened, and nothing is believed but that.
+"""
 
 from raftcore.checks.monitor import DEFAULTS, Monitor
 from raftcore.checks.traced_server import TracedServer
@@ -20,7 +22,10 @@ def put(term: int, number: int, value: str = "1") -> Entry:
 
 
 class TraceBuilder:
-    """What happens to servers S1 … Sn, a millisecond apart. `tell` takes a kind of event and its fields without the time."""
+    """What happens to servers S1 … Sn, a millisecond apart.
+
+    `tell` takes a kind of event and its fields without the time.
+    """
 
     def __init__(self, size: int = 3, config: Config = DEFAULTS) -> None:
         self.names = [f"S{number}" for number in range(1, size + 1)]
@@ -34,13 +39,17 @@ class TraceBuilder:
         return self.monitor.position - 1
 
     def send(self, source: str, target: str, message: Message) -> int:
-        return self.emit(ev.MessageSent, self.monitor.position, source, target, message, self.now_ms + 15)
+        return self.emit(
+            ev.MessageSent, self.monitor.position, source, target, message, self.now_ms + 15
+        )
 
     # ---- elections
 
     def save(self, server: str, vote: str | None = None) -> int:
         """Let a server's disk keep all that it has, with this vote."""
-        return self.emit(ev.Synced, server, self.server(server).term, vote, self.server(server).last.index)
+        return self.emit(
+            ev.Synced, server, self.server(server).term, vote, self.server(server).last.index
+        )
 
     def follow(self, term: int, *servers: str) -> None:
         for server in servers:
@@ -56,7 +65,9 @@ class TraceBuilder:
         return at
 
     def vote(self, voter: str, candidate: str, term: int) -> int:
-        """Let a server be asked for its vote, save it, give it, and see it counted; where it was given."""
+        """Let a server be asked for its vote, save it, give it, and see it counted; where it was
+        given.
+        """
         self.send(candidate, voter, RequestVote(term, candidate, 0, 0))
         if self.server(voter).term < term:
             self.follow(term, voter)
@@ -73,7 +84,9 @@ class TraceBuilder:
         return self.emit(ev.RoleChanged, server, LEADER, term)
 
     def win_unsynced(self, server: str, term: int, by: str = "") -> None:
-        """Let a server count its own vote and those of these others, and become leader, before it syncs its term."""
+        """Let a server count its own vote and those of these others, and become leader, before it
+        syncs its term.
+        """
         self.emit(ev.RoleChanged, server, CANDIDATE, term)
         for voter in (server, *by.split()):
             self.emit(ev.VoteCounted, server, voter, term)
@@ -93,7 +106,9 @@ class TraceBuilder:
             self.save(server, self.server(server).synced_vote)
 
     def commit(self, servers: str, index: int) -> int:
-        """Let servers commit up to an index, in this order, and apply what they have not; where the last one committed."""
+        """Let servers commit up to an index, in this order, and apply what they have not; where the
+        last one committed.
+        """
         at = -1
         for server in servers.split():
             at = self.emit(ev.Committed, server, index)
@@ -115,7 +130,9 @@ class TraceBuilder:
         self.commit(f"S1 {size_by}", 1)
 
     def crash(self, server: str, kept_index: int | None = None) -> None:
-        """Let a server crash and come back with what it had saved, or with its log up to an index only."""
+        """Let a server crash and come back with what it had saved, or with its log up to an index
+        only.
+        """
         state = self.server(server)
         kept = state.synced_index if kept_index is None else kept_index
         self.emit(ev.Crashed, server)
@@ -127,7 +144,14 @@ class TraceBuilder:
         """Let a client begin a command."""
         return self.emit(ev.Invoked, client, number, command)
 
-    def complete(self, number: int, command: Command, index: int, value: str | None = None, client: str = "C1") -> int:
+    def complete(
+        self,
+        number: int,
+        command: Command,
+        index: int,
+        value: str | None = None,
+        client: str = "C1",
+    ) -> int:
         """Let it know the outcome."""
         return self.emit(ev.Completed, client, number, command, True, value, index, 1, 1.0)
 

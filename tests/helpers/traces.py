@@ -17,7 +17,19 @@ def folded(trace: Trace, count: int, servers: tuple[str, ...]) -> ClusterView:
 def written_out(view: ClusterView) -> object:
     """A view as plain values that share nothing with it."""
     servers = {
-        name: (replace(server, log=None, kv_store=None, progress=None), list(server.log), dict(server.kv_store), dict(server.progress))
+        name: (
+            replace(server, log=None, kv_store=None, progress=None),
+            list(server.log),
+            dict(server.kv_store),
+            dict(server.progress),
+        )
         for name, server in view.servers.items()
     }
-    return servers, dict(view.links), dict(view.messages), dict(view.pending), view.completed, view.at_ms
+    return (
+        servers,
+        dict(view.links),
+        dict(view.messages),
+        dict(view.pending),
+        view.completed,
+        view.at_ms,
+    )

@@ -1,4 +1,7 @@
-"""Runs a transcript: a scenario and its expected output in one text file. tests/transcripts/README.md documents the format."""
+"""Runs a transcript: a scenario and its expected output in one text file.
+
+tests/transcripts/README.md documents the format.
+"""
 
 from itertools import product
 
@@ -29,7 +32,9 @@ UNKNOWN = "no such command for a server that is up; tests/transcripts/README.md 
 
 
 def run_transcript(text: str, bug: str = "") -> str:
-    """The transcript with the output that its commands have now. `bug`: the number of a planted bug that all servers have.
+    """The transcript with the output that its commands have now.
+
+    `bug`: the number of a planted bug that all servers have.
 
     Raises ValueError with the line's number for a command that can't be run.
     """
@@ -67,7 +72,10 @@ class TranscriptPlayer:
         self._events_shown = self._violations_shown = 0
 
     def execute(self, command: list[str]) -> None:
-        """Run one command, given as its words. Raises ValueError for one that does not exist or names no server that is up."""
+        """Run one command, given as its words.
+
+        Raises ValueError for one that does not exist or names no server that is up.
+        """
         match command:
             case ["cluster", size, *options]:
                 self._start_cluster(_number(size, 1, MAX_SERVERS), options)
@@ -108,9 +116,13 @@ class TranscriptPlayer:
                 if network.is_leader(name) is (verb == "heartbeat"):
                     network.step(name, DeadlineReached())
                 else:
-                    self._notes.append(f"nothing happens: {name} is {network.state(name).role.value}")
+                    self._notes.append(
+                        f"nothing happens: {name} is {network.state(name).role.value}"
+                    )
             case "elect", voters:
-                self._elect(name, voters or [voter for voter in network.members if voter not in self._down])
+                self._elect(
+                    name, voters or [voter for voter in network.members if voter not in self._down]
+                )
             case "propose", _:
                 network.submit(name, parse_command(" ".join(words)))
             case "read", _:
@@ -118,21 +130,30 @@ class TranscriptPlayer:
             case "transfer", [target]:
                 network.step(name, ProposeTransfer(target))
             case "membership", [voters, *learners]:
-                network.step(name, ProposeConfChange(Configuration(tuple(voters.split(",")), learners=tuple(learners))))
+                network.step(
+                    name,
+                    ProposeConfChange(
+                        Configuration(tuple(voters.split(",")), learners=tuple(learners))
+                    ),
+                )
             case "snapshot", []:
                 network.compact(name, network.stores[name].snapshot_data())
             case _:
                 raise ValueError(UNKNOWN)
 
     def _elect(self, name: ServerId, voters: list[ServerId]) -> None:
-        """Let a server start elections among these servers, the second one because the first term may not be new to them."""
+        """Let a server start elections among these servers, the second one because the first term
+        may not be new to them.
+        """
         self._network.advance_ms(self._network.config.election_timeout_ms[1])
         for _ in range(2):
             if not self._network.is_leader(name):
                 self._network.campaign(name, " ".join(voters))
 
     def _start_cluster(self, size: int, options: list[str]) -> None:
-        """Start servers with Figure 2's rules, those that `options` name besides, and the planted bug."""
+        """Start servers with Figure 2's rules, those that `options` name besides, and the planted
+        bug.
+        """
         values = {name: value for name, _, value in (option.partition("=") for option in options)}
         for unknown in values.keys() - CLUSTER_OPTIONS:
             raise ValueError(f"no option {unknown}; there are {', '.join(CLUSTER_OPTIONS)}")
@@ -143,14 +164,20 @@ class TranscriptPlayer:
         if "no_op" not in values:
             rules = replace(rules, start_leading=start_leading_without_no_op)
         config = Config(snapshot_every=0, **{rule: rule in values for rule in THESIS_RULES})
-        voters, term = _number(values.get("voters", str(size)), 1, size), _number(values.get("term", "0"), 0, LATEST_TERM)
+        voters, term = (
+            _number(values.get("voters", str(size)), 1, size),
+            _number(values.get("term", "0"), 0, LATEST_TERM),
+        )
         self._network = CheckedNetwork(size, voters, term, rules, config)
         self._shown = {name: self._describe(name) for name in self._network.members}
 
     # ---- messages
 
     def _handle_messages(self, verb: str, where: list[str]) -> None:
-        """Deliver, drop, duplicate or delay messages in flight. Between named servers, answers are delivered too, until none is left."""
+        """Deliver, drop, duplicate or delay messages in flight.
+
+        Between named servers, answers are delivered too, until none is left.
+        """
         network = self._network
         chosen = self._in_flight(where)
         if not chosen:
@@ -164,22 +191,34 @@ class TranscriptPlayer:
                 if verb == "deliver" and letter[1] not in self._down:
                     self._delivered.append(letter)
                     network.step(letter[1], letter[2])
-            chosen = self._in_flight(where) if verb == "deliver" and "->" not in "".join(where) else []
+            chosen = (
+                self._in_flight(where) if verb == "deliver" and "->" not in "".join(where) else []
+            )
 
     def _in_flight(self, where: list[str]) -> list[Letter]:
-        """The messages between these servers or, for "S1->S2,S3", the oldest on each of these links."""
+        """The messages between these servers or, for "S1->S2,S3", the oldest on each of these
+        links.
+        """
         messages = self._network.messages
         if "->" not in "".join(where):
             names = where or self._network.members
             return [letter for letter in messages if letter[0] in names and letter[1] in names]
-        links = [(source, target) for link in where for source, target in product(*(ends.split(",") for ends in link.split("->")))]
-        oldest = [next((letter for letter in messages if letter[:2] == link), None) for link in links]
+        links = [
+            (source, target)
+            for link in where
+            for source, target in product(*(ends.split(",") for ends in link.split("->")))
+        ]
+        oldest = [
+            next((letter for letter in messages if letter[:2] == link), None) for link in links
+        ]
         return [letter for letter in oldest if letter]
 
     # ---- output
 
     def take_output(self) -> list[str]:
-        """What has happened: messages, events, the new state of each server that changed, broken invariants."""
+        """What has happened: messages, events, the new state of each server that changed, broken
+        invariants.
+        """
         network = self._network
         replies = [letter for letter in network.messages if letter[1] not in network.members]
         network.messages = [letter for letter in network.messages if letter not in replies]
@@ -195,8 +234,15 @@ class TranscriptPlayer:
             *describe_messages(messages),
             *filter(None, map(describe_event, events)),
             *(state for name, state in self._shown.items() if state != before[name]),
-            *(f"VIOLATION of {violation.property}: {violation.sentence}" for violation in violations),
+            *(
+                f"VIOLATION of {violation.property}: {violation.sentence}"
+                for violation in violations
+            ),
         ]
 
     def _describe(self, name: ServerId) -> str:
-        return f"{name}: down" if name in self._down else describe_server(self._network.state(name), self._network.configuration)
+        return (
+            f"{name}: down"
+            if name in self._down
+            else describe_server(self._network.state(name), self._network.configuration)
+        )

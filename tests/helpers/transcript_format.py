@@ -17,7 +17,9 @@ HIDDEN_FIELDS = {"round", "answered", "asked_ms", "data", "client_id", "sequence
 
 
 def describe_messages(letters: list[Letter]) -> list[str]:
-    """A line for each message; those in a row that say the same to several servers, or to one, share a line."""
+    """A line for each message; those in a row that say the same to several servers, or to one,
+    share a line.
+    """
     lines: list[tuple[list[Address], list[Address], str]] = []
     for source, target, message in letters:
         text = describe_message(source, message)
@@ -32,10 +34,22 @@ def describe_messages(letters: list[Letter]) -> list[str]:
 
 
 def describe_message(source: Address, message: Message) -> str:
-    """A message with the paper's names for its fields, without its sender and what is left out as a default."""
-    defaults = dict(zip(message.__struct_fields__[::-1], message.__struct_defaults__[::-1], strict=False))
-    fields = {name: getattr(message, name) for name in message.__struct_fields__ if name not in HIDDEN_FIELDS}
-    shown = [f"{name}={_value(value)}" for name, value in fields.items() if value != source and value != defaults.get(name, ...)]
+    """A message with the paper's names for its fields, without its sender and what is left out as a
+    default.
+    """
+    defaults = dict(
+        zip(message.__struct_fields__[::-1], message.__struct_defaults__[::-1], strict=False)
+    )
+    fields = {
+        name: getattr(message, name)
+        for name in message.__struct_fields__
+        if name not in HIDDEN_FIELDS
+    }
+    shown = [
+        f"{name}={_value(value)}"
+        for name, value in fields.items()
+        if value != source and value != defaults.get(name, ...)
+    ]
     return " ".join([type(message).__name__, *shown])
 
 
@@ -50,18 +64,30 @@ def _value(value: object) -> str:
 def describe_event(event: Event) -> str:
     """What neither messages nor the servers' states show; "" for all else."""
     if isinstance(event, TransferEnded):
-        return f"{event.server} {'has transferred' if event.done else 'gives up transferring'} leadership to {event.target}"
+        return (
+            f"{event.server} {'has transferred' if event.done else 'gives up transferring'} "
+            f"leadership to {event.target}"
+        )
     if isinstance(event, MembershipChangeEnded):
-        return f"{event.server} {f'does not change the membership: {event.why}' if event.why else 'has changed the membership'}"
+        return (
+            f"{event.server} "
+            f"{f'does not change the membership: {event.why}' if event.why else 'has changed the membership'}"
+        )
     return ""
 
 
 def describe_server(me: NodeState, initial: Configuration) -> str:
-    """A server's log by terms, its commit index, role and term, and its configuration where that is not the initial one."""
+    """A server's log by terms, its commit index, role and term, and its configuration where that is
+    not the initial one.
+    """
     compacted = [f"(1-{me.log.base_index})"] if me.log.base_index else []
     log = " ".join([*compacted, *(str(entry.term) for entry in me.log.entries)])
     vote = f", voted for {me.voted_for}" if me.voted_for and me.role is FOLLOWER else ""
-    parts = [f"{me.id}: {log or '-'}", f"commit {me.commit_index}", f"{me.role.value}, term {me.current_term}{vote}"]
+    parts = [
+        f"{me.id}: {log or '-'}",
+        f"commit {me.commit_index}",
+        f"{me.role.value}, term {me.current_term}{vote}",
+    ]
     if me.configuration != initial:
         parts.append(describe_configuration(me.configuration))
     return " | ".join(parts)
@@ -69,6 +95,8 @@ def describe_server(me: NodeState, initial: Configuration) -> str:
 
 def describe_configuration(configuration: Configuration) -> str:
     """The voters, of both configurations while they are joint, and the learners."""
-    groups = [" ".join(names) for names in (configuration.voters, configuration.next_voters) if names]
+    groups = [
+        " ".join(names) for names in (configuration.voters, configuration.next_voters) if names
+    ]
     learners = f", learners {' '.join(configuration.learners)}" if configuration.learners else ""
     return f"voters {' and '.join(groups)}{learners}"

@@ -14,13 +14,22 @@ from raftcore.vocabulary.messages import Entry
 CUT = Link((10.0, 20.0), up=False)
 
 
-def server(name: str, term: int = 1, role: Role = Role.FOLLOWER, entries: tuple[Entry, ...] = (), **more: object) -> ServerView:
+def server(
+    name: str,
+    term: int = 1,
+    role: Role = Role.FOLLOWER,
+    entries: tuple[Entry, ...] = (),
+    **more: object,
+) -> ServerView:
     return ServerView(id=name, current_term=term, role=role, log=LogView().append(entries), **more)
 
 
 def cluster_view(*servers: ServerView, at_ms: float = 1_000.0, **more: object) -> ClusterView:
     everybody = Configuration(tuple(one.id for one in servers))
-    named = {one.id: one if one.configuration.members else replace(one, configuration=everybody) for one in servers}
+    named = {
+        one.id: one if one.configuration.members else replace(one, configuration=everybody)
+        for one in servers
+    }
     return ClusterView(at_ms=at_ms, servers=named, **{"links": {}, "pending": {}, **more})
 
 
@@ -39,5 +48,13 @@ def split_brain() -> ClusterView:
 def long_view(entries: int) -> ClusterView:
     log = LogView().append(tuple(Entry(1, Set(f"k{n}", "v" * 300)) for n in range(entries)))
     progress = Map({"S2": ProgressView(entries + 1, entries, FollowerState.REPLICATE)})
-    leader = ServerView(id="S1", current_term=1, role=Role.LEADER, leader="S1", log=log, progress=progress, commit_index=entries)
+    leader = ServerView(
+        id="S1",
+        current_term=1,
+        role=Role.LEADER,
+        leader="S1",
+        log=log,
+        progress=progress,
+        commit_index=entries,
+    )
     return cluster_view(leader, ServerView(id="S2", current_term=1, leader="S1", log=log))

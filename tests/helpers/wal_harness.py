@@ -29,7 +29,9 @@ class Clock:
     def run_for(self, ms: float) -> None:
         self.now_ms += ms
         due = [(at_ms, function) for at_ms, function in self.waiting if at_ms <= self.now_ms]
-        self.waiting = [(at_ms, function) for at_ms, function in self.waiting if at_ms > self.now_ms]
+        self.waiting = [
+            (at_ms, function) for at_ms, function in self.waiting if at_ms > self.now_ms
+        ]
         for _, function in sorted(due, key=lambda one: one[0]):
             function()
 
@@ -45,7 +47,8 @@ def ignore_sync(kept: bool) -> None:
 class WalHarness:
     """The part of a server that its log sees.
 
-    states: the recovered state after each write. promised: the number of the state that a sync has confirmed.
+    states: the recovered state after each write. promised: the number of the state that a sync has
+    confirmed.
     """
 
     def __init__(self, disk: SimDisk, clock: Clock, random: Random) -> None:
@@ -74,9 +77,14 @@ class WalHarness:
         """Append entries, or replace some of the last ones."""
         before = self.states[-1]
         kept = max(0, len(before.entries) - self.random.choice([0, 0, 1, 3]))
-        new = [Entry(len(self.states), Set("x", "v" * self.random.randrange(30))) for _ in range(self.random.randrange(3))]
+        new = [
+            Entry(len(self.states), Set("x", "v" * self.random.randrange(30)))
+            for _ in range(self.random.randrange(3))
+        ]
         self.wal.append(LogSuffix(last_included(before) + kept + 1, tuple(new)))
-        self.states.append(Recovered(before.hard_state, before.snapshot, before.entries[:kept] + new))
+        self.states.append(
+            Recovered(before.hard_state, before.snapshot, before.entries[:kept] + new)
+        )
 
     def compact(self) -> None:
         """Let a snapshot replace a part of the log, or none of it."""
@@ -85,7 +93,12 @@ class WalHarness:
         snapshot = before.snapshot
         if count:
             image = bytes(self.random.randrange(1_500))
-            snapshot = Snapshot(last_included(before) + count, before.entries[count - 1].term, Configuration(("S1",)), image)
+            snapshot = Snapshot(
+                last_included(before) + count,
+                before.entries[count - 1].term,
+                Configuration(("S1",)),
+                image,
+            )
         after = Recovered(before.hard_state, snapshot, before.entries[count:])
         self.wal.compact(Checkpoint(after.hard_state, after.snapshot, tuple(after.entries)))
         self.states.append(after)

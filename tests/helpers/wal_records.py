@@ -24,7 +24,9 @@ def disk_with(data: bytes, name: str = FIRST) -> SimDisk:
     return disk
 
 
-def written(records: Sequence[Record], generation: int = 1, *, each_synced: bool = False) -> list[bytes]:
+def written(
+    records: Sequence[Record], generation: int = 1, *, each_synced: bool = False
+) -> list[bytes]:
     """The bytes of each record at its place in the file; the first with the file header."""
     chunks: list[bytes] = []
     for record in records:
@@ -43,13 +45,17 @@ def model(records: Sequence[Record]) -> Recovered:
             log |= dict(enumerate(record.entries, record.first_index))
         else:
             hard_state, snapshot = record.hard_state, record.snapshot
-            log = dict(enumerate(record.entries, snapshot.last_included_index + 1 if snapshot else 1))
+            log = dict(
+                enumerate(record.entries, snapshot.last_included_index + 1 if snapshot else 1)
+            )
     return Recovered(hard_state, snapshot, [log[index] for index in sorted(log)])
 
 
 RECORDS: list[HardState | LogSuffix] = [
     HardState(1, "S1"),
-    LogSuffix(1, (Entry(1), Entry(1, Set("x", "1"), "C1", 1), Entry(1, Append("é", "\0\0"), "C2", 1))),
+    LogSuffix(
+        1, (Entry(1), Entry(1, Set("x", "1"), "C1", 1), Entry(1, Append("é", "\0\0"), "C2", 1))
+    ),
     HardState(2),
     LogSuffix(3, (Entry(2, Cas("x", "1", "2"), "C1", 2),)),
     LogSuffix(2, ()),

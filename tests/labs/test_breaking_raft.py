@@ -18,8 +18,16 @@ def test_the_sixth_random_run_shows_it():
     found = names_after(experiment(LAB, 2))["found"]
     assert (found.seed, found.actions, len(found.scenario.actions)) == (5, 22, 6)
     view, trace = found.cluster().view, found.cluster().trace
-    assert {it.server for it in trace if isinstance(it, VoteGranted) and it.term == 3} == {"S1", "S2", "S3"}
-    last_terms = {name: server.log.term_at(server.log.last_index) for name, server in view.servers.items() if name != "S2"}
+    assert {it.server for it in trace if isinstance(it, VoteGranted) and it.term == 3} == {
+        "S1",
+        "S2",
+        "S3",
+    }
+    last_terms = {
+        name: server.log.term_at(server.log.last_index)
+        for name, server in view.servers.items()
+        if name != "S2"
+    }
     assert last_terms == {"S1": 2, "S3": 2}
 
 
@@ -32,7 +40,13 @@ def test_a_model_of_one_term_shows_only_the_mistake_that_needs_no_other():
 def test_two_majorities_elect_two_leaders():
     cluster = PLANTED_BUGS["21"].reproduce()
     votes = [it for it in cluster.trace if isinstance(it, VoteGranted) and it.term == 2]
-    assert {(it.candidate, it.server) for it in votes} == {("S2", "S1"), ("S2", "S2"), ("S4", "S3"), ("S4", "S4"), ("S4", "S5")}
+    assert {(it.candidate, it.server) for it in votes} == {
+        ("S2", "S1"),
+        ("S2", "S2"),
+        ("S4", "S3"),
+        ("S4", "S4"),
+        ("S4", "S5"),
+    }
 
 
 def test_only_healing_ends_the_wait():

@@ -13,7 +13,11 @@ LAB = "09_clients.ipynb"
 
 def reads(cluster: Cluster) -> dict[str, str | None]:
     """What each client got from its last read."""
-    return {it.client: it.value for it in cluster.trace if isinstance(it, Completed) and isinstance(it.command, Get)}
+    return {
+        it.client: it.value
+        for it in cluster.trace
+        if isinstance(it, Completed) and isinstance(it.command, Get)
+    }
 
 
 def judged(cluster: Cluster) -> Result:

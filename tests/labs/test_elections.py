@@ -18,16 +18,25 @@ def elections(cluster: Cluster) -> list[tuple[str, str, str]]:
 
 def test_the_shortest_timer_wins_with_three_votes():
     cluster = cluster_of(LAB, 1)
-    assert Prediction("Which servers become candidates in the next term?", cluster).answer.right == ("S2",)
+    assert Prediction(
+        "Which servers become candidates in the next term?", cluster
+    ).answer.right == ("S2",)
     cluster.run_for(100)
     assert elections(cluster) == [("S2", "3", "S2")]
 
 
 def test_one_of_three_candidates_wins():
     cluster = cluster_of(LAB, 2)
-    assert Prediction("Which servers can still give their vote in this term?", cluster).answer.right == ("S1", "S3")
+    assert Prediction(
+        "Which servers can still give their vote in this term?", cluster
+    ).answer.right == ("S1", "S3")
     cluster.run_for(20)
-    assert "split" not in Prediction("The votes are cast. Who becomes the leader of this term?", cluster).answer.reason
+    assert (
+        "split"
+        not in Prediction(
+            "The votes are cast. Who becomes the leader of this term?", cluster
+        ).answer.reason
+    )
     cluster.run_for(100)
     assert elections(cluster) == [("S4 S2 S5", "3 1 1", "S4")]
     assert {server.leader for server in cluster.view.servers.values()} == {"S4"}
@@ -60,18 +69,30 @@ def test_clusters_with_equal_timeouts_elect_nobody(capsys):
 def test_an_old_leader_is_refused_and_steps_down_only_when_time_passes():
     cluster = cluster_of(LAB, 6)
     cluster.heal()
-    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [("S2", 1), ("S5", 2)]
+    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [
+        ("S2", 1),
+        ("S5", 2),
+    ]
     cluster.run_until(lambda view: view.servers["S2"].role is Role.FOLLOWER, limit_ms=50)
-    assert {it.server for it in cluster.trace if isinstance(it, AppendRefused) and it.leader == "S2"} == {"S1", "S3", "S4", "S5"}
+    assert {
+        it.server for it in cluster.trace if isinstance(it, AppendRefused) and it.leader == "S2"
+    } == {"S1", "S3", "S4", "S5"}
 
 
 def test_the_first_two_challenges_use_no_extension():
-    assert [CHALLENGES[name].start(1).config for name in ("Two leaders", "Three split votes")] == [FIGURE_2, FIGURE_2]
+    assert [CHALLENGES[name].start(1).config for name in ("Two leaders", "Three split votes")] == [
+        FIGURE_2,
+        FIGURE_2,
+    ]
 
 
 def test_half_of_the_votes_elect_two_leaders():
     cluster = cluster_of(LAB, 7)
     cluster.run_for(100)
-    won = [(it.server, it.term) for it in cluster.trace if isinstance(it, RoleChanged) and it.role is Role.LEADER]
+    won = [
+        (it.server, it.term)
+        for it in cluster.trace
+        if isinstance(it, RoleChanged) and it.role is Role.LEADER
+    ]
     assert sorted(won) == [("S1", 1), ("S2", 1)]
     assert "Election Safety" in {it.property for it in cluster.violations}

@@ -31,15 +31,30 @@ def test_a_follower_tells_the_client_who_leads():
     cluster = cluster_of(LAB, 1)
     crashed_ms = cluster.now_ms
     cluster.run_for(500)
-    asked = [it.target for it in cluster.trace if isinstance(it, MessageSent | MessageDropped) and isinstance(it.message, ClientRequest)]
+    asked = [
+        it.target
+        for it in cluster.trace
+        if isinstance(it, MessageSent | MessageDropped) and isinstance(it.message, ClientRequest)
+    ]
     assert asked[-4:] == ["S1", "S1", "S5", "S3"]  # sent to S1, and lost
     assert 150 < cluster.recording.elections["started_at_ms"].iloc[-1] - crashed_ms < 250
-    assert latest(cluster, RoleChanged) < crashed_ms + 300 < latest(cluster, Completed) < crashed_ms + 420
+    assert (
+        latest(cluster, RoleChanged)
+        < crashed_ms + 300
+        < latest(cluster, Completed)
+        < crashed_ms + 420
+    )
 
 
 def test_the_client_notices_two_of_five_restarts(capsys):
     cluster_of(LAB, 2)
-    assert [wait > 300 for wait in waits(capsys.readouterr().out)] == [False, True, False, False, True]
+    assert [wait > 300 for wait in waits(capsys.readouterr().out)] == [
+        False,
+        True,
+        False,
+        False,
+        True,
+    ]
 
 
 def test_the_client_hardly_notices_a_transfer(capsys):
@@ -50,7 +65,9 @@ def test_the_client_hardly_notices_a_transfer(capsys):
 
 @pytest.mark.parametrize("sessions, value", [("False", "abb"), ("True", "ab")])
 def test_a_command_is_carried_out_twice_only_without_sessions(sessions: str, value: str):
-    cluster = run_cell(code_cells(LAB)[3].replace("client_sessions=False", f"client_sessions={sessions}"))
+    cluster = run_cell(
+        code_cells(LAB)[3].replace("client_sessions=False", f"client_sessions={sessions}")
+    )
     assert stores(cluster) == ["ab"] * 4
     cluster.run_for(1_000)
     assert stores(cluster) == [value] * 4

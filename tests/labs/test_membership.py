@@ -13,7 +13,11 @@ def test_a_new_server_is_a_learner_first():
     begin = len(cluster.trace)
     cluster.add_server()
     cluster.run_for(300)
-    seen = [it.configuration for it in cluster.trace[begin:] if isinstance(it, ConfigurationChanged) and it.server == cluster.leader]
+    seen = [
+        it.configuration
+        for it in cluster.trace[begin:]
+        if isinstance(it, ConfigurationChanged) and it.server == cluster.leader
+    ]
     assert ["S4" in one.learners for one in seen] == [True, False]
     assert "S4" in seen[1].voters
 
@@ -39,7 +43,10 @@ def test_one_link_completes_the_joint_change(waited_ms: int):
     assert {server.commit_index for server in cluster.view.servers.values()} <= {1, 2}
     cluster.mend("S1", "S4")
     cluster.run_for(2_000)
-    assert (cluster.view.configuration.voters, cluster.view.configuration.is_joint) == (("S3", "S4", "S5"), False)
+    assert (cluster.view.configuration.voters, cluster.view.configuration.is_joint) == (
+        ("S3", "S4", "S5"),
+        False,
+    )
 
 
 def test_either_majority_elects_two_leaders():
@@ -62,5 +69,10 @@ def test_a_removed_leader_completes_the_change():
     removed = cluster.leader
     assert removed
     cluster.remove_server(removed)
-    cluster.run_until(lambda view: removed not in view.configuration.voters and view.leader not in (removed, None), limit_ms=1_000)
+    cluster.run_until(
+        lambda view: (
+            removed not in view.configuration.voters and view.leader not in (removed, None)
+        ),
+        limit_ms=1_000,
+    )
     assert cluster.client("C1").set("x", "2").ok

@@ -13,7 +13,9 @@ LAB = "04_partitions.ipynb"
 
 def leaders(cluster: Cluster) -> list[str]:
     """Who has won an election, in order."""
-    return [it.server for it in cluster.trace if isinstance(it, RoleChanged) and it.role is Role.LEADER]
+    return [
+        it.server for it in cluster.trace if isinstance(it, RoleChanged) and it.role is Role.LEADER
+    ]
 
 
 def stores(cluster: Cluster) -> list[str | None]:
@@ -50,7 +52,9 @@ def test_any_link_between_the_islands_is_enough():
         if islands[one] != islands[other]:
             cluster = start.fork()
             cluster.mend(one, other)
-            cluster.run_until(lambda view: not view.pending, limit_ms=200 if "S2" in (one, other) else 3_000)
+            cluster.run_until(
+                lambda view: not view.pending, limit_ms=200 if "S2" in (one, other) else 3_000
+            )
 
 
 def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
@@ -69,7 +73,8 @@ def test_a_broken_link_deposes_leaders_until_the_server_between_leads():
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2", "S1", "S3"]
     lost = cluster.recording.elections[lambda table: table["winner"].isna()]
-    assert list(zip(lost["term"], lost["candidates"], strict=True)) == [(3, "S2")]  # S3 refuses, and S1 steps down
+    # S3 refuses, and S1 steps down
+    assert list(zip(lost["term"], lost["candidates"], strict=True)) == [(3, "S2")]
     cluster = with_extensions(4)
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
@@ -84,7 +89,9 @@ def test_entries_of_an_earlier_term_are_refused_unless_the_rule_is_missing():
     committed = cluster.view.servers["S5"].commit_index
     cluster.run_for(50)
     assert cluster.violations
-    assert all(cluster.view.servers[name].log.last_index < committed for name in ("S2", "S3", "S4", "S5"))
+    assert all(
+        cluster.view.servers[name].log.last_index < committed for name in ("S2", "S3", "S4", "S5")
+    )
 
 
 @pytest.mark.parametrize("size, commits", [(5, True), (7, False)])

@@ -36,9 +36,15 @@ def test_only_the_value_without_an_answer_is_lost_and_sent_again():
 
 def test_the_records_of_the_file_begin_where_the_lab_says():
     content = cluster_of(LAB, 4).files("S1")["wal.1"]
-    begins = [offset for offset in range(len(content)) if content[offset : offset + 4] == bytes.fromhex("3cc3a55a")]
+    begins = [
+        offset
+        for offset in range(len(content))
+        if content[offset : offset + 4] == bytes.fromhex("3cc3a55a")
+    ]
     assert begins == [16, 56, 109]
-    for begin, text in zip(begins, (b"hard_state\x01\xa2S1", b"log_suffix\x01", b"log_suffix\x02"), strict=True):
+    for begin, text in zip(
+        begins, (b"hard_state\x01\xa2S1", b"log_suffix\x01", b"log_suffix\x02"), strict=True
+    ):
         assert text in content[begin : begin + 60]
 
 
@@ -59,5 +65,10 @@ def test_two_servers_lead_one_term_if_a_disk_forgets(forgets: bool):
     cluster.restart("S3")
     cluster.time_out("S2")
     cluster.run_for(100)
-    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [("S1", 1), ("S2", 1)][: 1 + forgets]
-    assert ("Election Safety" in {violation.property for violation in cluster.violations}) is forgets
+    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [
+        ("S1", 1),
+        ("S2", 1),
+    ][: 1 + forgets]
+    assert (
+        "Election Safety" in {violation.property for violation in cluster.violations}
+    ) is forgets

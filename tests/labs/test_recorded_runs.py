@@ -49,5 +49,9 @@ def test_the_repeated_run_is_the_same(names):
 
 def test_followers_commit_about_a_heartbeat_later(names):
     log = names["run"].log.merge(names["run"].elections[["term", "winner"]], on="term")
-    delay_ms = (log["committed_at_ms"] - log["proposed_at_ms"]).groupby(log["server"] == log["winner"]).median()
+    delay_ms = (
+        (log["committed_at_ms"] - log["proposed_at_ms"])
+        .groupby(log["server"] == log["winner"])
+        .median()
+    )
     assert delay_ms[False] - delay_ms[True] == pytest.approx(50, abs=10)

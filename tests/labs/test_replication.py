@@ -20,14 +20,26 @@ def test_the_client_is_answered_after_the_leader_applies_and_before_its_follower
     cluster.run_for(200)
     assert stores(cluster) == [{"x": "1"}] * 5
 
-    steps = [it for it in cluster.trace[begin:] if isinstance(it, EntriesAppended | Applied | Completed)]
-    assert [type(it) for it in steps] == [*[EntriesAppended] * 5, Applied, Completed, *[Applied] * 4]
-    assert [it.server for it in steps if isinstance(it, EntriesAppended | Applied)][::5] == ["S2", "S2"]
+    steps = [
+        it for it in cluster.trace[begin:] if isinstance(it, EntriesAppended | Applied | Completed)
+    ]
+    assert [type(it) for it in steps] == [
+        *[EntriesAppended] * 5,
+        Applied,
+        Completed,
+        *[Applied] * 4,
+    ]
+    assert [it.server for it in steps if isinstance(it, EntriesAppended | Applied)][::5] == [
+        "S2",
+        "S2",
+    ]
 
 
 def test_only_the_third_fault_makes_the_client_wait(capsys):
     cluster_of(LAB, 2)
-    healthy, *slow, last = [float(line.split(": ")[1].split()[0]) for line in capsys.readouterr().out.splitlines()]
+    healthy, *slow, last = [
+        float(line.split(": ")[1].split()[0]) for line in capsys.readouterr().out.splitlines()
+    ]
     assert max(slow) < 1.5 * healthy < 200 < last
 
 
@@ -35,7 +47,10 @@ def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
     cluster = cluster_of(LAB, 3)
     cluster.run_for(200)
     assert cluster.leader == "S1"
-    logs = [[server.log.term_at(index) for index in range(1, 6)] for server in cluster.view.servers.values()]
+    logs = [
+        [server.log.term_at(index) for index in range(1, 6)]
+        for server in cluster.view.servers.values()
+    ]
     assert logs == [[1, 1, 2, 3, 4]] * 3
 
 

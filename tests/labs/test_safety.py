@@ -10,10 +10,16 @@ from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
 LAB = "05_safety.ipynb"
 
 
-def deliver(cluster: Cluster, source: str, target: str, kind: type[Message] = AppendEntries) -> None:
+def deliver(
+    cluster: Cluster, source: str, target: str, kind: type[Message] = AppendEntries
+) -> None:
     """Delivers the latest waiting message of this kind, and waits for the answer."""
     ends = source, target
-    sent = [it.id for it in cluster.view.messages.values() if (it.source, it.target) == ends and isinstance(it.message, kind)]
+    sent = [
+        it.id
+        for it in cluster.view.messages.values()
+        if (it.source, it.target) == ends and isinstance(it.message, kind)
+    ]
     cluster.release_message(max(sent))
     cluster.run_for(50)
 
@@ -27,14 +33,19 @@ def elect(cluster: Cluster, candidate: str, *voters: str) -> None:
 
 def logs(cluster: Cluster) -> dict[str, str]:
     return {
-        name: terms_of(server.log[index] for index in range(1, server.log.last_index + 1)) for name, server in cluster.view.servers.items()
+        name: terms_of(server.log[index] for index in range(1, server.log.last_index + 1))
+        for name, server in cluster.view.servers.items()
     }
 
 
 def voters(cluster: Cluster, candidate: str) -> set[str]:
     """Who has voted for this server in the current term, itself included."""
     term = cluster.view.servers[candidate].current_term
-    return {it.server for it in cluster.trace if isinstance(it, VoteGranted) and (it.candidate, it.term) == (candidate, term)}
+    return {
+        it.server
+        for it in cluster.trace
+        if isinstance(it, VoteGranted) and (it.candidate, it.term) == (candidate, term)
+    }
 
 
 def broken(cluster: Cluster) -> set[str]:
@@ -43,7 +54,11 @@ def broken(cluster: Cluster) -> set[str]:
 
 def test_only_the_log_with_the_later_term_wins():
     cluster = cluster_of(LAB, 1)
-    for candidate, expected in (("S1", {"S1", "S5"}), ("S5", {"S5"}), ("S2", {"S1", "S2", "S3", "S4", "S5"})):
+    for candidate, expected in (
+        ("S1", {"S1", "S5"}),
+        ("S5", {"S5"}),
+        ("S2", {"S1", "S2", "S3", "S4", "S5"}),
+    ):
         elect(cluster, candidate)
         cluster.run_for(100)
         assert voters(cluster, candidate) == expected
@@ -98,7 +113,9 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
 
     cluster.crash("S1")
     elect(cluster, "S5", "S3")
-    assert [(it.server, it.reason) for it in cluster.trace if isinstance(it, VoteDenied)] == [("S3", Reason.ALREADY_VOTED)]
+    assert [(it.server, it.reason) for it in cluster.trace if isinstance(it, VoteDenied)] == [
+        ("S3", Reason.ALREADY_VOTED)
+    ]
     elect(cluster, "S5", "S3", "S4")
     for _ in range(2):
         deliver(cluster, "S5", "S3")

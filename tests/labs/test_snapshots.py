@@ -22,7 +22,10 @@ def test_a_follower_takes_a_snapshot_alone():
     cluster.run_for(100)
     snapshots = {name: server.snapshot for name, server in cluster.view.servers.items()}
     assert snapshots["S1"] is snapshots["S3"] is None
-    assert (snapshots["S2"].last_included_index, dict(snapshots["S2"].kv_store)) == (6, {"x": "3", "y": "4"})
+    assert (snapshots["S2"].last_included_index, dict(snapshots["S2"].kv_store)) == (
+        6,
+        {"x": "3", "y": "4"},
+    )
     assert snapshots["S2"].sessions
 
 
@@ -36,12 +39,16 @@ def test_the_follower_gets_a_snapshot_in_pieces():
 
 def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):
     cluster_of(LAB, 4)
-    assert [line.split()[-1] for line in capsys.readouterr().out.splitlines()] == ["False"] * 3 + ["True"] * 2
+    assert [line.split()[-1] for line in capsys.readouterr().out.splitlines()] == ["False"] * 3 + [
+        "True"
+    ] * 2
 
 
 def test_a_late_snapshot_removes_a_confirmed_entry():
     cluster = cluster_of(LAB, 5)
-    (snapshot,) = (it.id for it in cluster.view.messages.values() if isinstance(it.message, InstallSnapshot))
+    (snapshot,) = (
+        it.id for it in cluster.view.messages.values() if isinstance(it.message, InstallSnapshot)
+    )
     cluster.duplicate_message(snapshot)
     copy = max(cluster.view.messages)
     cluster.hold_message(copy)

@@ -1,4 +1,5 @@
-"""Runs a server whose disk keeps in memory what is not synced, so `kill -9` has the effect of a power failure.
+"""Runs a server whose disk keeps in memory what is not synced, so `kill -9` has the effect of a
+power failure.
 
 With LIVE_BUG=1, its write-ahead log reports a sync that it has not done.
 """

@@ -72,7 +72,8 @@ def test_a_notebook_can_interrupt_a_watch(cluster: LiveCluster):
         cell = asyncio.current_task()
         assert cell
         interrupts = iter([cell.cancel])
-        with handler(signal.SIGALRM, lambda *_: next(interrupts)()):  # the second one comes too late, and raises
+        # the second one comes too late, and raises
+        with handler(signal.SIGALRM, lambda *_: next(interrupts)()):
             signal.setitimer(signal.ITIMER_REAL, 0.5, 10)
             async with Client(cluster.data) as client:
                 async for _ in client.watch("idle"):
@@ -102,11 +103,19 @@ def test_what_no_client_can_ask_is_refused(cluster: LiveCluster):
 def test_a_watch_that_begins_without_a_leader_reports_the_value(cluster: LiveCluster):
     async def watch() -> None:
         def has_given_up() -> bool:
-            return any(isinstance(event, Completed) and event.client == watcher.id for event in cluster.trace)
+            return any(
+                isinstance(event, Completed) and event.client == watcher.id
+                for event in cluster.trace
+            )
 
         async with Client(cluster.data) as writer, Client(cluster.data, limit_ms=100) as watcher:
             index = (await writer.set("early", "1")).index
-            await asyncio.to_thread(wait_until, lambda: all(server.last_applied >= index for server in cluster.view.servers.values()))
+            await asyncio.to_thread(
+                wait_until,
+                lambda: all(
+                    server.last_applied >= index for server in cluster.view.servers.values()
+                ),
+            )
             cluster.kill("S1", "S2")
             value = asyncio.create_task(anext(watcher.watch("early")))
             await asyncio.to_thread(wait_until, has_given_up)
@@ -170,7 +179,9 @@ def test_clients_of_one_name_get_their_own_answers(cluster: LiveCluster, tmp_pat
 
 def test_clients_have_names_that_recordings_accept(cluster: LiveCluster):
     async def connect() -> None:
-        with pytest.raises(ConfigError, match="no client can be called 'C-x'; clients are named C1, C2"):
+        with pytest.raises(
+            ConfigError, match="no client can be called 'C-x'; clients are named C1, C2"
+        ):
             Client(cluster.data, name="C-x")
 
     run_async(connect())
@@ -204,12 +215,21 @@ def test_a_watch_reports_what_changed_by_a_snapshot():
             cluster.heal()
             assert await anext(values) == "2"
 
-    with LiveCluster(size=3, config=Config(snapshot_every=5, max_entries_per_message=1, max_messages_in_flight=1), trace=False) as cluster:
+    with LiveCluster(
+        size=3,
+        config=Config(snapshot_every=5, max_entries_per_message=1, max_messages_in_flight=1),
+        trace=False,
+    ) as cluster:
         run_async(watch(cluster))
 
 
-def test_status_can_be_asked_for_several_times_at_once(cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch):
-    """As watches of several keys do. Without an answer of its own, a call would wait for its time limit."""
+def test_status_can_be_asked_for_several_times_at_once(
+    cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch
+):
+    """As watches of several keys do.
+
+    Without an answer of its own, a call would wait for its time limit.
+    """
     monkeypatch.setattr(client, "STATUS_LIMIT_S", 1_000)
 
     async def ask() -> None:
@@ -220,7 +240,9 @@ def test_status_can_be_asked_for_several_times_at_once(cluster: LiveCluster, mon
     run_async(ask())
 
 
-def test_a_client_whose_disk_becomes_full_says_so(tmp_path: Path, capfd: pytest.CaptureFixture[str]):
+def test_a_client_whose_disk_becomes_full_says_so(
+    tmp_path: Path, capfd: pytest.CaptureFixture[str]
+):
     """Also where the events that fit no more are not written by the command itself."""
 
     async def write_on(client: Client) -> None:
@@ -233,7 +255,10 @@ def test_a_client_whose_disk_becomes_full_says_so(tmp_path: Path, capfd: pytest.
             client = Client(cluster.data)
             await client.get("x")
             soft, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
-            resource.setrlimit(resource.RLIMIT_FSIZE, ((cluster.data / "clients.trace").stat().st_size + free, hard))
+            resource.setrlimit(
+                resource.RLIMIT_FSIZE,
+                ((cluster.data / "clients.trace").stat().st_size + free, hard),
+            )
             try:
                 with pytest.raises(OSError, match="the disk is full"):
                     await write_on(client)

@@ -1,4 +1,6 @@
-"""The data directory: which changes of its configuration are refused, and what survives a power failure."""
+"""The data directory: which changes of its configuration are refused, and what survives a power
+failure.
+"""
 
 import asyncio
 import os
@@ -22,7 +24,8 @@ from raftcore.vocabulary.messages import AppendEntries, Entry
 
 
 def test_session_timeout_and_first_voters_can_not_change(tmp_path: Path):
-    """Servers that replay their logs with a shorter timeout would drop a command that a client sent after a pause.
+    """Servers that replay their logs with a shorter timeout would drop a command that a client sent
+    after a pause.
 
     Two new voters and one that was down would elect a leader without the latest writes.
     """
@@ -36,7 +39,9 @@ def test_session_timeout_and_first_voters_can_not_change(tmp_path: Path):
     file.write_bytes(msgspec.json.encode(contents))
     assert open_cluster(data.path).cluster.first_voters == ("S1", "S2", "S3")
     file.write_bytes(msgspec.json.encode(contents | {"voters": 4}))
-    with pytest.raises(FileError, match=r"must keep voters=3; once servers run, python -m raftcore members changes"):
+    with pytest.raises(
+        FileError, match=r"must keep voters=3; once servers run, python -m raftcore members changes"
+    ):
         open_cluster(data.path)
     contents["config"] |= {"session_timeout_ms": 200.0}
     file.write_bytes(msgspec.json.encode(contents))
@@ -46,7 +51,11 @@ def test_session_timeout_and_first_voters_can_not_change(tmp_path: Path):
 
 @pytest.mark.parametrize(
     "config",
-    [Config(max_entries_per_message=5_000), Config(max_bytes_per_message=5 << 20), Config(snapshot_chunk_bytes=MAX_FRAME_BYTES)],
+    [
+        Config(max_entries_per_message=5_000),
+        Config(max_bytes_per_message=5 << 20),
+        Config(snapshot_chunk_bytes=MAX_FRAME_BYTES),
+    ],
 )
 def test_messages_that_no_server_accepts_are_refused(tmp_path: Path, config: Config):
     with pytest.raises(ConfigError, match="and live servers accept 4,194,304"):
@@ -56,7 +65,14 @@ def test_messages_that_no_server_accepts_are_refused(tmp_path: Path, config: Con
 
 def test_entries_without_values_are_as_short_as_assumed():
     entry = Entry(1 << 63, Set("k" * 256, ""), "C" * 64, 1 << 63, 1 << 63, 1e300)
-    heads = [len(encode_frame(Parcel(1 << 63, AppendEntries(1 << 63, "S1", 1, 1, (entry,) * count, 1, 1)))) for count in (0, 1)]
+    heads = [
+        len(
+            encode_frame(
+                Parcel(1 << 63, AppendEntries(1 << 63, "S1", 1, 1, (entry,) * count, 1, 1))
+            )
+        )
+        for count in (0, 1)
+    ]
     assert max(heads) < LONGEST_HEAD_BYTES
 
 
@@ -76,12 +92,19 @@ def test_a_directory_that_others_may_enter_is_refused(tmp_path: Path):
     data = create_cluster(tmp_path / "data", 1)
     for mode in (0o710, 0o701):
         data.path.chmod(mode)
-        with pytest.raises(ConfigError, match=r"other users may enter .*; choose another directory, or close this one: chmod 700"):
+        with pytest.raises(
+            ConfigError,
+            match=(
+                r"other users may enter .*; choose another directory, or close this one: chmod 700"
+            ),
+        ):
             open_cluster(data.path)
 
 
 def test_a_server_that_has_lost_its_log_does_not_start(tmp_path: Path):
-    """ZooKeeper had this bug (ZOOKEEPER-261): a server with an empty disk elected a leader without the acknowledged writes."""
+    """ZooKeeper had this bug (ZOOKEEPER-261): a server with an empty disk elected a leader without
+    the acknowledged writes.
+    """
     with LiveCluster(size=1, data=tmp_path / "data", trace=False) as cluster:
         cluster.rolling_restart()  # before it has saved anything, or after its first vote
         wait_until(lambda: [*(tmp_path / "data" / "S1").glob("wal.*")])
@@ -90,13 +113,22 @@ def test_a_server_that_has_lost_its_log_does_not_start(tmp_path: Path):
         for log in owner.parent.glob("wal.*"):
             log.unlink()
         (owner.parent / "wal.1").touch()
-        with pytest.raises(ControlError, match="S1 finds its log empty, and a server that forgot its vote must not vote again"):
+        with pytest.raises(
+            ControlError,
+            match="S1 finds its log empty, and a server that forgot its vote must not vote again",
+        ):
             cluster.start()
-        owner.write_text(owner.read_text().replace("S1", "S2"))  # as if somebody had copied the directory of S2
-        with pytest.raises(ControlError, match=r"has the log of S2 of cluster .*, and not that of S1 of cluster"):
+        # as if somebody had copied the directory of S2
+        owner.write_text(owner.read_text().replace("S1", "S2"))
+        with pytest.raises(
+            ControlError, match=r"has the log of S2 of cluster .*, and not that of S1 of cluster"
+        ):
             cluster.start()
         shutil.rmtree(tmp_path / "data" / "S1")
-        with pytest.raises(ControlError, match="S1 has lost its log, and a server that forgot its vote must not vote again"):
+        with pytest.raises(
+            ControlError,
+            match="S1 has lost its log, and a server that forgot its vote must not vote again",
+        ):
             cluster.start()
 
 
@@ -155,4 +187,7 @@ def test_a_tilde_is_the_home_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPa
     create_cluster("~/one", 1, Config())
     open_cluster("~/one")
     LiveCluster(1, data="~/two").close()
-    assert sorted(path.relative_to(tmp_path).as_posix() for path in tmp_path.glob("*/*")) == ["home/one", "home/two"]
+    assert sorted(path.relative_to(tmp_path).as_posix() for path in tmp_path.glob("*/*")) == [
+        "home/one",
+        "home/two",
+    ]

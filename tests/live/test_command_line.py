@@ -24,12 +24,19 @@ def run(cluster: LiveCluster, *words: str) -> int:
     return main([words[0], "--data", str(cluster.data), *words[1:]])
 
 
-def test_commands_print_values_and_return_whether_they_had_an_effect(cluster: LiveCluster, capfd: pytest.CaptureFixture[str]):
+def test_commands_print_values_and_return_whether_they_had_an_effect(
+    cluster: LiveCluster, capfd: pytest.CaptureFixture[str]
+):
     plays = [
         (("set", "greeting", "hello"), 0, "", ""),
         (("append", "greeting", " world"), 0, "hello world\n", ""),
         (("get", "greeting"), 0, "hello world\n", ""),
-        (("cas", "greeting", "hello", "bye"), 1, "", 'CAS greeting hello bye changed nothing: its value is "hello world"\n'),
+        (
+            ("cas", "greeting", "hello", "bye"),
+            1,
+            "",
+            'CAS greeting hello bye changed nothing: its value is "hello world"\n',
+        ),
         (("cas", "greeting", "hello world", "bye"), 0, "bye\n", ""),
         (("delete", "greeting"), 0, "", ""),
         (("get", "greeting"), 1, "", "greeting has no value\n"),
@@ -55,11 +62,17 @@ def test_results_can_be_read_by_programs(cluster: LiveCluster, capfd: pytest.Cap
 def test_output_that_nobody_reads_is_no_error(cluster: LiveCluster):
     reader, writer = os.pipe()
     os.close(reader)
-    with suppress(BrokenPipeError), os.fdopen(writer, "w", encoding="utf-8") as pipe, redirect_stdout(pipe):
+    with (
+        suppress(BrokenPipeError),
+        os.fdopen(writer, "w", encoding="utf-8") as pipe,
+        redirect_stdout(pipe),
+    ):
         assert main(["status", "--data", str(cluster.data)]) == 0
 
 
-def test_without_a_majority_the_client_says_so(cluster: LiveCluster, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch):
+def test_without_a_majority_the_client_says_so(
+    cluster: LiveCluster, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+):
     monkeypatch.setattr(background_clients, "LEADER_LIMIT_MS", 1.0)
     cluster.kill("S1", "S2")
     try:
@@ -82,7 +95,10 @@ def test_impossible_times_are_refused(cluster: LiveCluster, capfd: pytest.Captur
     for limit in ("nan", "-1", "1e300"):
         with pytest.raises(SystemExit):
             run(cluster, "members", "S1", "--limit", limit)
-        assert f"argument --limit: {limit} is not from 0.001 to 1e+06 seconds" in capfd.readouterr().err
+        assert (
+            f"argument --limit: {limit} is not from 0.001 to 1e+06 seconds"
+            in capfd.readouterr().err
+        )
 
 
 def test_an_interrupt_during_the_imports_is_no_traceback(monkeypatch: pytest.MonkeyPatch):
@@ -92,13 +108,29 @@ def test_an_interrupt_during_the_imports_is_no_traceback(monkeypatch: pytest.Mon
 
 def test_a_missing_cluster_is_no_traceback(tmp_path: Path, capfd: pytest.CaptureFixture[str]):
     assert main(["get", "x", "--data", str(tmp_path)]) == 2
-    assert capfd.readouterr().err == f"there is no cluster in {tmp_path}; python -m raftcore serve --data {tmp_path} creates one\n"
+    assert capfd.readouterr().err == (
+        f"there is no cluster in {tmp_path}; python -m raftcore serve --data "
+        f"{tmp_path} creates one\n"
+    )
 
 
 def test_serve_runs_until_it_is_stopped(tmp_path: Path, capfd: pytest.CaptureFixture[str]):
     data = str(tmp_path / "data")
-    line = [sys.executable, "-m", "raftcore", "serve", "--servers", "2", "--data", data, "--set", "heartbeat_ms=20"]
-    with subprocess.Popen(line, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, cwd=ROOT) as server:
+    line = [
+        sys.executable,
+        "-m",
+        "raftcore",
+        "serve",
+        "--servers",
+        "2",
+        "--data",
+        data,
+        "--set",
+        "heartbeat_ms=20",
+    ]
+    with subprocess.Popen(
+        line, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, cwd=ROOT
+    ) as server:
         try:
             assert server.stdout
             assert server.stderr
@@ -126,17 +158,39 @@ def test_serve_runs_until_it_is_stopped(tmp_path: Path, capfd: pytest.CaptureFix
     [
         ("heartbeat=20", "Config takes no 'heartbeat'; did you mean 'heartbeat_ms'?"),
         ("heartbeat_ms=fast", "heartbeat_ms='fast' must be a finite number of milliseconds"),
-        ("election_timeout_ms=20,30", "heartbeat_ms=50 must be shorter than the shortest election timeout"),
+        (
+            "election_timeout_ms=20,30",
+            "heartbeat_ms=50 must be shorter than the shortest election timeout",
+        ),
         ("pre_vote=maybe", "pre_vote='maybe' must be True or False"),
         ("reads", "reads is no setting; write it as NAME=VALUE"),
     ],
 )
-def test_settings_are_checked(tmp_path: Path, capfd: pytest.CaptureFixture[str], setting: str, sentence: str):
-    assert main(["create", "127.0.0.1:1", "--data", str(tmp_path / "data"), "--set", "reads=log", "--set", setting]) == 2
+def test_settings_are_checked(
+    tmp_path: Path, capfd: pytest.CaptureFixture[str], setting: str, sentence: str
+):
+    assert (
+        main(
+            [
+                "create",
+                "127.0.0.1:1",
+                "--data",
+                str(tmp_path / "data"),
+                "--set",
+                "reads=log",
+                "--set",
+                setting,
+            ]
+        )
+        == 2
+    )
     assert sentence in capfd.readouterr().err
 
 
 def test_an_address_needs_certificates(capfd: pytest.CaptureFixture[str]):
     with pytest.raises(SystemExit):
         main(["get", "x", "--data", "127.0.0.1:7001"])
-    assert "name the directory that has cluster.json, authority.pem and client.pem" in capfd.readouterr().err
+    assert (
+        "name the directory that has cluster.json, authority.pem and client.pem"
+        in capfd.readouterr().err
+    )

@@ -1,4 +1,7 @@
-"""What was acknowledged survives the end of all servers at once. LIVE_ROUNDS=1000 does it more often."""
+"""What was acknowledged survives the end of all servers at once.
+
+LIVE_ROUNDS=1000 does it more often.
+"""
 
 import asyncio
 import json
@@ -25,8 +28,12 @@ class PowerLossCluster(LiveCluster):
     program = (sys.executable, str(Path(__file__).with_name("power_loss_server.py")))
 
 
-async def write_during_kills(cluster: LiveCluster, rounds: int) -> tuple[dict[str, str], dict[str, str | None]]:
-    """What a client was told that it had appended to the value of each round, and these values at the end."""
+async def write_during_kills(
+    cluster: LiveCluster, rounds: int
+) -> tuple[dict[str, str], dict[str, str | None]]:
+    """What a client was told that it had appended to the value of each round, and these values at
+    the end.
+    """
     random, written = Random(1), dict[str, str]()
     async with Client(cluster.data, limit_ms=60_000) as client:  # the machine may be busy
         for key in (f"round {number}" for number in range(rounds)):
@@ -76,7 +83,9 @@ def test_a_missing_sync_is_exposed(monkeypatch: pytest.MonkeyPatch):
 
 
 class WithSmallFiles(LiveCluster):
-    """The files of its servers may have at most 128 KiB (256 on some systems), as if the disk were full then."""
+    """The files of its servers may have at most 128 KiB (256 on some systems), as if the disk were
+    full then.
+    """
 
     program = ("sh", "-c", 'ulimit -f 256; exec "$0" "$@"', sys.executable, "-m", "raftcore")
 
@@ -87,7 +96,10 @@ def test_a_server_with_a_full_disk_stops_and_says_so(value_bytes: int, file: str
     with WithSmallFiles(size=1) as cluster:
         act_now(cluster, Submit(0.0, "C1", Set("x", "x" * value_bytes)))
         wait_until(lambda: not cluster.is_running("S1"))
-        lines = [json.loads(line) for line in (cluster.data / "S1.log").read_text(encoding="utf-8").splitlines()]
+        lines = [
+            json.loads(line)
+            for line in (cluster.data / "S1.log").read_text(encoding="utf-8").splitlines()
+        ]
     stops = [line["message"] for line in lines if line["level"] == "error"]
     assert len(stops) == 1
     assert stops[0].startswith("S1 stops: the disk is full: ")
@@ -118,7 +130,10 @@ class WithFailingDisks(LiveCluster):
 
 
 def test_a_server_that_cannot_write_a_membership_change_stops():
-    """It would count itself for an entry that it does not have. The event loop ignores such errors in a connection's methods."""
+    """It would count itself for an entry that it does not have.
+
+    The event loop ignores such errors in a connection's methods.
+    """
     with WithFailingDisks(size=2, voters=1) as cluster:
         wait_until(lambda: cluster.leader == "S1")
         (Path(cluster.data) / "fail").touch()

@@ -22,7 +22,13 @@ async def use(cluster: LiveCluster, random: Random, until_s: float) -> tuple[str
     async with Client(cluster.data) as client:
         while time.monotonic() < until_s:
             key, value = f"k{random.randrange(KEYS)}", str(random.randrange(5))
-            commands = (f"SET {key} {value}", f"GET {key}", f"CAS {key} {value} 7", f"APPEND {key} {value}", f"DELETE {key}")
+            commands = (
+                f"SET {key} {value}",
+                f"GET {key}",
+                f"CAS {key} {value} 7",
+                f"APPEND {key} {value}",
+                f"DELETE {key}",
+            )
             answers.append(await client.run(random.choice(commands)))
     assert any(answer.ok for answer in answers)
     return client.id, len(answers)
@@ -33,7 +39,11 @@ def disturb(cluster: LiveCluster, random: Random, until_s: float) -> None:
     while time.monotonic() < until_s:
         server = random.choice(cluster.server_ids)
         begin, end = random.choice(
-            [(cluster.crash, cluster.start), (cluster.pause, cluster.resume), (cluster.isolate, lambda _server: cluster.heal())]
+            [
+                (cluster.crash, cluster.start),
+                (cluster.pause, cluster.resume),
+                (cluster.isolate, lambda _server: cluster.heal()),
+            ]
         )
         begin(server)
         time.sleep(random.uniform(0, 0.5))

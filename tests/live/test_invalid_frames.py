@@ -1,4 +1,7 @@
-"""Whatever arrives at a server ends at most its own connection. LIVE_FRAMES=100000 tests more of it."""
+"""Whatever arrives at a server ends at most its own connection.
+
+LIVE_FRAMES=100000 tests more of it.
+"""
 
 import json
 import os
@@ -13,7 +16,18 @@ from raftcore.live import Client, LiveCluster
 from raftcore.live.cluster_file import open_cluster
 from raftcore.live.incoming import MAX_CONNECTIONS
 from raftcore.live.link_faults import HEALTHY
-from raftcore.live.wire import TO_CLIENT, VERSION, FrameReader, Hello, LinkRequest, Parcel, Refused, StatusRequest, decode, encode_frame
+from raftcore.live.wire import (
+    TO_CLIENT,
+    VERSION,
+    FrameReader,
+    Hello,
+    LinkRequest,
+    Parcel,
+    Refused,
+    StatusRequest,
+    decode,
+    encode_frame,
+)
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import ClientRequest
 
@@ -31,7 +45,13 @@ REQUEST = encode_frame(Parcel(1, ClientRequest("C9", 1, Set("x", "1"))))
 
 def hello(cluster: LiveCluster, **changes: object) -> bytes:
     file = open_cluster(cluster.data).cluster
-    fields = {"version": VERSION, "cluster_id": file.cluster_id, "source": "", "target": "S1", "lease_settings": file.lease_settings}
+    fields = {
+        "version": VERSION,
+        "cluster_id": file.cluster_id,
+        "source": "",
+        "target": "S1",
+        "lease_settings": file.lease_settings,
+    }
     return encode_frame(Hello(**fields | changes))
 
 
@@ -56,13 +76,25 @@ def status(cluster: LiveCluster) -> None:
 
 INVALID: dict[str, Callable[[LiveCluster, Random], bytes]] = {
     "noise": lambda _cluster, random: b"\0\0\0\x40" + random.randbytes(64),
-    "noise after a Hello": lambda cluster, random: hello(cluster) + b"\0\0\0\x40" + random.randbytes(64),
-    "noise from a server": lambda cluster, random: hello(cluster, source="S2") + b"\0\0\0\x40" + random.randbytes(64),
-    "an oversized frame": lambda cluster, random: hello(cluster) + (2**32 - 1 - random.randrange(2**31)).to_bytes(4, "big"),
-    "half a frame": lambda cluster, random: hello(cluster) + REQUEST[: random.randrange(1, len(REQUEST))],
+    "noise after a Hello": lambda cluster, random: (
+        hello(cluster) + b"\0\0\0\x40" + random.randbytes(64)
+    ),
+    "noise from a server": lambda cluster, random: (
+        hello(cluster, source="S2") + b"\0\0\0\x40" + random.randbytes(64)
+    ),
+    "an oversized frame": lambda cluster, random: (
+        hello(cluster) + (2**32 - 1 - random.randrange(2**31)).to_bytes(4, "big")
+    ),
+    "half a frame": lambda cluster, random: (
+        hello(cluster) + REQUEST[: random.randrange(1, len(REQUEST))]
+    ),
     "a message for clients": lambda cluster, _random: hello(cluster) + encode_frame(Refused("no")),
-    "an empty key": lambda cluster, _random: hello(cluster) + encode_frame(Parcel(1, ClientRequest("C9", 1, Set("", "1")))),
-    "a link to nobody": lambda cluster, _random: hello(cluster) + encode_frame(LinkRequest("S9", HEALTHY)),
+    "an empty key": lambda cluster, _random: (
+        hello(cluster) + encode_frame(Parcel(1, ClientRequest("C9", 1, Set("", "1"))))
+    ),
+    "a link to nobody": lambda cluster, _random: (
+        hello(cluster) + encode_frame(LinkRequest("S9", HEALTHY))
+    ),
     "another version": lambda cluster, _random: hello(cluster, version=VERSION + 1),
     "another cluster": lambda cluster, _random: hello(cluster, cluster_id="?"),
 }
@@ -123,7 +155,10 @@ def test_connections_of_clients_are_limited(cluster: LiveCluster):
     try:
         for one in opened:
             one.sendall(hello(cluster))  # otherwise, the first may end before the last begins
-        for source, reason in (("", f"this server has {MAX_CONNECTIONS} connections already"), ("S2", "is no message that belongs here")):
+        for source, reason in (
+            ("", f"this server has {MAX_CONNECTIONS} connections already"),
+            ("S2", "is no message that belongs here"),
+        ):
             with connection(cluster) as late:
                 late.sendall(hello(cluster, source=source) + encode_frame(Refused("?")))
                 [body] = FrameReader().feed(late.recv(10_000))

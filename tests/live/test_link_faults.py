@@ -18,7 +18,11 @@ def test_a_healed_link_is_fast_at_once_and_keeps_the_order():
 
     async def send() -> None:
         arrived: asyncio.Queue[int] = asyncio.Queue()
-        faults = LinkFaults(asyncio.get_running_loop(), lambda _target, parcel: arrived.put_nowait(parcel.number), lambda *_lost: None)
+        faults = LinkFaults(
+            asyncio.get_running_loop(),
+            lambda _target, parcel: arrived.put_nowait(parcel.number),
+            lambda *_lost: None,
+        )
         for number, link in enumerate((Link((1e6, 1e6)), Link((1e5, 1e5)), HEALTHY)):
             faults.set_link("S2", link)
             faults.send("S2", Parcel(number, TimeoutNow(1, "S1")))
@@ -46,7 +50,9 @@ def test_a_lossy_link_loses_some_messages():
         faults = LinkFaults(
             asyncio.get_running_loop(),
             lambda _target, parcel: arrived.append(parcel.number),
-            lambda _target, parcel, reason: lost.append(parcel.number) if reason is Reason.LOST else None,
+            lambda _target, parcel, reason: (
+                lost.append(parcel.number) if reason is Reason.LOST else None
+            ),
         )
         faults.set_link("S2", Link((0.0, 0.0), loss=0.5))
         for number in range(200):

@@ -34,7 +34,11 @@ from raftcore.vocabulary.reasons import Reason
 
 async def leader_of(client: Client) -> ServerId:
     while True:
-        servers = [status for status in (await client.status()).values() if status and status.role is Role.LEADER]
+        servers = [
+            status
+            for status in (await client.status()).values()
+            if status and status.role is Role.LEADER
+        ]
         if servers:
             return max(servers, key=lambda status: status.term).server
         await asyncio.sleep(0.02)
@@ -51,7 +55,10 @@ def test_commands_that_arrive_together_share_a_sync():
         before = asyncio.run(syncs(cluster.data))["S1"]
         data = open_cluster(cluster.data)
         hello = encode_frame(Hello(VERSION, data.cluster.cluster_id, "", "S1"))
-        requests = [encode_frame(Parcel(number, ClientRequest("C1", number, Set("x", "1")))) for number in range(1, 101)]
+        requests = [
+            encode_frame(Parcel(number, ClientRequest("C1", number, Set("x", "1"))))
+            for number in range(1, 101)
+        ]
         with data.address("S1").open(10) as connection:
             connection.sendall(hello + b"".join(requests))
             reader, answers = FrameReader(), 0
@@ -99,7 +106,10 @@ def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
 
 
 def test_a_repeated_command_is_applied_once(cluster: LiveCluster):
-    """The leader appends the command and can't commit it, since the others are paused. So the client sends it again."""
+    """The leader appends the command and can't commit it, since the others are paused.
+
+    So the client sends it again.
+    """
 
     async def repeat() -> None:
         async with Client(cluster.data) as client:
@@ -142,13 +152,19 @@ def test_a_paused_server_learns_of_its_links_when_it_resumes(cluster: LiveCluste
     wait_until(
         lambda: (
             "S3"
-            in [event.source for event in cluster.trace[position:] if isinstance(event, MessageDropped) and event.reason is Reason.LINK_CUT]
+            in [
+                event.source
+                for event in cluster.trace[position:]
+                if isinstance(event, MessageDropped) and event.reason is Reason.LINK_CUT
+            ]
         )
     )
     cluster.heal()
 
 
-def test_a_silent_server_keeps_no_other_link_whole(cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch):
+def test_a_silent_server_keeps_no_other_link_whole(
+    cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch
+):
     monkeypatch.setattr(live_cluster, "ANSWER_LIMIT_S", 0.1)
     silent = cluster._processes["S1"].pid
     os.kill(silent, signal.SIGSTOP)
@@ -160,7 +176,9 @@ def test_a_silent_server_keeps_no_other_link_whole(cluster: LiveCluster, monkeyp
     assert {*cluster.view.links.values()} == {cluster.view.config.healthy_link}
 
 
-def test_a_server_that_is_not_ready_does_not_run(cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch):
+def test_a_server_that_is_not_ready_does_not_run(
+    cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch
+):
     """It would not know which of its links are cut."""
     cluster.stop("S1")
     with monkeypatch.context() as impatient:
@@ -171,7 +189,9 @@ def test_a_server_that_is_not_ready_does_not_run(cluster: LiveCluster, monkeypat
     cluster.stop("S2")
     with monkeypatch.context() as interrupted:
         spawn = cluster._spawn
-        interrupted.setattr(cluster, "_spawn", lambda server: interrupt() if server == "S2" else spawn(server))
+        interrupted.setattr(
+            cluster, "_spawn", lambda server: interrupt() if server == "S2" else spawn(server)
+        )
         with pytest.raises(KeyboardInterrupt):
             cluster.start("S1", "S2")
     assert not cluster.is_running("S1")
@@ -194,8 +214,16 @@ def test_a_link_can_be_slow(cluster: LiveCluster):
 def flights_ms(cluster: LiveCluster, position: int, target: ServerId) -> list[float]:
     """How long heartbeats to this server took that were sent after this position of the trace."""
     events = cluster.trace[position:]
-    sent_ms = {event.id: event.at_ms for event in events if isinstance(event, MessageSent) and is_heartbeat(event, target)}
-    return [event.at_ms - sent_ms[event.id] for event in events if isinstance(event, MessageDelivered) and event.id in sent_ms]
+    sent_ms = {
+        event.id: event.at_ms
+        for event in events
+        if isinstance(event, MessageSent) and is_heartbeat(event, target)
+    }
+    return [
+        event.at_ms - sent_ms[event.id]
+        for event in events
+        if isinstance(event, MessageDelivered) and event.id in sent_ms
+    ]
 
 
 def is_heartbeat(event: MessageSent, target: ServerId) -> bool:
@@ -208,9 +236,15 @@ def is_heartbeat(event: MessageSent, target: ServerId) -> bool:
         (lambda cluster: cluster.isolate("S9"), "no server 'S9'"),
         (lambda cluster: cluster.crash(["S1"]), r"no server \['S1'\]"),
         (lambda cluster: cluster.set_link("S9", "S1", up=False), "no server 'S9'"),
-        (lambda cluster: cluster.set_link("S1", "S1", up=False), "two different servers, not 'S1' twice"),
+        (
+            lambda cluster: cluster.set_link("S1", "S1", up=False),
+            "two different servers, not 'S1' twice",
+        ),
         (lambda cluster: cluster.set_link("S1", "S2", loss=2), "loss=2 is not a probability"),
-        (lambda cluster: cluster.set_link("S1", "S2", reordering=1), "takes up, loss and delay_ms, not reordering"),
+        (
+            lambda cluster: cluster.set_link("S1", "S2", reordering=1),
+            "takes up, loss and delay_ms, not reordering",
+        ),
         (lambda cluster: cluster.partition({"S1", "S9"}), "no server 'S9'"),
         (lambda cluster: cluster.partition("S1"), "'S1' is not a group of servers"),
         (lambda cluster: cluster.partition({"S1"}, {"S1", "S2"}), "S1 is in two groups"),
@@ -220,7 +254,9 @@ def is_heartbeat(event: MessageSent, target: ServerId) -> bool:
         (pickle.dumps, "can't be pickled or copied; send cluster.recording"),
     ],
 )
-def test_a_refused_call_changes_nothing(cluster: LiveCluster, call: Callable[[LiveCluster], object], sentence: str):
+def test_a_refused_call_changes_nothing(
+    cluster: LiveCluster, call: Callable[[LiveCluster], object], sentence: str
+):
     before = dict(cluster._links)
     with pytest.raises(RaftLabError, match=sentence):
         call(cluster)
@@ -235,7 +271,9 @@ def test_a_server_that_something_else_has_killed_is_down(cluster: LiveCluster):
     assert cluster.view.servers["S1"].alive
 
 
-def test_a_server_that_is_killed_and_started_at_once_runs(cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch):
+def test_a_server_that_is_killed_and_started_at_once_runs(
+    cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch
+):
     """Also if a lab looks at the run meanwhile."""
     wait_for = cluster._await_ready
     monkeypatch.setattr(cluster, "_await_ready", lambda server: (wait_for(server), cluster.view))
@@ -257,7 +295,10 @@ def test_a_server_is_paused_and_started_only_once(cluster: LiveCluster):
 
 
 def test_a_server_is_not_paused_before_it_is_ready(cluster: LiveCluster):
-    """A lab may pause it while a notebook cell starts it. Then the cell would wait for half a minute."""
+    """A lab may pause it while a notebook cell starts it.
+
+    Then the cell would wait for half a minute.
+    """
     cluster.crash("S1")
     with ThreadPoolExecutor() as threads:
         started = threads.submit(cluster.start, "S1")
@@ -336,7 +377,10 @@ def test_a_server_that_can_not_trust_its_log_does_not_start_and_the_others_do(tm
         assert not cluster.view.links["S2", "S1"].up
     with pytest.raises(ControlError, match="was closed; make a new LiveCluster"):
         cluster.start()
-    with pytest.warns(RuntimeWarning, match="servers run, but S1 did not start: the write"), LiveCluster(data=cluster.data) as again:
+    with (
+        pytest.warns(RuntimeWarning, match="servers run, but S1 did not start: the write"),
+        LiveCluster(data=cluster.data) as again,
+    ):
         assert again.is_running("S2")
 
 
@@ -361,7 +405,12 @@ def exists(process_id: int) -> bool:
 @pytest.mark.skipif(sys.platform != "linux", reason="looks into /proc")
 def test_servers_end_with_the_process_that_started_them(tmp_path: Path):
     """Even if that is killed, and a server is paused."""
-    with subprocess.Popen([sys.executable, "-c", PROGRAM, tmp_path / "data"], stdout=subprocess.PIPE, text=True, cwd=ROOT) as parent:
+    with subprocess.Popen(
+        [sys.executable, "-c", PROGRAM, tmp_path / "data"],
+        stdout=subprocess.PIPE,
+        text=True,
+        cwd=ROOT,
+    ) as parent:
         assert parent.stdout
         servers = [int(word) for word in parent.stdout.readline().split()]
         assert len(servers) == 2

@@ -17,7 +17,15 @@ from raftcore.live.trace_merger import TraceMerger
 from raftcore.live.trace_writer import TraceWriter, encode_event
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ControlError, FileError
-from raftcore.vocabulary.events import Committed, Crashed, Event, MessageDelivered, MessageDropped, MessageSent, Restarted
+from raftcore.vocabulary.events import (
+    Committed,
+    Crashed,
+    Event,
+    MessageDelivered,
+    MessageDropped,
+    MessageSent,
+    Restarted,
+)
 from raftcore.vocabulary.messages import TimeoutNow
 from raftcore.vocabulary.reasons import Reason
 
@@ -44,14 +52,23 @@ def delivered(at_ms: float, number: int) -> MessageDelivered:
 
 def test_no_message_arrives_before_it_was_sent(tmp_path: Path):
     """The clock of S2 is behind. Messages are numbered from 1."""
-    events = merge(tmp_path, S1=[Committed(5, "S1", 1), sent(20, 70)], S2=[delivered(10, 70), Committed(11, "S2", 1)])
+    events = merge(
+        tmp_path,
+        S1=[Committed(5, "S1", 1), sent(20, 70)],
+        S2=[delivered(10, 70), Committed(11, "S2", 1)],
+    )
     assert events == [Committed(5, "S1", 1), sent(20, 1), delivered(20, 1), Committed(20, "S2", 1)]
 
 
 def test_a_message_that_was_overtaken_is_lost(tmp_path: Path):
     """A connection delivers in order, so it ended in between."""
     events = merge(tmp_path, S1=[sent(1, 7), sent(2, 8)], S2=[delivered(3, 8)])
-    assert events == [sent(1, 1), sent(2, 2), MessageDropped(3, 1, "S1", "S2", PING, Reason.LOST), delivered(3, 2)]
+    assert events == [
+        sent(1, 1),
+        sent(2, 2),
+        MessageDropped(3, 1, "S1", "S2", PING, Reason.LOST),
+        delivered(3, 2),
+    ]
 
 
 def test_messages_to_a_server_end_with_it(tmp_path: Path):
@@ -64,13 +81,19 @@ def test_messages_to_a_server_end_with_it(tmp_path: Path):
 
 
 def test_only_the_event_is_lost_in_which_a_process_was_killed(tmp_path: Path):
-    """`kill -9` ends a write where it is. These indexes contain the bytes that end or escape a line."""
+    """`kill -9` ends a write where it is.
+
+    These indexes contain the bytes that end or escape a line.
+    """
     events = [Committed(1, "S1", index) for index in (0x0A, 0x1B, 0x1B30, 0x1B31, 0x0A0A)]
     merge(tmp_path, S1=events)
     written, last = (tmp_path / "S1.trace").read_bytes(), encode_event(events[-1])
     for missing in range(2, len(last)):
         (tmp_path / "S1.trace").write_bytes(written[:-missing])
-        assert merge(tmp_path, S1=[Committed(2, "S1", 10)]) == [*events[:-1], Committed(2, "S1", 10)]
+        assert merge(tmp_path, S1=[Committed(2, "S1", 10)]) == [
+            *events[:-1],
+            Committed(2, "S1", 10),
+        ]
 
 
 def test_a_damaged_trace_is_not_taken_for_a_whole_one(tmp_path: Path):
@@ -95,7 +118,12 @@ def test_a_restart_follows_a_crash(tmp_path: Path):
     """Also if the process was ended by something else than the cluster."""
     restarts = [Restarted(at_ms, "S1", 1, None, 0, ()) for at_ms in (2, 4)]
     crashes = [Crashed(at_ms, "S1", power_loss=False) for at_ms in (1, 4)]
-    assert merge(tmp_path, S1=[crashes[0], *restarts]) == [crashes[0], restarts[0], crashes[1], restarts[1]]
+    assert merge(tmp_path, S1=[crashes[0], *restarts]) == [
+        crashes[0],
+        restarts[0],
+        crashes[1],
+        restarts[1],
+    ]
 
 
 def test_a_sender_that_records_nothing_stops_no_trace(tmp_path: Path):
@@ -103,15 +131,27 @@ def test_a_sender_that_records_nothing_stops_no_trace(tmp_path: Path):
     assert list(TraceMerger(tmp_path).take(until_ms=1_005)) == [Committed(4, "S2", 1)]
 
 
-@pytest.mark.parametrize("created_s, idle_s, now_ms", [(0, 0, 5_000), (1e4, 0, 5_000), (-1e4, 20, 25_000), (-5.5, 0, 5_500)])
-def test_time_goes_on_where_the_trace_ends_if_the_date_was_corrected(tmp_path: Path, monkeypatch, created_s, idle_s, now_ms):
-    """Otherwise later events would seem to happen before earlier ones, or wait for hours until they are shown."""
+@pytest.mark.parametrize(
+    "created_s, idle_s, now_ms",
+    [(0, 0, 5_000), (1e4, 0, 5_000), (-1e4, 20, 25_000), (-5.5, 0, 5_500)],
+)
+def test_time_goes_on_where_the_trace_ends_if_the_date_was_corrected(
+    tmp_path: Path, monkeypatch, created_s, idle_s, now_ms
+):
+    """Otherwise later events would seem to happen before earlier ones, or wait for hours until they
+    are shown.
+    """
     data = create_cluster(tmp_path / "data", 1, traced=True)
     merge(data.path, S1=[Committed(5_000, "S1", 1)])
     written_s = (data.path / "S1.trace").stat().st_mtime
     monkeypatch.setattr(time, "time", lambda: written_s + idle_s)
     monkeypatch.setattr(cluster_file, "RealClock", round)
-    assert start_clock(replace(data, cluster=replace(data.cluster, created_at_s=written_s + created_s))) == now_ms
+    assert (
+        start_clock(
+            replace(data, cluster=replace(data.cluster, created_at_s=written_s + created_s))
+        )
+        == now_ms
+    )
 
 
 def test_an_interrupted_look_at_a_run_loses_no_event(tmp_path: Path):
@@ -127,7 +167,10 @@ def test_an_interrupted_look_at_a_run_loses_no_event(tmp_path: Path):
 
 
 def test_time_passes_while_the_machine_sleeps(monkeypatch: pytest.MonkeyPatch):
-    """Otherwise a leader would still answer reads by its lease afterwards. Event loops use `monotonic`, which stands still then."""
+    """Otherwise a leader would still answer reads by its lease afterwards.
+
+    Event loops use `monotonic`, which stands still then.
+    """
     monkeypatch.setattr(time, "monotonic", lambda: 0.0)
     clock = RealClock(0)
     assert clock.now_ms < clock.now_ms
@@ -142,7 +185,9 @@ def test_a_server_that_has_written_nothing_restarts_too():
 
 
 def test_without_its_beginning_a_run_is_not_recorded(tmp_path: Path):
-    """Otherwise the checks would report commands that no client has sent, and the tables would lack entries."""
+    """Otherwise the checks would report commands that no client has sent, and the tables would lack
+    entries.
+    """
 
     async def append(expected: str) -> None:
         async with Client(cluster.data) as client:
@@ -162,15 +207,27 @@ def test_without_its_beginning_a_run_is_not_recorded(tmp_path: Path):
 
 
 def test_a_run_is_not_recorded_further_after_a_power_failure(tmp_path: Path):
-    """It may have lost events that the servers' logs depend on. A server that ended before that has recorded its end."""
+    """It may have lost events that the servers' logs depend on.
+
+    A server that ended before that has recorded its end.
+    """
     data = create_cluster(tmp_path / "data", 1, traced=True)
-    for events, is_recorded in (([Committed(1, "S1", 1)], False), ([Crashed(2, "S1", power_loss=False)], True)):
+    for events, is_recorded in (
+        ([Committed(1, "S1", 1)], False),
+        ([Crashed(2, "S1", power_loss=False)], True),
+    ):
         merge(data.path, S1=events)
         assert not data.why_untraced
         os.utime(data.path / "S1.trace", (0, 0))  # before this machine was started
-        assert data.why_untraced.startswith("this computer was switched off while S1 ran") is not is_recorded
+        assert (
+            data.why_untraced.startswith("this computer was switched off while S1 ran")
+            is not is_recorded
+        )
 
 
 def test_an_untraced_cluster_says_so(tmp_path: Path):
-    with LiveCluster(size=1, data=tmp_path / "data", trace=False) as cluster, pytest.raises(ControlError, match="keeps no trace"):
+    with (
+        LiveCluster(size=1, data=tmp_path / "data", trace=False) as cluster,
+        pytest.raises(ControlError, match="keeps no trace"),
+    ):
         assert cluster.trace

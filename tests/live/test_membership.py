@@ -16,7 +16,9 @@ from widgets import Lab
 from widgets.play.player_commands import handle_command
 
 
-def test_a_server_joins_leads_and_leaves(capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch):
+def test_a_server_joins_leads_and_leaves(
+    capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+):
     async def write(value: str) -> None:
         async with Client(cluster.data) as client:
             assert (await client.set("x", value)).ok
@@ -24,7 +26,8 @@ def test_a_server_joins_leads_and_leaves(capfd: pytest.CaptureFixture[str], monk
     with LiveCluster(size=4, voters=3) as cluster:
         run_async(write("1"))
         assert cluster.view.configuration.voters == ("S1", "S2", "S3")
-        with monkeypatch.context() as patch:  # a leader that removes itself may have no successor yet
+        # a leader that removes itself may have no successor yet
+        with monkeypatch.context() as patch:
             patch.setattr(command_line, "_has_leader", lambda _servers: False)
             assert main(["members", "--data", str(cluster.data), "S1", "S2", "S3", "S4"]) == 0
         [joined] = [line for line in capfd.readouterr().out.splitlines() if line.startswith("S4")]
@@ -39,12 +42,23 @@ def test_a_server_joins_leads_and_leaves(capfd: pytest.CaptureFixture[str], monk
             cluster.change_membership({"S1", "S5"})
 
         with Lab(cluster) as lab:
-            handle_command(lab._player, {"type": "SetMembership", "servers": ["S4"], "become": "outsider"})
+            handle_command(
+                lab._player, {"type": "SetMembership", "servers": ["S4"], "become": "outsider"}
+            )
             assert lab.notice == ""
             wait_until(lambda: cluster.leader not in (None, "S4"))
         run_async(write("3"))
         assert cluster.view.configuration == Configuration(("S1", "S2", "S3"))
-        wait_until(lambda: {server.kv_store.get("x") for name, server in cluster.view.servers.items() if name != "S4"} == {"3"})
+        wait_until(
+            lambda: (
+                {
+                    server.kv_store.get("x")
+                    for name, server in cluster.view.servers.items()
+                    if name != "S4"
+                }
+                == {"3"}
+            )
+        )
     assert cluster.violations == ()
 
 
@@ -54,8 +68,15 @@ def test_of_two_changes_at_once_none_is_said_to_be_given_up():
     async def change(*both: list[str]) -> None:
         async with Client(cluster.data) as one, Client(cluster.data) as other:
             await one.set("x", "1")
-            leader = max((it for it in (await one.status()).values() if it and it.has_committed), key=lambda it: it.term).server
-            answers = asyncio.gather(one.change_membership(both[0]), other.change_membership(both[1]), return_exceptions=True)
+            leader = max(
+                (it for it in (await one.status()).values() if it and it.has_committed),
+                key=lambda it: it.term,
+            ).server
+            answers = asyncio.gather(
+                one.change_membership(both[0]),
+                other.change_membership(both[1]),
+                return_exceptions=True,
+            )
             await asyncio.sleep(0.003)
             cluster.pause(leader)  # so that both requests may arrive together
             await asyncio.sleep(0.05)
@@ -63,7 +84,10 @@ def test_of_two_changes_at_once_none_is_said_to_be_given_up():
             told.extend(await answers)
 
     with LiveCluster(size=4, voters=2) as cluster:
-        for both in [(["S1", "S2", "S3"], ["S1", "S2", "S4"]), (["S1", "S2"], ["S1", "S2", "S3", "S4"])] * 2:
+        for both in [
+            (["S1", "S2", "S3"], ["S1", "S2", "S4"]),
+            (["S1", "S2"], ["S1", "S2", "S3", "S4"]),
+        ] * 2:
             run_async(change(*both))
     assert {*map(str, told)} <= {"None", CHANGE_IN_PROGRESS}
     assert told.count(None) >= 4
@@ -73,22 +97,34 @@ def test_a_server_that_does_not_run_does_not_become_a_voter():
     async def add() -> None:
         async with Client(cluster.data) as client:
             await asyncio.to_thread(cluster.crash, "S3")
-            cluster.set_link("S1", "S2", delay_ms=(50, 50))  # a new leader commits its first entry late, and changes nothing before
+            # a new leader commits its first entry late, and changes nothing before
+            cluster.set_link("S1", "S2", delay_ms=(50, 50))
             cluster.set_link("S2", "S1", delay_ms=(50, 50))
             await client.change_membership(["S1", "S2", "S3"])
 
-    with LiveCluster(size=3, voters=2) as cluster, pytest.raises(ControlError, match="was given up; the voters are S1, S2"):
+    with (
+        LiveCluster(size=3, voters=2) as cluster,
+        pytest.raises(ControlError, match="was given up; the voters are S1, S2"),
+    ):
         run_async(add())
 
 
-def test_an_action_reaches_the_leader_that_was_elected_meanwhile(cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch):
+def test_an_action_reaches_the_leader_that_was_elected_meanwhile(
+    cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch
+):
     async def transfer() -> None:
         async with Client(cluster.data) as client:
             await client.set("x", "1")
-            earlier = [status for status in (await client.status()).values() if status and status.role is not Role.LEADER]
+            earlier = [
+                status
+                for status in (await client.status()).values()
+                if status and status.role is not Role.LEADER
+            ]
             target = earlier[-1].server
             find = client._leader
-            monkeypatch.setattr(client, "_leader", lambda: asyncio.sleep(0, earlier.pop()) if earlier else find())
+            monkeypatch.setattr(
+                client, "_leader", lambda: asyncio.sleep(0, earlier.pop()) if earlier else find()
+            )
             await client.act(TransferLeadership(0.0, target))
 
     run_async(transfer())

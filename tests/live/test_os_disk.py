@@ -38,7 +38,9 @@ def test_a_log_is_recovered_from_files(tmp_path: Path):
         assert disk.names() == ["wal.2"]
 
 
-def test_a_sync_covers_written_files_and_the_directory_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_a_sync_covers_written_files_and_the_directory_once(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
     with closing(OsDisk(tmp_path)) as disk:
         synced: list[int] = []
         monkeypatch.setattr(os_disk, "sync_file", synced.append)
@@ -94,7 +96,10 @@ def test_a_changed_byte_is_noticed(tmp_path: Path):
     content = bytearray(file.read_bytes())
     content[-1] ^= 1
     file.write_bytes(content)
-    with closing(OsDisk(tmp_path)) as disk, pytest.raises(CorruptLogError, match=r"damaged at byte 16 of wal.1"):
+    with (
+        closing(OsDisk(tmp_path)) as disk,
+        pytest.raises(CorruptLogError, match=r"damaged at byte 16 of wal.1"),
+    ):
         WriteAheadLog(disk).recover()
 
 

@@ -1,4 +1,6 @@
-"""Connections to a server that refuses them, as one of another cluster does, or that answers with something else."""
+"""Connections to a server that refuses them, as one of another cluster does, or that answers with
+something else.
+"""
 
 import asyncio
 import json
@@ -15,14 +17,19 @@ from raftcore.live.outgoing import Outgoing
 from raftcore.live.wire import REFUSED, VERSION, Hello, StatusRequest, decode
 
 
-def test_a_refused_side_waits_longer_each_time_and_both_log_it_once(cluster: LiveCluster, caplog: pytest.LogCaptureFixture):
+def test_a_refused_side_waits_longer_each_time_and_both_log_it_once(
+    cluster: LiveCluster, caplog: pytest.LogCaptureFixture
+):
     """They would otherwise fill their disks with log messages."""
 
     async def connect() -> None:
         ended = asyncio.Event()
         hello = Hello(VERSION, "another cluster", "S2", "S1")
         link = Outgoing(
-            open_cluster(cluster.data).address("S1"), hello, lambda body: link.log_unreachable(decode(REFUSED, body).reason), end=ended.set
+            open_cluster(cluster.data).address("S1"),
+            hello,
+            lambda body: link.log_unreachable(decode(REFUSED, body).reason),
+            end=ended.set,
         )
         pauses_s = []
         for _ in range(4):
@@ -36,11 +43,16 @@ def test_a_refused_side_waits_longer_each_time_and_both_log_it_once(cluster: Liv
     with caplog.at_level(logging.WARNING, "raftcore.live"):
         run_async(connect())
     assert caplog.messages == ["no connection to S1: S1 belongs to another cluster"]
-    lines = [json.loads(line)["message"] for line in (cluster.data / "S1.log").read_text(encoding="utf-8").splitlines()]
+    lines = [
+        json.loads(line)["message"]
+        for line in (cluster.data / "S1.log").read_text(encoding="utf-8").splitlines()
+    ]
     assert lines.count("refused a new connection: S1 belongs to another cluster") == 1
 
 
-def test_an_invalid_answer_ends_only_its_connection(tmp_path: Path, caplog: pytest.LogCaptureFixture):
+def test_an_invalid_answer_ends_only_its_connection(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+):
     """A live server stops after an error that its event loop reports."""
 
     async def connect() -> None:
@@ -49,11 +61,18 @@ def test_an_invalid_answer_ends_only_its_connection(tmp_path: Path, caplog: pyte
             writer.close()
 
         errors, ended = list[object](), asyncio.Event()
-        asyncio.get_running_loop().set_exception_handler(lambda _loop, context: errors.append(context))
+        asyncio.get_running_loop().set_exception_handler(
+            lambda _loop, context: errors.append(context)
+        )
         listener = await asyncio.start_unix_server(answer, tmp_path / "S1.sock")
         async with listener:
             hello = Hello(VERSION, "a cluster", "S2", "S1")
-            Outgoing(UnixAddress(tmp_path / "S1.sock"), hello, lambda body: decode(REFUSED, body), end=ended.set).send(StatusRequest())
+            Outgoing(
+                UnixAddress(tmp_path / "S1.sock"),
+                hello,
+                lambda body: decode(REFUSED, body),
+                end=ended.set,
+            ).send(StatusRequest())
             await ended.wait()
         assert errors == []
 

@@ -1,4 +1,6 @@
-"""Servers that use TCP accept only who has a certificate of their cluster, and only under the name in it."""
+"""Servers that use TCP accept only who has a certificate of their cluster, and only under the name
+in it.
+"""
 
 import asyncio
 import shutil
@@ -16,7 +18,17 @@ from psutil import Process
 from raftcore.live import Client, LiveCluster, addresses
 from raftcore.live.addresses import TlsAddress, parse_address
 from raftcore.live.cluster_file import create_cluster
-from raftcore.live.wire import TO_CLIENT, VERSION, FrameReader, Hello, Refused, Status, StatusRequest, decode, encode_frame
+from raftcore.live.wire import (
+    TO_CLIENT,
+    VERSION,
+    FrameReader,
+    Hello,
+    Refused,
+    Status,
+    StatusRequest,
+    decode,
+    encode_frame,
+)
 from raftcore.vocabulary.actions import TakeSnapshot
 from raftcore.vocabulary.errors import ConfigError
 
@@ -30,7 +42,9 @@ def free_addresses(count: int) -> list[str]:
 
 
 def answer_to(address: TlsAddress, hello: Hello) -> bytes:
-    """The first answer to a request for the status; b"" if the server ends the connection instead."""
+    """The first answer to a request for the status; b"" if the server ends the
+    connection instead.
+    """
     try:
         with address.open(5) as connection:
             connection.sendall(encode_frame(hello) + encode_frame(StatusRequest()))
@@ -49,13 +63,18 @@ def test_an_address_needs_a_port(tmp_path: Path):
 
 
 WITH_UVLOOP = (sys.executable, "-m", "raftcore")
-WITHOUT_UVLOOP = "import sys; sys.modules['uvloop'] = None; from raftcore.__main__ import main; sys.exit(main())"
+WITHOUT_UVLOOP = (
+    "import sys; sys.modules['uvloop'] = None; from raftcore.__main__ import main; sys.exit(main())"
+)
 WITH_ASYNCIO = (sys.executable, "-c", WITHOUT_UVLOOP)
 
 
 @pytest.mark.parametrize("python", [WITH_UVLOOP, WITH_ASYNCIO], ids=["uvloop", "asyncio"])
 def test_strangers_do_not_stop_a_server(tmp_path: Path, python: tuple[str, ...]):
-    """They open so many connections that the operating system allows no more. The server can still open the files of its log."""
+    """They open so many connections that the operating system allows no more.
+
+    The server can still open the files of its log.
+    """
     data = create_cluster(tmp_path / "data", 1, addresses=free_addresses(1))
     address = data.address("S1")
     assert isinstance(address, TlsAddress)
@@ -66,12 +85,17 @@ def test_strangers_do_not_stop_a_server(tmp_path: Path, python: tuple[str, ...])
     with WithFewFiles(data=data.path) as cluster:
         run_async(use(data.path))
         with address.open(5) as client, ExitStack() as strangers:
-            client.sendall(encode_frame(Hello(VERSION, data.cluster.cluster_id, "", "S1")) + encode_frame(StatusRequest()))
+            client.sendall(
+                encode_frame(Hello(VERSION, data.cluster.cluster_id, "", "S1"))
+                + encode_frame(StatusRequest())
+            )
             status = decode(TO_CLIENT, FrameReader().feed(client.recv(1_000))[0])
             assert isinstance(status, Status)
             server = Process(status.process_id)
             if sys.platform == "linux":
-                assert any("uvloop" in opened.path for opened in server.memory_maps()) == (python is WITH_UVLOOP)
+                assert any("uvloop" in opened.path for opened in server.memory_maps()) == (
+                    python is WITH_UVLOOP
+                )
             for _ in range(40):
                 strangers.enter_context(socket.create_connection((address.host, address.port)))
             wait_until(lambda: server.num_fds() == 40)
@@ -85,16 +109,29 @@ def test_strangers_do_not_stop_a_server(tmp_path: Path, python: tuple[str, ...])
 async def use(data: Path) -> None:
     async with Client(data) as client:
         assert (await client.set("x", "1")).ok
-        connections = [link._transport.get_extra_info("socket") for link in client._links.values() if link._transport]
+        connections = [
+            link._transport.get_extra_info("socket")
+            for link in client._links.values()
+            if link._transport
+        ]
         if sys.platform == "linux":
-            assert {opened.getsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT) for opened in connections} == {5_000}
+            assert {
+                opened.getsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT)
+                for opened in connections
+            } == {5_000}
 
 
-def test_a_machine_that_does_not_answer_is_tried_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    """Otherwise a server that was off for some minutes would hear nothing from the others for two more."""
+def test_a_machine_that_does_not_answer_is_tried_again(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    """Otherwise a server that was off for some minutes would hear nothing from the others for two
+    more.
+    """
     monkeypatch.setattr(addresses, "SILENCE_LIMIT_S", 0.01)
     with socket.create_server(("127.0.0.1", 0)) as silent:
-        data = create_cluster(tmp_path / "data", 1, addresses=[f"127.0.0.1:{silent.getsockname()[1]}"])
+        data = create_cluster(
+            tmp_path / "data", 1, addresses=[f"127.0.0.1:{silent.getsockname()[1]}"]
+        )
         with pytest.raises(TimeoutError):
             run_async(data.address("S1").connect(asyncio.Protocol))
 

@@ -2,12 +2,24 @@
 
 import pytest
 
-from raftcore.live.wire import MAX_FRAME_BYTES, RPC, TO_SERVER, FrameError, FrameReader, Parcel, StatusRequest, decode, encode_frame
+from raftcore.live.wire import (
+    MAX_FRAME_BYTES,
+    RPC,
+    TO_SERVER,
+    FrameError,
+    FrameReader,
+    Parcel,
+    StatusRequest,
+    decode,
+    encode_frame,
+)
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Entry
 
 MESSAGES = (
-    Parcel(17, AppendEntries(2, "S1", 3, 1, (Entry(2, Set("x", "ü" * 300), "C1", 1, 9, 12.5),), 3, 7)),
+    Parcel(
+        17, AppendEntries(2, "S1", 3, 1, (Entry(2, Set("x", "ü" * 300), "C1", 1, 9, 12.5),), 3, 7)
+    ),
     Parcel(18, AppendEntries(2, "S1", 4, 2, (), 4, 8)),
 )
 
@@ -16,7 +28,11 @@ MESSAGES = (
 def test_frames_arrive_whole_in_pieces_of_any_size(piece_bytes: int):
     data = b"".join(map(encode_frame, MESSAGES))
     reader = FrameReader()
-    bodies = [body for begin in range(0, len(data), piece_bytes) for body in reader.feed(data[begin : begin + piece_bytes])]
+    bodies = [
+        body
+        for begin in range(0, len(data), piece_bytes)
+        for body in reader.feed(data[begin : begin + piece_bytes])
+    ]
     assert tuple(decode(RPC, body) for body in bodies) == MESSAGES
     assert not reader.is_within_frame
 
@@ -24,11 +40,16 @@ def test_frames_arrive_whole_in_pieces_of_any_size(piece_bytes: int):
 def test_a_frame_that_is_too_long_is_refused_before_it_arrives():
     reader = FrameReader()
     assert reader.feed(MAX_FRAME_BYTES.to_bytes(4, "big")) == []
-    with pytest.raises(FrameError, match="4,194,305 bytes was announced, and the longest has 4,194,304"):
+    with pytest.raises(
+        FrameError, match="4,194,305 bytes was announced, and the longest has 4,194,304"
+    ):
         FrameReader().feed((MAX_FRAME_BYTES + 1).to_bytes(4, "big"))
 
 
-@pytest.mark.parametrize("body", [b"", b"\xc1", b"\x93\x01", b"\x91" * 100_000, encode_frame(MESSAGES[0])[4:], b"\xa1\xff"])
+@pytest.mark.parametrize(
+    "body",
+    [b"", b"\xc1", b"\x93\x01", b"\x91" * 100_000, encode_frame(MESSAGES[0])[4:], b"\xa1\xff"],
+)
 def test_what_is_no_expected_message_is_refused(body: bytes):
     with pytest.raises(FrameError, match="is no message that belongs here"):
         decode(TO_SERVER, body)

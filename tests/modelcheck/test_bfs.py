@@ -1,4 +1,6 @@
-"""Exhaustive search: correct rules hold within small bounds, and the shortest path to each planted bug is found."""
+"""Exhaustive search: correct rules hold within small bounds, and the shortest path to each planted
+bug is found.
+"""
 
 from random import Random
 
@@ -18,7 +20,12 @@ from raftcore.modelcheck.canonical import canonicalize
 from raftcore.server import Server
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
 from raftcore.vocabulary.events import Synced
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    RequestVote,
+    RequestVoteReply,
+)
 
 ALL_KINDS = Bounds(terms=4, commands=3, heartbeats=4, crashes=3, losses=3, duplications=3)
 
@@ -52,8 +59,16 @@ def commit_what_is_appended(me: NodeState, request: AppendEntries) -> AppendEntr
 ANY_TERM = Bounds(rules=PLANTED_BUGS["10"].rules, commands=0)
 SLOW = Bounds(terms=1, commands=0, crashes=1, slow_disks=True)
 TOO_EARLY = {
-    "a vote is given unsaved": (replace(SLOW, rules=PLANTED_BUGS["2"].rules), "Term And Vote Are Durable", 3),
-    "acknowledged unsaved": (replace(SLOW, rules=PLANTED_BUGS["13"].rules, crashes=0), "Term And Vote Are Durable", 7),
+    "a vote is given unsaved": (
+        replace(SLOW, rules=PLANTED_BUGS["2"].rules),
+        "Term And Vote Are Durable",
+        3,
+    ),
+    "acknowledged unsaved": (
+        replace(SLOW, rules=PLANTED_BUGS["13"].rules, crashes=0),
+        "Term And Vote Are Durable",
+        7,
+    ),
 }
 TWO_WRITES = replace(SLOW, rules=PLANTED_BUGS["4"].rules)
 
@@ -61,18 +76,38 @@ STATE_INVARIANTS = {invariant.name for invariant in checks_state_invariants.STAT
 
 WRONG = {
     "votes of any term count": (ANY_TERM, "Election Safety", 7),
-    "old terms are counted": (Bounds(rules=PLANTED_BUGS["1"].rules, commands=0, heartbeats=1), "Commit Only Own Term", 10),
-    "stepping down frees the vote": (Bounds(rules=PLANTED_BUGS["3"].rules, commands=0), "One Leader Per Term", 5),
-    "every append truncates": (Bounds(rules=PLANTED_BUGS["5"].rules, terms=1, commands=0, heartbeats=1), "Match Index Is Replicated", 7),
+    "old terms are counted": (
+        Bounds(rules=PLANTED_BUGS["1"].rules, commands=0, heartbeats=1),
+        "Commit Only Own Term",
+        10,
+    ),
+    "stepping down frees the vote": (
+        Bounds(rules=PLANTED_BUGS["3"].rules, commands=0),
+        "One Leader Per Term",
+        5,
+    ),
+    "every append truncates": (
+        Bounds(rules=PLANTED_BUGS["5"].rules, terms=1, commands=0, heartbeats=1),
+        "Match Index Is Replicated",
+        7,
+    ),
     "the stale tail stays": (Bounds(rules=PLANTED_BUGS["6"].rules), "Terms Ordered", 8),
-    "own end committed": (Bounds(rules=PLANTED_BUGS["7"].rules, terms=2, commands=0, heartbeats=1), "State Machine Safety", 10),
+    "own end committed": (
+        Bounds(rules=PLANTED_BUGS["7"].rules, terms=2, commands=0, heartbeats=1),
+        "State Machine Safety",
+        10,
+    ),
     "a follower commits too early": (
         Bounds(rules=Rules(answer_append_entries=commit_what_is_appended), terms=1, commands=0),
         "Commit Only Own Term",
         4,
     ),
     **TOO_EARLY,
-    "term and vote in two writes": (replace(TWO_WRITES, slow_disks=False), "Term And Vote Are Durable", 2),
+    "term and vote in two writes": (
+        replace(TWO_WRITES, slow_disks=False),
+        "Term And Vote Are Durable",
+        2,
+    ),
     "term and vote in two slow writes": (TWO_WRITES, "Term And Vote Are Durable", 4),
 }
 
@@ -96,7 +131,13 @@ def test_no_reply_is_too_early_if_disks_sync_at_once(bounds: Bounds) -> None:
 
 def test_search_from_a_path_finds_a_distant_violation() -> None:
     model_path = ModelPath(Bounds(terms=3, rules=PLANTED_BUGS["11"].rules))
-    for choice in ("S1 times out", "deliver RequestVote(", "deliver RequestVoteReply(", "C1 asks S1", "S2 times out"):
+    for choice in (
+        "S1 times out",
+        "deliver RequestVote(",
+        "deliver RequestVoteReply(",
+        "C1 asks S1",
+        "S2 times out",
+    ):
         choose(model_path, choice)
     choose(model_path, "deliver RequestVote(term 2, last entry 0 of term 0) S2 → S3")
     explored = explore(model_path)
@@ -116,7 +157,9 @@ def test_search_from_a_path_visits_only_its_successors() -> None:
     assert rest.passed
     assert rest.distinct_states < whole.distinct_states
     assert rest.depth == whole.depth - 1
-    assert str(rest).startswith("All invariants hold in every reachable state from the given path on.")
+    assert str(rest).startswith(
+        "All invariants hold in every reachable state from the given path on."
+    )
     assert rest.model_path().path == model_path.path
 
 
@@ -133,21 +176,27 @@ def test_path_repeats_the_violation_and_the_trace_checks_agree() -> None:
     model_path = ModelPath(ANY_TERM, explored.path)
     assert model_path.violation == explored.violation
     assert explored.violation
-    assert explored.violation.property in {found.property for found in check_trace(model_path.trace, model_path.config)}
+    assert explored.violation.property in {
+        found.property for found in check_trace(model_path.trace, model_path.config)
+    }
     assert explored.violation.at_ms == model_path.now_ms
     assert explored.violation.servers == ("S1", "S2")
     assert explored.model_path().trace.to_bytes() == model_path.trace.to_bytes()
 
     model_path.back()
     assert model_path.violation is None
-    assert explored.violation.property not in {found.property for found in check_trace(model_path.trace, model_path.config)}
+    assert explored.violation.property not in {
+        found.property for found in check_trace(model_path.trace, model_path.config)
+    }
 
 
 def test_symmetry_reduction_leaves_fewer_states(monkeypatch: pytest.MonkeyPatch) -> None:
     bounds = Bounds(terms=1, commands=1)
     fewer, soon = explore(bounds), explore(ANY_TERM)
     monkeypatch.setattr(
-        module.Symmetry, "representative", lambda _, servers, messages, ghost_state: (*servers, ghost_state, *sorted(messages))
+        module.Symmetry,
+        "representative",
+        lambda _, servers, messages, ghost_state: (*servers, ghost_state, *sorted(messages)),
     )
     all_of_them, also_soon = explore(bounds), explore(ANY_TERM)
     assert 5 * fewer.distinct_states < all_of_them.distinct_states < 6 * fewer.distinct_states
@@ -156,7 +205,8 @@ def test_symmetry_reduction_leaves_fewer_states(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_ghost_state_is_part_of_the_state(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A rule that forgets its vote returns to an earlier state; only the ghost state remembers the vote.
+    """A rule that forgets its vote returns to an earlier state; only the ghost state remembers the
+    vote.
 
     State invariants are off, since they are violated at the first vote.
     """
@@ -167,7 +217,9 @@ def test_ghost_state_is_part_of_the_state(monkeypatch: pytest.MonkeyPatch) -> No
         me.voted_for = None
         return reply
 
-    explored = explore(Bounds(terms=1, commands=0, rules=Rules(answer_request_vote=forget_the_vote)))
+    explored = explore(
+        Bounds(terms=1, commands=0, rules=Rules(answer_request_vote=forget_the_vote))
+    )
     assert explored.violation
     assert explored.violation.property == "Vote Once"
 
@@ -185,11 +237,22 @@ def test_rule_that_is_never_called_does_not_pass() -> None:
     def nonsense(*_: object) -> None:
         raise AssertionError
 
-    explored = explore(Bounds(terms=1, rules=Rules(answer_pre_vote=nonsense, answer_request_vote=obedient, answer_read=nonsense)))
+    explored = explore(
+        Bounds(
+            terms=1,
+            rules=Rules(
+                answer_pre_vote=nonsense, answer_request_vote=obedient, answer_read=nonsense
+            ),
+        )
+    )
     assert explored.complete
     assert explored.violation is None
     assert not explored.passed
-    assert explored.reached == ("a leader is elected", "an entry commits", "answer_request_vote is called")
+    assert explored.reached == (
+        "a leader is elected",
+        "an entry commits",
+        "answer_request_vote is called",
+    )
     assert explored.missed == ("answer_pre_vote is called", "answer_read is called")
     assert "never happened: answer_pre_vote is called, answer_read is called." in str(explored)
 
@@ -231,10 +294,19 @@ def test_search_is_deterministic() -> None:
 
 def test_steps_are_chosen_and_taken_back() -> None:
     model_path = ModelPath(Bounds(losses=1, duplications=1, crashes=1))
-    assert model_path.enabled == ("S1 times out", "S1 crashes", "S2 times out", "S2 crashes", "S3 times out", "S3 crashes")
+    assert model_path.enabled == (
+        "S1 times out",
+        "S1 crashes",
+        "S2 times out",
+        "S2 crashes",
+        "S3 times out",
+        "S3 crashes",
+    )
     model_path.choose(0)
     request = "RequestVote(term 1, last entry 0 of term 0) S1 → S2"
-    assert [f"{kind} {request}" in model_path.enabled for kind in ("deliver", "lose", "duplicate")] == [True] * 3
+    assert [
+        f"{kind} {request}" in model_path.enabled for kind in ("deliver", "lose", "duplicate")
+    ] == [True] * 3
     model_path.choose(model_path.enabled.index(f"deliver {request}"))
     model_path.choose(model_path.enabled.index("deliver RequestVoteReply(term 1, granted) S2 → S1"))
     assert model_path.view.leaders[0].id == "S1"
@@ -259,7 +331,12 @@ def test_step_in_which_a_rule_fails_is_not_taken() -> None:
 
 def test_trace_has_a_command_from_request_to_reply() -> None:
     model_path = ModelPath(Bounds(terms=1, commands=1))
-    for choice in ("S1 times out", "deliver RequestVote(", "deliver RequestVoteReply(", "C1 asks S1"):
+    for choice in (
+        "S1 times out",
+        "deliver RequestVote(",
+        "deliver RequestVoteReply(",
+        "C1 asks S1",
+    ):
         choose(model_path, choice)
     assert model_path.view.pending["C1"].command == model_path.view.servers["S1"].log[2].command
     while not model_path.view.completed:
@@ -269,7 +346,9 @@ def test_trace_has_a_command_from_request_to_reply() -> None:
 
 
 def choose(model_path: ModelPath, beginning: str) -> None:
-    model_path.choose(next(index for index, words in enumerate(model_path.enabled) if words.startswith(beginning)))
+    model_path.choose(
+        next(index for index, words in enumerate(model_path.enabled) if words.startswith(beginning))
+    )
 
 
 def test_crash_loses_what_a_slow_disk_has_not_synced() -> None:
@@ -297,16 +376,27 @@ def test_server_receives_nothing_while_its_disk_syncs() -> None:
     choose(model_path, "S1 times out")
     choose(model_path, "S1's disk syncs")
     choose(model_path, "S2 times out")
-    about_s2 = [words for words in model_path.enabled if words.startswith("S2") or words.endswith("→ S2")]
+    about_s2 = [
+        words for words in model_path.enabled if words.startswith("S2") or words.endswith("→ S2")
+    ]
     assert about_s2 == ["S2's disk syncs", "S2 crashes"]
     choose(model_path, "S2's disk syncs")
     assert "deliver RequestVote(term 1, last entry 0 of term 0) S1 → S2" in model_path.enabled
 
 
 def test_trace_has_the_entries_that_a_restart_recovers() -> None:
-    """S1 appends an entry that a crash loses, and overwrites a synced entry, which a crash brings back."""
+    """S1 appends an entry that a crash loses, and overwrites a synced entry, which a crash brings
+    back.
+    """
     model_path = ModelPath(Bounds(terms=2, commands=1, crashes=2, slow_disks=True))
-    elect = ("{0} times out", "{0}'s disk", "deliver RequestVote(term {1}", "{2}'s disk", "deliver RequestVoteReply(term {1}", "{0}'s disk")
+    elect = (
+        "{0} times out",
+        "{0}'s disk",
+        "deliver RequestVote(term {1}",
+        "{2}'s disk",
+        "deliver RequestVoteReply(term {1}",
+        "{0}'s disk",
+    )
     for words in elect:
         choose(model_path, words.format("S1", 1, "S2"))
     choose(model_path, "C1 asks S1")
@@ -316,9 +406,18 @@ def test_trace_has_the_entries_that_a_restart_recovers() -> None:
     assert model_path.view.servers["S1"].log.last_index == 1
     choose(model_path, "S1's disk")
 
-    for words in ("S2 times out", "S2's disk", "deliver RequestVote(term 2, last entry 0 of term 0) S2 → S3", "S3's disk"):
+    for words in (
+        "S2 times out",
+        "S2's disk",
+        "deliver RequestVote(term 2, last entry 0 of term 0) S2 → S3",
+        "S3's disk",
+    ):
         choose(model_path, words)
-    for words in ("deliver RequestVoteReply(term 2", "S2's disk", "deliver AppendEntries(term 2, entries up to 1 after 0) S2 → S1"):
+    for words in (
+        "deliver RequestVoteReply(term 2",
+        "S2's disk",
+        "deliver AppendEntries(term 2, entries up to 1 after 0) S2 → S1",
+    ):
         choose(model_path, words)
     assert model_path.view.servers["S1"].log[1].term == 2
     choose(model_path, "S1 crashes")
@@ -333,7 +432,9 @@ def test_server_that_refuses_its_disk_stays_down() -> None:
         [0, 0, 5, 1, 5, 0, 0, 0, 5, 1, 5, 2, 4, 5, 1, 5, 4, 4, 3],
     )
     choose(model_path, "S3 restarts")
-    assert "2 entries are committed, but the log ends at" in str(model_path.view.servers["S3"].halted)
+    assert "2 entries are committed, but the log ends at" in str(
+        model_path.view.servers["S3"].halted
+    )
     assert "S3 restarts" in model_path.enabled
 
 
@@ -345,7 +446,9 @@ def test_trace_checks_hold_on_random_paths(seed: int, slow_disks: bool) -> None:
         model_path.choose(random.randrange(len(model_path.enabled)))
     assert not check_trace(model_path.trace, model_path.config)
     assert model_path.view.at_ms == model_path.now_ms == 10.0 * len(model_path.path)
-    assert [event.at_ms for event in model_path.trace] == sorted(event.at_ms for event in model_path.trace)
+    assert [event.at_ms for event in model_path.trace] == sorted(
+        event.at_ms for event in model_path.trace
+    )
 
 
 # ---- invalid arguments
@@ -359,10 +462,16 @@ def test_trace_checks_hold_on_random_paths(seed: int, slow_disks: bool) -> None:
         (lambda: Bounds(crashes=True), "crashes=True must be a whole number"),
         (lambda: Bounds(rules=None), "must be one table for all servers"),
         (lambda: Bounds(rules={"S1": Rules()}), "one table for all servers, .*, not a dict$"),
-        (lambda: Bounds(rules=Rulebook({"S2": Rules()})), "must have the same rules; remove those of S2"),
+        (
+            lambda: Bounds(rules=Rulebook({"S2": Rules()})),
+            "must have the same rules; remove those of S2",
+        ),
         (lambda: Bounds(slow_disks=1), "slow_disks=1 must be True or False"),
         (lambda: Bounds(config=Config()), "pre_vote must be False: it depends on time"),
-        (lambda: Bounds(config=replace(UNTIMED, snapshot_every=5)), "models do not include snapshots"),
+        (
+            lambda: Bounds(config=replace(UNTIMED, snapshot_every=5)),
+            "models do not include snapshots",
+        ),
         (lambda: explore("a model"), "must be Bounds"),
         (lambda: explore(Bounds(), limit=0), "limit=0 must be a number of states, 1 or more"),
         (lambda: ModelPath(Bounds(), [99]), r"no step 99 after \[\]; choose one of 3"),

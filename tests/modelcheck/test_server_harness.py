@@ -65,18 +65,26 @@ def test_server_sends_nothing_before_its_disk_has_synced() -> None:
     harness.server.start()
     harness.apply(DeadlineReached())
     assert RoleChanged(0.0, "S1", CANDIDATE, 1) in harness.outputs
-    assert not [output for output in harness.outputs if isinstance(output, Packet | Synced | TimerSet)]
+    assert not [
+        output for output in harness.outputs if isinstance(output, Packet | Synced | TimerSet)
+    ]
     harness.outputs.clear()
     harness.apply(SYNC)
     synced, *packets = harness.outputs
     assert synced == Synced(0.0, "S1", 1, "S1", 0)
-    assert [(packet.source, packet.target) for packet in packets if isinstance(packet, Packet)] == [("S1", "S2"), ("S1", "S3")]
+    assert [(packet.source, packet.target) for packet in packets if isinstance(packet, Packet)] == [
+        ("S1", "S2"),
+        ("S1", "S3"),
+    ]
 
 
 def test_message_during_a_sync_has_the_same_effect_as_after_it() -> None:
     """So a model need not deliver it before."""
     request = RequestVote(term=2, candidate_id="S2", last_log_index=0, last_log_term=0)
-    orders: tuple[tuple[str | Stimulus, ...], ...] = ((DeadlineReached(), request, SYNC), (DeadlineReached(), SYNC, request))
+    orders: tuple[tuple[str | Stimulus, ...], ...] = (
+        (DeadlineReached(), request, SYNC),
+        (DeadlineReached(), SYNC, request),
+    )
     early, late = (ServerHarness(Bounds(slow_disks=True), "S1", {}) for _ in orders)
     for harness, order in zip((early, late), orders, strict=True):
         harness.server.start()
@@ -94,7 +102,9 @@ def test_server_recovers_from_the_files_of_an_earlier_one() -> None:
         first.apply(DeadlineReached())
         left = dict(first.disk.synced)
         first.apply(SYNC)
-    before, after = (ServerHarness(Bounds(), "S1", kept).server.node.state for kept in (left, first.disk.synced))
+    before, after = (
+        ServerHarness(Bounds(), "S1", kept).server.node.state for kept in (left, first.disk.synced)
+    )
     assert (before.current_term, before.voted_for) == (1, "S1")
     assert (after.current_term, after.voted_for) == (2, "S1")
 
@@ -108,7 +118,8 @@ def test_order_of_targets_does_not_matter() -> None:
         me.outbox.reverse()
 
     forth, back = (
-        ServerHarness(Bounds(slow_disks=True, rules=rules), "S2", {}) for rules in (Rules(), Rules(start_election=start_election_reversed))
+        ServerHarness(Bounds(slow_disks=True, rules=rules), "S2", {})
+        for rules in (Rules(), Rules(start_election=start_election_reversed))
     )
     for harness in (forth, back):
         harness.server.start()
@@ -122,7 +133,8 @@ def test_order_of_targets_does_not_matter() -> None:
 
 def test_held_back_messages_are_part_of_the_state() -> None:
     correct, early = (
-        ServerHarness(Bounds(slow_disks=True, rules=rules), "S3", {}) for rules in (Rules(), Rulebook(server=VotesBeforeSync))
+        ServerHarness(Bounds(slow_disks=True, rules=rules), "S3", {})
+        for rules in (Rules(), Rulebook(server=VotesBeforeSync))
     )
     request = RequestVote(term=1, candidate_id="S1", last_log_index=0, last_log_term=0)
     for harness in (correct, early):
@@ -137,7 +149,10 @@ def test_held_back_messages_are_part_of_the_state() -> None:
 
 
 def test_synced_and_syncing_data_is_part_of_the_state() -> None:
-    disks = [HarnessDisk(kept, is_slow=True) for kept in ({"a": b""}, {"a": b""}, {"a": b"1"}, {"a": b"12"})]
+    disks = [
+        HarnessDisk(kept, is_slow=True)
+        for kept in ({"a": b""}, {"a": b""}, {"a": b"1"}, {"a": b"12"})
+    ]
     early, late, begun, whole = disks
     early.append("a", b"1")
     early.sync(bool)

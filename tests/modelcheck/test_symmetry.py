@@ -13,7 +13,12 @@ from raftcore.modelcheck.canonical import Interner
 from raftcore.modelcheck.symmetry import SymmetricTransitions, SymmetryBroken
 from raftcore.server import Server
 from raftcore.vocabulary.events import Committed
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    RequestVote,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
 
 SMALL = Bounds(terms=1, commands=1)
@@ -39,16 +44,27 @@ def test_bug_of_a_single_server_is_found(name: str) -> None:
 
 def test_asymmetric_rule_is_searched_without_reduction() -> None:
     def prefer_later_names(me: NodeState, request: RequestVote) -> RequestVoteReply:
-        return election.answer_request_vote(me, request) if request.candidate_id > me.id else election.deny_vote(me, Reason.LOG_BEHIND)
+        return (
+            election.answer_request_vote(me, request)
+            if request.candidate_id > me.id
+            else election.deny_vote(me, Reason.LOG_BEHIND)
+        )
 
-    explored = explore(replace(SMALL, commands=0, rules=Rules(answer_request_vote=prefer_later_names)))
+    explored = explore(
+        replace(SMALL, commands=0, rules=Rules(answer_request_vote=prefer_later_names))
+    )
     assert explored.passed
-    assert explored.asymmetry.startswith("S1 does not respond to RequestVote(term 1, last entry 0 of term 0) from S2 as S2 responds to")
+    assert explored.asymmetry.startswith(
+        "S1 does not respond to RequestVote(term 1, last entry 0 of term 0) from S2 "
+        "as S2 responds to"
+    )
 
 
 @pytest.mark.parametrize("slow_disks", [False, True])
 def test_servers_with_the_same_rules_are_symmetric(slow_disks: bool) -> None:
-    explored = explore(replace(SMALL, commands=0, heartbeats=1, crashes=1, slow_disks=slow_disks), limit=5_000)
+    explored = explore(
+        replace(SMALL, commands=0, heartbeats=1, crashes=1, slow_disks=slow_disks), limit=5_000
+    )
     assert explored.asymmetry == ""
     assert "symmetry" not in str(explored)
 
@@ -96,7 +112,13 @@ def test_permutations_of_several_swaps_are_compared() -> None:
             return election.deny_vote(me, Reason.LOG_BEHIND)
         return election.answer_request_vote(me, request)
 
-    transitions = SymmetricTransitions(Bounds(rules=Rules(answer_request_vote=refuse_one)), Interner())
-    request = transitions.transition(transitions.first_starts[0].after_id, DeadlineReached()).sent[0]
-    with pytest.raises(SymmetryBroken, match=r"^S1 does not respond to .* from S3 as S1 responds to .* from S2$"):
+    transitions = SymmetricTransitions(
+        Bounds(rules=Rules(answer_request_vote=refuse_one)), Interner()
+    )
+    request = transitions.transition(transitions.first_starts[0].after_id, DeadlineReached()).sent[
+        0
+    ]
+    with pytest.raises(
+        SymmetryBroken, match=r"^S1 does not respond to .* from S3 as S1 responds to .* from S2$"
+    ):
         transitions.delivery(transitions.first_starts[1].after_id, request)

@@ -16,7 +16,16 @@ from msgspec import UNSET, Struct, UnsetType, msgpack
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.recording.event_columns import EVENT_TYPES, SCHEMA, EventEncoder, column_layout, filled, is_present, masked_array, to_events
+from raftcore.recording.event_columns import (
+    EVENT_TYPES,
+    SCHEMA,
+    EventEncoder,
+    column_layout,
+    filled,
+    is_present,
+    masked_array,
+    to_events,
+)
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import CustomRule
@@ -35,9 +44,13 @@ SIMPLE: dict[Any, st.SearchStrategy[Any]] = {
     type(None): st.none(),
     UnsetType: st.just(UNSET),
     Link: st.builds(Link, st.just((1.0, 2.5)), st.booleans(), st.floats(0, 1)),
-    CustomRule: st.builds(CustomRule, st.none() | st.just("S1"), st.just("answer_request_vote"), tricky, st.booleans()),
+    CustomRule: st.builds(
+        CustomRule, st.none() | st.just("S1"), st.just("answer_request_vote"), tricky, st.booleans()
+    ),
     Config: st.builds(Config, loss=st.floats(0, 1)),
-    DiskState: st.builds(DiskState, st.floats(0, 100), st.booleans(), st.none() | st.integers(0, 9)),
+    DiskState: st.builds(
+        DiskState, st.floats(0, 100), st.booleans(), st.none() | st.integers(0, 9)
+    ),
 }
 
 
@@ -49,20 +62,28 @@ def anything(hint: Any) -> st.SearchStrategy[Any]:
         return st.one_of(map(anything, get_args(hint)))
     if get_origin(hint) is tuple:
         inner = get_args(hint)
-        return st.lists(anything(inner[0]), max_size=3).map(tuple) if inner[-1] is ... else st.tuples(*map(anything, inner))
+        return (
+            st.lists(anything(inner[0]), max_size=3).map(tuple)
+            if inner[-1] is ...
+            else st.tuples(*map(anything, inner))
+        )
     if get_origin(hint) is dict:
         return st.dictionaries(*map(anything, get_args(hint)), max_size=3)
     if issubclass(hint, Enum):
         return st.sampled_from(hint)
     assert issubclass(hint, Struct)
     hints = get_type_hints(hint)
-    return st.deferred(lambda: st.builds(hint, *(anything(hints[field]) for field in hint.__struct_fields__)))
+    return st.deferred(
+        lambda: st.builds(hint, *(anything(hints[field]) for field in hint.__struct_fields__))
+    )
 
 
 def portions_of(events: list[Any], count: int) -> pa.Table:
     """Their columns, converted so many at a time."""
     converter = EventEncoder()
-    return pa.concat_tables(converter.table(events[start : start + count]) for start in range(0, len(events), count))
+    return pa.concat_tables(
+        converter.table(events[start : start + count]) for start in range(0, len(events), count)
+    )
 
 
 @pytest.mark.parametrize("kind", EVENT_TYPES.values(), ids=EVENT_TYPES)
@@ -141,25 +162,40 @@ def test_the_documentation_describes_rest() -> None:
 
 
 def test_rest_is_message_pack() -> None:
-    """As the page says: structs are maps with their class as `type` where there is a choice, or arrays that begin with their tag."""
+    """As the page says: structs are maps with their class as `type` where there is a choice, or
+    arrays that begin with their tag.
+    """
     cluster = Cluster(size=3, seed=7)
     cluster.client("C1").set("x", "1")
     cluster.set_link("S1", "S2", loss=0.5)
     table = cluster.recording._columns.table()
-    rest = {kind: table.filter(pa.compute.equal(table["kind"], kind))["rest"].to_pylist() for kind in EVENT_TYPES}
-    assert msgpack.decode(rest["MessageSent"][-1])[0] in {kind.__name__ for kind in get_args(Message)}
+    rest = {
+        kind: table.filter(pa.compute.equal(table["kind"], kind))["rest"].to_pylist()
+        for kind in EVENT_TYPES
+    }
+    assert msgpack.decode(rest["MessageSent"][-1])[0] in {
+        kind.__name__ for kind in get_args(Message)
+    }
     assert set(rest["MessageDelivered"]) == set(rest["RoleChanged"]) == {None}
     (entries,) = msgpack.decode(rest["EntriesAppended"][-1])
     assert (entries[0][1], entries[0][2]) == (["set", "x", "1"], "C1")
     (configuration,) = msgpack.decode(rest["ConfigurationChanged"][0])
     assert configuration[:2] == ["configuration", ["S1", "S2", "S3"]]
     (link,) = msgpack.decode(rest["LinkChanged"][0])
-    assert link == {"delay_ms": [10.0, 20.0], "up": True, "loss": 0.5, "duplication": 0.0, "reordering": 0.0}
+    assert link == {
+        "delay_ms": [10.0, 20.0],
+        "up": True,
+        "loss": 0.5,
+        "duplication": 0.0,
+        "reordering": 0.0,
+    }
     (action,) = msgpack.decode(rest["Acted"][0])
     assert action["type"] == "Submit"
 
 
-@pytest.mark.parametrize("pieces", [[], [(0, 0)], [(0, 20)], [(3, 13)], [(1, 2)], [(9, 5), (0, 0), (2, 11)]])
+@pytest.mark.parametrize(
+    "pieces", [[], [(0, 0)], [(0, 20)], [(3, 13)], [(1, 2)], [(9, 5), (0, 0), (2, 11)]]
+)
 @pytest.mark.parametrize("missing", [0, -1])
 def test_what_is_in_the_slots_of_missing_numbers_never_shows(pieces, missing):
     absent = np.arange(20) % 3 == 0

@@ -60,7 +60,9 @@ def parsed(text: str):
 
 def edn_of(cluster: Cluster, folder) -> list[dict]:
     cluster.recording.to_edn(folder / "history.edn")
-    return [parsed(line) for line in (folder / "history.edn").read_text(encoding="utf-8").splitlines()]
+    return [
+        parsed(line) for line in (folder / "history.edn").read_text(encoding="utf-8").splitlines()
+    ]
 
 
 @every_run
@@ -68,7 +70,11 @@ def test_the_history_has_each_call_and_each_outcome(seed, tmp_path):
     cluster = run_of(seed)
     stale = [cluster.trace[int(it.began)] for it in history(cluster) if it.stale]
     left_out = {(event.client, event.sequence_num) for event in stale}
-    told = [it for it in cluster.trace if isinstance(it, Invoked | Completed) and (it.client, it.sequence_num) not in left_out]
+    told = [
+        it
+        for it in cluster.trace
+        if isinstance(it, Invoked | Completed) and (it.client, it.sequence_num) not in left_out
+    ]
     kinds = {True: ":ok", False: ":fail", None: ":info"}
     verbs = {Set: ":put", Append: ":append", Get: ":get", Cas: ":cas"}
     lines = edn_of(cluster, tmp_path)
@@ -105,17 +111,34 @@ def test_an_unknown_outcome_makes_a_client_a_new_process(tmp_path):
     cluster.submit("C2", "GET x")
     lines = edn_of(cluster, tmp_path)
     assert [(line[":process"], line[":type"]) for line in lines] == [
-        (0, ":invoke"), (0, ":ok"), (1, ":invoke"), (1, ":ok"), (1, ":invoke"), (1, ":info"), (3, ":invoke"),
-    ]  # fmt: skip
+        (0, ":invoke"),
+        (0, ":ok"),
+        (1, ":invoke"),
+        (1, ":ok"),
+        (1, ":invoke"),
+        (1, ":info"),
+        (3, ":invoke"),
+    ]
 
 
 def evidence(operations: tuple[Operation, ...], client: Callable[[str], object]) -> list[tuple]:
-    """What a history and its file have in common: clients are named anew there, and positions are numbered anew."""
+    """What a history and its file have in common: clients are named anew there, and positions are
+    numbered anew.
+    """
     kept = [it for it in operations if not it.stale]
     moments = sorted({moment for it in kept for moment in (it.began, it.ended)})
-    asked = [replace(it.command, mode=None) if isinstance(it.command, Get) else it.command for it in kept]
+    asked = [
+        replace(it.command, mode=None) if isinstance(it.command, Get) else it.command for it in kept
+    ]
     return [
-        (client(it.client), command, moments.index(it.began), moments.index(it.ended), it.ok, it.value)
+        (
+            client(it.client),
+            command,
+            moments.index(it.began),
+            moments.index(it.ended),
+            it.ok,
+            it.value,
+        )
         for it, command in zip(kept, asked, strict=True)
     ]
 
@@ -124,10 +147,18 @@ def evidence(operations: tuple[Operation, ...], client: Callable[[str], object])
 def test_an_exported_history_can_be_read(seed, tmp_path):
     cluster = run_of(seed)
     cluster.recording.to_edn(tmp_path / "history.edn")
-    clients = sorted({it.client for it in history(cluster) if not it.stale}, key=lambda name: int(name[1:]))
+    clients = sorted(
+        {it.client for it in history(cluster) if not it.stale}, key=lambda name: int(name[1:])
+    )
     read = read_edn(tmp_path / "history.edn")
-    assert evidence(read, lambda process: int(process) % len(clients)) == evidence(history(cluster), clients.index)
-    assert check(read, KEY_VALUE).verdict is check(history(cluster), KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert evidence(read, lambda process: int(process) % len(clients)) == evidence(
+        history(cluster), clients.index
+    )
+    assert (
+        check(read, KEY_VALUE).verdict
+        is check(history(cluster), KEY_VALUE).verdict
+        is Verdict.LINEARIZABLE
+    )
 
 
 def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
@@ -139,10 +170,17 @@ def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
     assert client.cas("absent", "z", "y").ok is False
     lines = edn_of(cluster, tmp_path)
     assert [line[":result"] for line in lines if ":result" in line] == ["a", "ab", "ab", None]
-    assert [(it.ok, it.value) for it in read_edn(tmp_path / "history.edn")] == [(True, "a"), (True, "ab"), (False, "ab"), (False, None)]
+    assert [(it.ok, it.value) for it in read_edn(tmp_path / "history.edn")] == [
+        (True, "a"),
+        (True, "ab"),
+        (False, "ab"),
+        (False, None),
+    ]
 
 
-@pytest.mark.parametrize("reads, command", [(ReadMode.READ_INDEX, "GET x STALE"), (ReadMode.STALE, "GET x")])
+@pytest.mark.parametrize(
+    "reads, command", [(ReadMode.READ_INDEX, "GET x STALE"), (ReadMode.STALE, "GET x")]
+)
 def test_stale_reads_are_left_out(reads, command, tmp_path):
     cluster = Cluster(size=3, seed=7, config=Config(reads=reads))
     cluster.client("C1").set("x", "1")
@@ -181,7 +219,8 @@ def test_each_host_counts_its_events(seed, window, tmp_path):
     for host, clock, _ in shiviz_of(run_of(seed), tmp_path, **window):
         counted[host] += 1
         assert clock[host] == counted[host]
-        assert all(count <= counted[other] for other, count in clock.items())  # nobody knows of what has not happened
+        # nobody knows of what has not happened
+        assert all(count <= counted[other] for other, count in clock.items())
 
 
 @every_run
@@ -203,7 +242,11 @@ def test_a_receivers_clock_includes_the_senders(seed, tmp_path):
 def test_the_log_has_all_events_of_its_time(tmp_path):
     cluster = run_of(1)
     untold = (ev.TimerSet, ev.LinkChanged, ev.Acted, ev.MessageRescheduled, ev.MessageDropped)
-    told = [event for event in cluster.trace if 500 <= event.at_ms <= 900 and not isinstance(event, untold)]
+    told = [
+        event
+        for event in cluster.trace
+        if 500 <= event.at_ms <= 900 and not isinstance(event, untold)
+    ]
     lines = [event for _, _, event in shiviz_of(cluster, tmp_path, from_ms=500, to_ms=900)]
     assert [line.split()[0] for line in lines] == [type(event).__name__ for event in told]
 
@@ -215,13 +258,20 @@ def test_each_table_becomes_a_file(tmp_path):
     cluster = run_of(3).fork()
     cluster.submit("C9", Set("a\rb", "1"))
     cluster.recording.to_csv(tmp_path / "new" / "folder")
-    assert {path.name for path in (tmp_path / "new" / "folder").iterdir()} == {f"{name}.csv" for name in TABLES}
+    assert {path.name for path in (tmp_path / "new" / "folder").iterdir()} == {
+        f"{name}.csv" for name in TABLES
+    }
     for name in TABLES:
-        with (tmp_path / "new" / "folder" / f"{name}.csv").open(encoding="utf-8-sig", newline="") as file:
+        with (tmp_path / "new" / "folder" / f"{name}.csv").open(
+            encoding="utf-8-sig", newline=""
+        ) as file:
             head, *lines = csv.reader(file)
         table = getattr(cluster.recording, name)
         assert head == list(table.columns)
-        ours = [["" if pd.isna(value) else str(value) for value in row] for row in table.itertuples(index=False)]
+        ours = [
+            ["" if pd.isna(value) else str(value) for value in row]
+            for row in table.itertuples(index=False)
+        ]
         assert lines == ours, name
 
 
@@ -240,21 +290,30 @@ def test_a_tilde_is_the_home_folder(tmp_path, monkeypatch):
 
 
 def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
-    formulas, others = ["=1+1", "+A1", "-1+A1", "@SUM(A1)", " =1", "\t1", "\r1", "-1\n", "'a"], ["-1", "+2.5", "a=1", "é", "007", "NA"]
+    formulas, others = (
+        ["=1+1", "+A1", "-1+A1", "@SUM(A1)", " =1", "\t1", "\r1", "-1\n", "'a"],
+        ["-1", "+2.5", "a=1", "é", "007", "NA"],
+    )
     cluster = Cluster(size=1, seed=1)
     for text in formulas + others:
         cluster.client("C1").set(text, text)
         cluster.client("C1").get(text)
     cluster.recording.to_csv(tmp_path)
     assert (tmp_path / "operations.csv").read_bytes().startswith(BOM_UTF8)
-    reads = pd.read_csv(tmp_path / "operations.csv", dtype={"key": str, "value": str}, keep_default_na=False)[1::2]
+    reads = pd.read_csv(
+        tmp_path / "operations.csv", dtype={"key": str, "value": str}, keep_default_na=False
+    )[1::2]
     assert list(reads["key"]) == list(reads["value"]) == [f"'{text}" for text in formulas] + others
     assert list(reads["value"].str.removeprefix("'")) == formulas + others
 
 
-@pytest.mark.parametrize("from_ms, to_ms", [(500, 100), (100, 100), ("0", 100), (0, None), (0, float("nan"))])
+@pytest.mark.parametrize(
+    "from_ms, to_ms", [(500, 100), (100, 100), ("0", 100), (0, None), (0, float("nan"))]
+)
 def test_an_invalid_time_is_refused(tmp_path, from_ms, to_ms):
-    with pytest.raises(ConfigError, match=r"must be two times in milliseconds, the earlier one first"):
+    with pytest.raises(
+        ConfigError, match=r"must be two times in milliseconds, the earlier one first"
+    ):
         Cluster().recording.to_shiviz(tmp_path / "run.log", from_ms, to_ms)
     assert list(tmp_path.iterdir()) == []
 
@@ -262,18 +321,35 @@ def test_an_invalid_time_is_refused(tmp_path, from_ms, to_ms):
 # ---- Parquet
 
 
-@pytest.mark.parametrize("made", [lambda: run_of(3), lambda: Cluster(size=3)], ids=["full", "empty"])
+@pytest.mark.parametrize(
+    "made", [lambda: run_of(3), lambda: Cluster(size=3)], ids=["full", "empty"]
+)
 def test_each_table_becomes_a_parquet_file(made, tmp_path):
     run = made().recording
     run.save_tables(tmp_path / "new" / "folder")
     run.save_tables(tmp_path / "new" / "folder")  # over the old ones
-    assert {path.name for path in (tmp_path / "new" / "folder").iterdir()} == {f"{name}.parquet" for name in TABLES}
+    assert {path.name for path in (tmp_path / "new" / "folder").iterdir()} == {
+        f"{name}.parquet" for name in TABLES
+    }
     for name in TABLES:
         path, table = tmp_path / "new" / "folder" / f"{name}.parquet", getattr(run, name)
-        pd.testing.assert_frame_equal(pd.read_parquet(path), table, check_categorical=len(table) > 0)
+        pd.testing.assert_frame_equal(
+            pd.read_parquet(path), table, check_categorical=len(table) > 0
+        )
         file = pq.ParquetFile(path)
-        columns = [file.metadata.row_group(0).column(number) for number in range(file.metadata.num_columns)] if len(table) else []
-        assert {encoding for column in columns for encoding in column.encodings} <= {"PLAIN", "RLE", "RLE_DICTIONARY"}
+        columns = (
+            [
+                file.metadata.row_group(0).column(number)
+                for number in range(file.metadata.num_columns)
+            ]
+            if len(table)
+            else []
+        )
+        assert {encoding for column in columns for encoding in column.encodings} <= {
+            "PLAIN",
+            "RLE",
+            "RLE_DICTIONARY",
+        }
         assert {column.compression for column in columns} <= {"SNAPPY"}
         nulls = {field: file.read().column(field).null_count for field in table}
         assert nulls == table.isna().sum().to_dict()  # a time that is absent is null, not NaN
@@ -290,7 +366,11 @@ def test_the_tables_of_a_run_that_goes_on_are_of_one_moment(tmp_path, monkeypatc
 
     monkeypatch.setattr(pd.DataFrame, "to_parquet", run_on)
     cluster.recording.save_tables(tmp_path)
-    assert len(cluster.recording.messages) > sent == len(pd.read_parquet(tmp_path / "messages.parquet"))
+    assert (
+        len(cluster.recording.messages)
+        > sent
+        == len(pd.read_parquet(tmp_path / "messages.parquet"))
+    )
 
 
 def test_polars_reads_the_tables(tmp_path):
@@ -298,12 +378,21 @@ def test_polars_reads_the_tables(tmp_path):
     run.save_tables(tmp_path)
     for name in TABLES:
         theirs, ours = pl.read_parquet(tmp_path / f"{name}.parquet"), getattr(run, name)
-        assert theirs.rows() == [tuple(None if pd.isna(value) else value for value in row) for row in ours.itertuples(index=False)]
+        assert theirs.rows() == [
+            tuple(None if pd.isna(value) else value for value in row)
+            for row in ours.itertuples(index=False)
+        ]
 
 
 def test_duckdb_reads_the_tables(tmp_path):
     run = run_of(3).recording
     run.save_tables(tmp_path)
     for name in TABLES:
-        theirs, ours = duckdb.sql(f"SELECT * FROM '{tmp_path}/{name}.parquet'").fetchall(), getattr(run, name)
-        assert theirs == [tuple(None if pd.isna(value) else value for value in row) for row in ours.itertuples(index=False)]
+        theirs, ours = (
+            duckdb.sql(f"SELECT * FROM '{tmp_path}/{name}.parquet'").fetchall(),
+            getattr(run, name),
+        )
+        assert theirs == [
+            tuple(None if pd.isna(value) else value for value in row)
+            for row in ours.itertuples(index=False)
+        ]

@@ -1,4 +1,6 @@
-"""The trace of a loaded recording equals that of the run, although only some chunks of it are decoded at a time."""
+"""The trace of a loaded recording equals that of the run, although only some chunks of it are
+decoded at a time.
+"""
 
 import pickle
 from math import inf
@@ -31,13 +33,17 @@ def table(run: Cluster) -> pa.Table:
 
 
 @pytest.mark.parametrize("count", [1, 7, 100])
-def test_messages_in_flight_survive_the_chunks_in_any_order_of_reading(run: Cluster, table: pa.Table, count: int):
+def test_messages_in_flight_survive_the_chunks_in_any_order_of_reading(
+    run: Cluster, table: pa.Table, count: int
+):
     events = DecodedEvents(table, count)
     assert list(reversed(events)) == run.trace[::-1]
     assert list(events) == run.trace[:]
 
 
-@pytest.mark.parametrize("part", [slice(0, 0), slice(5, 30), slice(-9, None), slice(3, 10**9, 11), slice(20, 2, -1)])
+@pytest.mark.parametrize(
+    "part", [slice(0, 0), slice(5, 30), slice(-9, None), slice(3, 10**9, 11), slice(20, 2, -1)]
+)
 def test_slices_are_those_of_a_list(run: Cluster, table: pa.Table, part: slice):
     assert DecodedEvents(table, 7)[part] == run.trace[part]
 
@@ -51,7 +57,9 @@ def test_positions_are_those_of_a_list(run: Cluster, table: pa.Table):
 
 def test_only_the_latest_chunks_stay_in_memory(table: pa.Table, monkeypatch: pytest.MonkeyPatch):
     decoded: list[int] = []
-    monkeypatch.setattr(file_trace, "to_events", lambda part: decoded.append(len(part)) or to_events(part))
+    monkeypatch.setattr(
+        file_trace, "to_events", lambda part: decoded.append(len(part)) or to_events(part)
+    )
     events = DecodedEvents(table, 7)
     list(events)
     decoded.clear()
@@ -62,7 +70,9 @@ def test_only_the_latest_chunks_stay_in_memory(table: pa.Table, monkeypatch: pyt
 
 
 @pytest.mark.parametrize("is_long", [False, True])
-def test_views_and_positions_are_those_of_the_run(run: Cluster, table: pa.Table, is_long: bool, monkeypatch: pytest.MonkeyPatch):
+def test_views_and_positions_are_those_of_the_run(
+    run: Cluster, table: pa.Table, is_long: bool, monkeypatch: pytest.MonkeyPatch
+):
     monkeypatch.setattr(file_trace, "CHUNK_EVENTS", 8)
     monkeypatch.setattr(file_trace, "LONG_EVENTS", len(table) - is_long)
     trace = FileTrace(run.trace.server_ids, table, run.config)

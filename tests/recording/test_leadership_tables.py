@@ -1,5 +1,6 @@
-"""The tables of pre-vote rounds, leaderships and removals, each compared with a plain walk over the trace; and tables of several runs in
-one."""
+"""The tables of pre-vote rounds, leaderships and removals, each compared with a plain walk over the
+trace; and tables of several runs in one.
+"""
 
 import itertools
 from collections import defaultdict
@@ -23,10 +24,16 @@ from raftcore.vocabulary.messages import Entry
 
 @every_run
 def test_pre_vote_rounds_equal_the_trace(seed: int) -> None:
-    """Its server holds pre-votes in the views from its beginning to its end, but where it gave way to another."""
+    """Its server holds pre-votes in the views from its beginning to its end, but where it gave way
+    to another.
+    """
     cluster = run_of(seed)
     table = cluster.recording.pre_votes
-    started = [(event.server, event.term, event.at_ms) for event in cluster.trace if isinstance(event, ev.PreVoteStarted)]
+    started = [
+        (event.server, event.term, event.at_ms)
+        for event in cluster.trace
+        if isinstance(event, ev.PreVoteStarted)
+    ]
     assert plain(table[["server", "term", "started_at_ms"]]) == started
     granted, denied = defaultdict(int), defaultdict(set)
     latest: dict[str, int] = {}
@@ -49,7 +56,11 @@ def test_pre_vote_rounds_equal_the_trace(seed: int) -> None:
 def test_every_candidate_had_a_pre_vote_round_or_a_forced_timeout(seed: int) -> None:
     cluster = run_of(seed)
     table = cluster.recording.pre_votes
-    stood = {(e.server, e.term, e.at_ms) for e in cluster.trace if isinstance(e, ev.RoleChanged) and e.role is Role.CANDIDATE}
+    stood = {
+        (e.server, e.term, e.at_ms)
+        for e in cluster.trace
+        if isinstance(e, ev.RoleChanged) and e.role is Role.CANDIDATE
+    }
     for row in table[table["outcome"] == "stood for election"].itertuples():
         assert (row.server, row.term, row.ended_at_ms) in stood
         assert row.granted >= 1
@@ -60,11 +71,17 @@ def test_every_candidate_had_a_pre_vote_round_or_a_forced_timeout(seed: int) -> 
 
 def test_every_outcome_of_a_pre_vote_round_occurs() -> None:
     outcomes = pd.concat([run_of(seed).recording.pre_votes for seed in range(16)])["outcome"]
-    assert {"stood for election", "asked again", "heard a leader", "later term", "crashed"} <= set(outcomes)
+    assert {"stood for election", "asked again", "heard a leader", "later term", "crashed"} <= set(
+        outcomes
+    )
 
 
-@pytest.mark.parametrize("winner, outcome", [("S1", "won the previous election"), ("S2", "heard a leader")])
-def test_a_candidates_pre_vote_round_ends_when_its_election_is_decided(winner: str, outcome: str) -> None:
+@pytest.mark.parametrize(
+    "winner, outcome", [("S1", "won the previous election"), ("S2", "heard a leader")]
+)
+def test_a_candidates_pre_vote_round_ends_when_its_election_is_decided(
+    winner: str, outcome: str
+) -> None:
     cluster = Cluster(size=3, seed=1, config=Config(delay_ms=(10, 10), leader_guard=False))
     cluster.set_timers({"S1": 3, winner: 2})
     cluster.cut("S1", "S2")
@@ -74,7 +91,11 @@ def test_a_candidates_pre_vote_round_ends_when_its_election_is_decided(winner: s
     cluster.time_out("S1")
     cluster.run_for(100)
     assert (cluster.leader, cluster.view.servers["S1"].current_term) == (winner, 1)
-    assert plain(cluster.recording.pre_votes[["server", "term", "outcome"]])[-1] == ("S1", 2, outcome)
+    assert plain(cluster.recording.pre_votes[["server", "term", "outcome"]])[-1] == (
+        "S1",
+        2,
+        outcome,
+    )
 
 
 def test_a_server_that_refuses_a_duplicated_request_counts_once() -> None:
@@ -93,9 +114,16 @@ def test_a_server_that_refuses_a_duplicated_request_counts_once() -> None:
 
 
 def test_votes_count_only_for_candidates() -> None:
-    """With a wrong rule, a server may count a late vote in a later term, in which it is no candidate."""
-    events = [ev.RoleChanged(1.0, "S1", Role.CANDIDATE, 1), *(ev.VoteCounted(2.0, server, "S3", 1) for server in ("S1", "S2"))]
-    table = Recording(InMemorySource(Trace(("S1", "S2", "S3"), events), Scenario(size=3, seed=0))).elections
+    """With a wrong rule, a server may count a late vote in a later term, in which it is no
+    candidate.
+    """
+    events = [
+        ev.RoleChanged(1.0, "S1", Role.CANDIDATE, 1),
+        *(ev.VoteCounted(2.0, server, "S3", 1) for server in ("S1", "S2")),
+    ]
+    table = Recording(
+        InMemorySource(Trace(("S1", "S2", "S3"), events), Scenario(size=3, seed=0))
+    ).elections
     assert plain(table[["candidates", "votes"]]) == [("S1", "1")]
 
 
@@ -110,7 +138,11 @@ def test_leaderships_equal_the_trace(seed: int) -> None:
     view = empty_view(cluster.trace.server_ids)
     for event in cluster.trace:
         view = apply_event(view, event)
-        for server in [view.servers[event.server]] if hasattr(event, "server") and event.server in view.servers else []:
+        for server in (
+            [view.servers[event.server]]
+            if hasattr(event, "server") and event.server in view.servers
+            else []
+        ):
             if server.role is Role.LEADER and server.id not in leads:
                 leads[server.id] = len(expected)
                 expected.append([server.id, server.current_term, event.at_ms, None, None])
@@ -119,7 +151,9 @@ def test_leaderships_equal_the_trace(seed: int) -> None:
             if server.id in leads and isinstance(event, ev.Committed):
                 expected[leads[server.id]][4] = event.index
     table = cluster.recording.leaderships
-    assert plain(table[["leader", "term", "from_ms", "to_ms", "commit_index"]]) == list(map(tuple, expected))
+    assert plain(table[["leader", "term", "from_ms", "to_ms", "commit_index"]]) == list(
+        map(tuple, expected)
+    )
     assert table["to_ms"].isna().tolist() == (table["ended_by"] == "leads").tolist()
     assert set(table["term"]) <= set(cluster.recording.elections["term"])
 
@@ -131,7 +165,9 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
     cluster.run_for(1_000)  # check-quorum
     cluster.heal()
     cluster.run_for(500)
-    cluster.transfer_leadership(next(server for server in cluster.server_ids if server != cluster.leader))
+    cluster.transfer_leadership(
+        next(server for server in cluster.server_ids if server != cluster.leader)
+    )
     cluster.run_for(500)
     cluster.crash(cluster.leader)
     cluster.run_until(lambda view: view.leader)
@@ -139,7 +175,12 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
     cluster.set_disk(cluster.leader, sync_fails=True)
     cluster.submit("C1", "SET x 1", through=cluster.leader)
     cluster.run_for(1_000)
-    assert cluster.recording.leaderships["ended_by"].tolist() == ["stepped down", "later term", "crashed", "halted"]
+    assert cluster.recording.leaderships["ended_by"].tolist() == [
+        "stepped down",
+        "later term",
+        "crashed",
+        "halted",
+    ]
     cluster = Cluster(size=3, seed=7)
     cluster.run_until(lambda view: view.leader)
     assert cluster.recording.leaderships["ended_by"].tolist() == ["leads"]
@@ -150,19 +191,33 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
 
 @every_run
 def test_removals_equal_the_views(seed: int) -> None:
-    """Each removal and each append, in order, gives the length and the beginning of each log of the views."""
+    """Each removal and each append, in order, gives the length and the beginning of each log of the
+    views.
+    """
     cluster = run_of(seed)
     table, trace = cluster.recording.removals, cluster.trace
     told = cluster.recording.log.dropna(subset="removed_at_ms")
     left = table[table["removed_by"] != "compaction"]
-    assert sorted(zip(told["removed_at_ms"], told["server"], told["removed_by"], told["index"], strict=True)) == sorted(
-        (row.at_ms, row.server, row.removed_by, index) for row in left.itertuples() for index in range(row.first_index, row.last_index + 1)
+    assert sorted(
+        zip(told["removed_at_ms"], told["server"], told["removed_by"], told["index"], strict=True)
+    ) == sorted(
+        (row.at_ms, row.server, row.removed_by, index)
+        for row in left.itertuples()
+        for index in range(row.first_index, row.last_index + 1)
     )
     assert (table["entries"] == table["last_index"] - table["first_index"] + 1).all()
-    truncated = [(event.at_ms, event.server, event.last_index + 1) for event in trace if isinstance(event, ev.LogTruncated)]
+    truncated = [
+        (event.at_ms, event.server, event.last_index + 1)
+        for event in trace
+        if isinstance(event, ev.LogTruncated)
+    ]
     conflicts = table[table["removed_by"] == "conflict"]
     assert plain(conflicts[["at_ms", "server", "first_index"]]) == truncated
-    taken = [(event.at_ms, event.server, event.last_included_index) for event in trace if isinstance(event, ev.SnapshotTaken)]
+    taken = [
+        (event.at_ms, event.server, event.last_included_index)
+        for event in trace
+        if isinstance(event, ev.SnapshotTaken)
+    ]
     compacted = table[table["removed_by"] == "compaction"]
     assert set(taken) <= set(plain(compacted[["at_ms", "server", "last_index"]]))
     for row in table.itertuples():
@@ -210,7 +265,10 @@ def test_tables_of_several_runs_can_be_concatenated(name: str) -> None:
 
 @pytest.mark.parametrize("name", TABLES)
 def test_seed_and_configuration_become_columns(name: str) -> None:
-    runs = [Cluster(size=3, seed=seed, config=Config(heartbeat_ms=beat)).recording for seed, beat in ((1, 50), (2, 20))]
+    runs = [
+        Cluster(size=3, seed=seed, config=Config(heartbeat_ms=beat)).recording
+        for seed, beat in ((1, 50), (2, 20))
+    ]
     both = pd.concat([getattr(run, name).assign(**run.parameters) for run in runs])
     assert both.columns.is_unique  # no knob is called as a column
     assert list(both.columns) == [*TABLES[name], *runs[0].parameters]
@@ -218,10 +276,21 @@ def test_seed_and_configuration_become_columns(name: str) -> None:
 
 
 def test_parameters_include_all_fields_of_the_configuration() -> None:
-    parameters = Cluster(size=5, seed=1 << 200, config=Config(delay_ms=(1, 2), pre_vote=False)).recording.parameters
-    assert (parameters["size"], parameters["seed"], parameters["pre_vote"], parameters["reads"]) == (5, 1 << 200, False, "read index")
+    parameters = Cluster(
+        size=5, seed=1 << 200, config=Config(delay_ms=(1, 2), pre_vote=False)
+    ).recording.parameters
+    assert (
+        parameters["size"],
+        parameters["seed"],
+        parameters["pre_vote"],
+        parameters["reads"],
+    ) == (5, 1 << 200, False, "read index")
     assert (parameters["delay_ms_min"], parameters["delay_ms_max"]) == (1.0, 2.0)
-    assert {name.removesuffix("_min").removesuffix("_max") for name in parameters} == {"size", "seed", *Config.__struct_fields__}
+    assert {name.removesuffix("_min").removesuffix("_max") for name in parameters} == {
+        "size",
+        "seed",
+        *Config.__struct_fields__,
+    }
 
 
 # ---- restarts, and two leaders in one term
@@ -240,7 +309,11 @@ def test_an_entry_that_a_restarted_server_gets_again_is_committed_again() -> Non
         ev.EntriesAppended(5.0, "S1", 2, (Entry(1),)),
         ev.Committed(6.0, "S1", 2),
     ).log
-    assert plain(log[["index", "appended_at_ms", "committed_at_ms"]]) == [(1, 1.0, 2.0), (2, 1.0, 2.0), (2, 5.0, 6.0)]
+    assert plain(log[["index", "appended_at_ms", "committed_at_ms"]]) == [
+        (1, 1.0, 2.0),
+        (2, 1.0, 2.0),
+        (2, 5.0, 6.0),
+    ]
 
 
 def test_a_restarted_server_knows_no_leader() -> None:
@@ -257,5 +330,10 @@ def test_a_restarted_server_knows_no_leader() -> None:
 def test_the_first_leader_of_a_term_has_won_its_election() -> None:
     """With a wrong rule there may be two."""
     roles = [("S1", Role.CANDIDATE), ("S1", Role.LEADER), ("S2", Role.LEADER)]
-    elections = recorded(*(ev.RoleChanged(float(number), server, role, 1) for number, (server, role) in enumerate(roles))).elections
+    elections = recorded(
+        *(
+            ev.RoleChanged(float(number), server, role, 1)
+            for number, (server, role) in enumerate(roles)
+        )
+    ).elections
     assert plain(elections[["winner", "won_at_ms"]]) == [("S1", 1.0)]

@@ -32,23 +32,32 @@ def outage_ms(cluster: Cluster, since_ms: float) -> float:
 
 
 def can_commit(cluster: Cluster, at_ms: float) -> bool:
-    """Whether a leader and a majority of its configuration keep what they get and reach each other, as a plain look at a view has it."""
+    """Whether a leader and a majority of its configuration keep what they get and reach each other,
+    as a plain look at a view has it.
+    """
     view, config = cluster.trace.view_at(at_ms), cluster.config
     patience_ms = config.election_timeout_ms[0 if config.check_quorum else 1]
 
     def carries(source: str, target: str) -> bool:
         link = view.links.get((source, target))
-        return link is None or (link.up and link.loss < 1 and sum(link.delay_ms) / 2 < config.election_timeout_ms[1])
+        return link is None or (
+            link.up and link.loss < 1 and sum(link.delay_ms) / 2 < config.election_timeout_ms[1]
+        )
 
     def answers(server: ServerView) -> bool:
-        works = server.disk is None or (server.disk.sync_ms < patience_ms and not server.disk.sync_fails)
+        works = server.disk is None or (
+            server.disk.sync_ms < patience_ms and not server.disk.sync_fails
+        )
         return server.alive and not server.paused and works
 
     def hear_each_other(leader: ServerView, other: ServerView) -> bool:
         if other.id in leader.progress and leader.progress[other.id].state is SNAPSHOT:
             return False
         return other.id == leader.id or (
-            answers(other) and other.current_term <= leader.current_term and carries(leader.id, other.id) and carries(other.id, leader.id)
+            answers(other)
+            and other.current_term <= leader.current_term
+            and carries(leader.id, other.id)
+            and carries(other.id, leader.id)
         )
 
     return any(
@@ -163,7 +172,11 @@ def test_a_leader_with_a_stuck_disk_causes_an_outage() -> None:
     cluster.run_until(lambda view: view.leader not in (None, leader))
     cluster.run_for(200)
     outage = cluster.recording.outages.iloc[-1]
-    assert (outage["cause"], outage["leader"], outage["next_leader"]) == ("leader's disk stuck", leader, cluster.leader)
+    assert (outage["cause"], outage["leader"], outage["next_leader"]) == (
+        "leader's disk stuck",
+        leader,
+        cluster.leader,
+    )
     assert outage["from_ms"] == began_ms
     assert cluster.client("C2").set("y", "2").ok
 
@@ -220,16 +233,31 @@ def test_no_leader_commits_anything_during_an_outage_of_disks(seed: int) -> None
     cluster = led_by(size=3 + 2 * (seed % 2), seed=seed)
     for number in range(12):
         for server in cluster.server_ids:
-            cluster.set_disk(server, sync_ms=[1, 3_000][number % 2] if (seed + 3 * number + 5 * int(server[1:])) % 4 else 1)
+            cluster.set_disk(
+                server,
+                sync_ms=[1, 3_000][number % 2]
+                if (seed + 3 * number + 5 * int(server[1:])) % 4
+                else 1,
+            )
         cluster.submit(f"C{number + 1}", f"SET x {number}")
         cluster.run_for(700)
     outages = cluster.recording.outages
-    stuck = [(row.from_ms, row.to_ms) for row in outages.fillna({"to_ms": cluster.now_ms}).itertuples() if row.cause.endswith("stuck")]
+    stuck = [
+        (row.from_ms, row.to_ms)
+        for row in outages.fillna({"to_ms": cluster.now_ms}).itertuples()
+        if row.cause.endswith("stuck")
+    ]
     assert stuck
     for entry in cluster.recording.log.dropna(subset="committed_at_ms").itertuples():
         if cluster.trace.view_at(entry.committed_at_ms).leader == entry.server:
             place = bisect_right(stuck, (entry.committed_at_ms,)) - 1
-            assert place < 0 or not stuck[place][0] < entry.proposed_at_ms <= entry.committed_at_ms < stuck[place][1]
+            assert (
+                place < 0
+                or not stuck[place][0]
+                < entry.proposed_at_ms
+                <= entry.committed_at_ms
+                < stuck[place][1]
+            )
 
 
 def test_links_that_lose_every_message_count_as_cut():
@@ -238,8 +266,14 @@ def test_links_that_lose_every_message_count_as_cut():
     assert cluster.recording.outages["cause"].iloc[-1] == "links cut"
 
 
-@pytest.mark.parametrize("quantiles, stuck_ms", [((), 3_000), ((0.0,) * 999 + (1.0,), 0)], ids=["mostly slow", "rarely slow"])
-def test_a_link_is_too_slow_if_most_of_its_messages_are(quantiles: tuple[float, ...], stuck_ms: float) -> None:
+@pytest.mark.parametrize(
+    "quantiles, stuck_ms",
+    [((), 3_000), ((0.0,) * 999 + (1.0,), 0)],
+    ids=["mostly slow", "rarely slow"],
+)
+def test_a_link_is_too_slow_if_most_of_its_messages_are(
+    quantiles: tuple[float, ...], stuck_ms: float
+) -> None:
     cluster = led_by(size=2, config=Config(check_quorum=False, delay_quantiles=quantiles))
     began_ms, (follower,) = cluster.now_ms, {"S1", "S2"} - {cluster.leader}
     cluster.set_link(follower, cluster.leader, delay_ms=(10, 50_000))
@@ -249,7 +283,9 @@ def test_a_link_is_too_slow_if_most_of_its_messages_are(quantiles: tuple[float, 
     assert outage_ms(cluster, began_ms) == pytest.approx(stuck_ms)
 
 
-@pytest.mark.parametrize("slow, cause", [("links", "links too slow"), ("disks", "majority's disks stuck")])
+@pytest.mark.parametrize(
+    "slow, cause", [("links", "links too slow"), ("disks", "majority's disks stuck")]
+)
 def test_an_election_timeout_lasts_longer_on_a_slow_clock(slow: str, cause: str) -> None:
     cluster = led_by()
     began_ms, followers = cluster.now_ms, sorted({"S1", "S2", "S3"} - {cluster.leader})
@@ -289,7 +325,11 @@ def test_slow_replies_are_an_outage_on_the_links_that_have_them() -> None:
 
 
 def test_late_replies_add_to_the_delay_of_a_link() -> None:
-    cluster = led_by(config=Config(election_timeout_ms=(1_000, 2_000), late_replies_ms=(400, 400), check_quorum=False))
+    cluster = led_by(
+        config=Config(
+            election_timeout_ms=(1_000, 2_000), late_replies_ms=(400, 400), check_quorum=False
+        )
+    )
     began_ms = cluster.now_ms
     cluster.set_config(election_timeout_ms=(150, 300))
     cluster.run_for(1_000)
@@ -305,7 +345,9 @@ def test_replies_that_are_mostly_late_are_no_outage_since_others_overtake_them()
 
 @pytest.mark.parametrize("loss, stuck_ms", [(0.5, 0), (0.999, 3_000)])
 @pytest.mark.parametrize("only_replies", [False, True])
-def test_heavy_loss_is_an_outage_although_the_leader_stays(loss: float, stuck_ms: float, only_replies: bool) -> None:
+def test_heavy_loss_is_an_outage_although_the_leader_stays(
+    loss: float, stuck_ms: float, only_replies: bool
+) -> None:
     cluster = led_by(config=Config(check_quorum=False))
     began_ms, leader, committed = cluster.now_ms, cluster.leader, cluster.totals.commit_index
     if only_replies:

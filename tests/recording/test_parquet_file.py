@@ -1,4 +1,6 @@
-"""Recordings survive a round trip through a file byte for byte, and invalid files are refused with a reason."""
+"""Recordings survive a round trip through a file byte for byte, and invalid files are refused with
+a reason.
+"""
 
 import json
 from io import BytesIO
@@ -79,7 +81,8 @@ def test_pandas_reads_columns_with_missing_values_with_their_types(tmp_path):
     Cluster(size=3, seed=7).recording.save(tmp_path / "run.parquet")
     table = pd.read_parquet(tmp_path / "run.parquet")
     assert {name: str(dtype) for name, dtype in table.dtypes.items() if name != "rest"} == {
-        name: column.dtype.replace("string", "category") for name, column in TABLES["events"].items()
+        name: column.dtype.replace("string", "category")
+        for name, column in TABLES["events"].items()
     }
 
 
@@ -152,7 +155,9 @@ def test_the_checksum_covers_page_headers_and_itself(good):
 
 @pytest.mark.parametrize("data", [b"", b"P", b"at_ms,kind\n0.0,Crashed\n", b"\x80\x04\x95pickle"])
 def test_other_files_are_refused(data, tmp_path):
-    assert refused(tmp_path / "run.parquet", data).endswith("is not a recording of this lab, which is a Parquet file")
+    assert refused(tmp_path / "run.parquet", data).endswith(
+        "is not a recording of this lab, which is a Parquet file"
+    )
 
 
 def test_other_parquet_files_are_refused(tmp_path):
@@ -163,7 +168,10 @@ def test_other_parquet_files_are_refused(tmp_path):
 
 def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
     error = refused(tmp_path / "run.parquet", forged(good, version=4, new_field="?"))
-    assert "is a recording of version 4, but this lab reads version 3; load it with a newer lab" in error
+    assert (
+        "is a recording of version 4, but this lab reads version 3; load it with a newer lab"
+        in error
+    )
 
 
 def test_a_file_of_version_1_is_refused(good, tmp_path):
@@ -181,15 +189,35 @@ def test_a_file_of_another_format_is_refused(good, tmp_path):
 def test_a_header_with_impossible_values_is_refused(good, tmp_path):
     error = refused(tmp_path / "run.parquet", forged(good, scenario={"size": 10, "seed": 1}))
     assert "is a damaged recording: a cluster can't have 10 servers" in error
-    assert "events, but its header says 1" in refused(tmp_path / "run.parquet", forged(good, events=1))
-    assert "can't have run for -1.0 ms" in refused(tmp_path / "run.parquet", forged(good, now_ms=-1.0))
-    violation = {"property": "Vote Once", "at_ms": 0.0, "sentence": "", "servers": [], "evidence": [10**9]}
-    assert "the evidence of 'Vote Once'" in refused(tmp_path / "run.parquet", forged(good, violations=[violation]))
-    impossible = {"size": 3, "seed": 1, "actions": [{"type": "Crash", "at_ms": 1.0, "server": "S9"}]}
-    assert "action 1 (Crash at 1 ms) names 'S9'" in refused(tmp_path / "run.parquet", forged(good, scenario=impossible))
+    assert "events, but its header says 1" in refused(
+        tmp_path / "run.parquet", forged(good, events=1)
+    )
+    assert "can't have run for -1.0 ms" in refused(
+        tmp_path / "run.parquet", forged(good, now_ms=-1.0)
+    )
+    violation = {
+        "property": "Vote Once",
+        "at_ms": 0.0,
+        "sentence": "",
+        "servers": [],
+        "evidence": [10**9],
+    }
+    assert "the evidence of 'Vote Once'" in refused(
+        tmp_path / "run.parquet", forged(good, violations=[violation])
+    )
+    impossible = {
+        "size": 3,
+        "seed": 1,
+        "actions": [{"type": "Crash", "at_ms": 1.0, "server": "S9"}],
+    }
+    assert "action 1 (Crash at 1 ms) names 'S9'" in refused(
+        tmp_path / "run.parquet", forged(good, scenario=impossible)
+    )
 
 
-@pytest.mark.parametrize("said", [b"", b"[" * 100_000, b"\xff\xfe", b"[]", b'{"format": 1, "version": 3}'])
+@pytest.mark.parametrize(
+    "said", [b"", b"[" * 100_000, b"\xff\xfe", b"[]", b'{"format": 1, "version": 3}']
+)
 def test_a_malformed_header_is_refused(said, good, tmp_path):
     file = BytesIO()
     table, _ = from_parquet(good, "good")
@@ -203,7 +231,8 @@ def test_a_damaged_index_entry_does_not_abort_the_process(good, tmp_path):
     data = forged(good)
     checksum = pq.ParquetFile(BytesIO(data)).metadata.metadata[b"raftlab_checksum"]
     end_of_encodings = data.index(b"\x15\x02\x00\x00", data.index(b"\x19\x18\x05at_ms")) + 3
-    histogram = b"\x3c\x29\x46\x00\x00\x00\x00\x00"  # of four repetition levels, in a column that has one
+    # of four repetition levels, in a column that has one
+    histogram = b"\x3c\x29\x46\x00\x00\x00\x00\x00"
     changed = data[:end_of_encodings] + histogram + data[end_of_encodings:-8]
     length = int.from_bytes(data[-8:-4], "little") + len(histogram)
     damaged = changed.replace(checksum, b"0" * 8) + length.to_bytes(4, "little") + b"PAR1"
@@ -215,7 +244,9 @@ def test_a_damaged_index_entry_does_not_abort_the_process(good, tmp_path):
 
 def test_a_name_that_is_no_utf_8_is_refused(good, tmp_path):
     def change(table: pa.Table) -> pa.Table:
-        names = pa.DictionaryArray.from_arrays(np.zeros(len(table), np.int32), pa.array([b"S\xff"]).view(pa.string()))
+        names = pa.DictionaryArray.from_arrays(
+            np.zeros(len(table), np.int32), pa.array([b"S\xff"]).view(pa.string())
+        )
         return table.set_column(SCHEMA.get_field_index("server"), SCHEMA.field("server"), names)
 
     assert "UTF8" in refused(tmp_path / "run.parquet", forged(good, change))
@@ -244,7 +275,8 @@ def test_long_values_survive_a_round_trip(tmp_path):
         ("size_bytes", [1 << 62], "the column size_bytes has impossible numbers"),
         ("until_ms", [nan], "the column until_ms has a value that is not a number"),
         ("what", ["leader"] * 3_000, "has 'leader' in the column what"),
-        ("what", ["x" * 1_000], "the column what has the invalid value 'xxx"),  # in an event that does not use the column
+        # in an event that does not use the column
+        ("what", ["x" * 1_000], "the column what has the invalid value 'xxx"),
         ("source", ["C1"] * 3_000, "comes from C1, and clients send only a ClientRequest"),
         ("server", [None] * 3_000, "has no value in the column server"),
         ("rest", [None] * 3_000, "has no value in the column rest"),
@@ -257,19 +289,34 @@ def test_an_invalid_value_in_a_column_is_named(name, values, why, good, tmp_path
 def test_an_invalid_value_in_rest_is_found_when_it_is_decoded(good, tmp_path):
     def junk(table):
         rows = table.select(["kind", "rest"]).to_pylist()
-        rest = [row["rest"] if row["rest"] is None or row["kind"] == "Acted" else b"\xc1junk" for row in rows]  # `load` decodes actions
+        # `load` decodes actions
+        rest = [
+            row["rest"] if row["rest"] is None or row["kind"] == "Acted" else b"\xc1junk"
+            for row in rows
+        ]
         return with_column("rest", *rest)(table)
 
     (tmp_path / "run.parquet").write_bytes(forged(good, junk, violations=None))
     loaded = Recording.load(tmp_path / "run.parquet")
-    for look in (lambda: loaded.trace, lambda: loaded.log, lambda: loaded.operations, lambda: loaded.violations, lambda: loaded.view):
+    for look in (
+        lambda: loaded.trace,
+        lambda: loaded.log,
+        lambda: loaded.operations,
+        lambda: loaded.violations,
+        lambda: loaded.view,
+    ):
         with pytest.raises(FileError, match="is damaged: its events are inconsistent"):
             look()
 
 
-@pytest.mark.parametrize("action, why", [(Crash(1.0, "S77"), "names 'S77'"), (Crash(-5.0, "S1"), "at -5.0 ms"), ("junk", "is damaged")])
+@pytest.mark.parametrize(
+    "action, why",
+    [(Crash(1.0, "S77"), "names 'S77'"), (Crash(-5.0, "S1"), "at -5.0 ms"), ("junk", "is damaged")],
+)
 def test_an_impossible_action_among_the_events_is_refused(action, why, good, tmp_path):
-    kinds, rest = (from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "rest"))
+    kinds, rest = (
+        from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "rest")
+    )
     rest[kinds.index("Acted")] = msgspec.msgpack.encode([action])
     assert why in refused(tmp_path / "run.parquet", forged(good, with_column("rest", *rest)))
 
@@ -277,14 +324,20 @@ def test_an_impossible_action_among_the_events_is_refused(action, why, good, tmp
 def test_a_file_that_creates_thousands_of_servers_is_refused(tmp_path):
     """A page of it would take quadratic time."""
     trace = Trace(("S1",), [Created(1.0, f"S{number}") for number in range(2, 3_000)])
-    Recording(InMemorySource(trace, Cluster(size=1).scenario), find_violations=tuple).save(tmp_path / "run.parquet")
+    Recording(InMemorySource(trace, Cluster(size=1).scenario), find_violations=tuple).save(
+        tmp_path / "run.parquet"
+    )
     with pytest.raises(FileError, match="its events create more than 100 servers"):
         Recording.load(tmp_path / "run.parquet")
 
 
 def test_an_answer_without_its_command_is_refused(good, tmp_path):
-    kinds, clients = (from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "client"))
-    others = ["C9" if kind == "Completed" else client for kind, client in zip(kinds, clients, strict=True)]
+    kinds, clients = (
+        from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "client")
+    )
+    others = [
+        "C9" if kind == "Completed" else client for kind, client in zip(kinds, clients, strict=True)
+    ]
     (tmp_path / "run.parquet").write_bytes(forged(good, with_column("client", *others)))
     with pytest.raises(FileError, match="is damaged: its events are inconsistent"):
         Replay(Recording.load(tmp_path / "run.parquet"))
@@ -292,8 +345,12 @@ def test_an_answer_without_its_command_is_refused(good, tmp_path):
 
 def test_a_page_of_a_damaged_recording_names_the_file(good, tmp_path):
     """A message that never arrives has no place in a picture."""
-    kinds, ends = (from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "until_ms"))
-    arrivals = [inf if kind == "MessageSent" else end for kind, end in zip(kinds, ends, strict=True)]
+    kinds, ends = (
+        from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "until_ms")
+    )
+    arrivals = [
+        inf if kind == "MessageSent" else end for kind, end in zip(kinds, ends, strict=True)
+    ]
     (tmp_path / "run.parquet").write_bytes(forged(good, with_column("until_ms", *arrivals)))
     with pytest.raises(FileError, match="is damaged: its events are inconsistent"):
         to_html(Recording.load(tmp_path / "run.parquet"), tmp_path / "run.html")
@@ -302,15 +359,23 @@ def test_a_page_of_a_damaged_recording_names_the_file(good, tmp_path):
 
 def test_a_log_longer_than_all_appended_entries_is_refused(good, tmp_path):
     """Its length stands in a snapshot only, where it could be any number."""
-    snapshot = SnapshotInstalled(1.0, "S1", last_included_index=10**12, last_included_term=1, kept=False, data=b"")
+    snapshot = SnapshotInstalled(
+        1.0, "S1", last_included_index=10**12, last_included_term=1, kept=False, data=b""
+    )
     run = Recording(InMemorySource(Trace(("S1",), [snapshot]), Cluster(size=1).scenario))
-    with pytest.raises(ValueError, match="a log has 1,000,000,000,000 entries, but only 0 were appended"):
+    with pytest.raises(
+        ValueError, match="a log has 1,000,000,000,000 entries, but only 0 were appended"
+    ):
         _ = run.log
 
 
 def test_only_encodings_of_parquet_1_are_used(good):
     group = pq.ParquetFile(pa.BufferReader(good)).metadata.row_group(0)
-    used = {encoding for number in range(group.num_columns) for encoding in group.column(number).encodings}
+    used = {
+        encoding
+        for number in range(group.num_columns)
+        for encoding in group.column(number).encodings
+    }
     assert used <= {"PLAIN", "RLE", "RLE_DICTIONARY", "PLAIN_DICTIONARY", "BIT_PACKED"}
 
 
@@ -335,12 +400,16 @@ def test_saving_over_a_file_is_atomic(good, tmp_path, monkeypatch):
 
 
 def test_nothing_is_pickled():
-    sources = [path.read_text(encoding="utf-8") for path in Path(recording.__file__).parent.glob("*.py")]
+    sources = [
+        path.read_text(encoding="utf-8") for path in Path(recording.__file__).parent.glob("*.py")
+    ]
     assert len(sources) > 5
     assert not any("pickle" in source for source in sources)
 
 
-def test_a_file_that_waits_on_the_disk_has_the_same_bytes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_file_that_waits_on_the_disk_has_the_same_bytes(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     cluster = Cluster(size=3)
     cluster.run_for(1_000)
     cluster.recording.save(tmp_path / "short.parquet")

@@ -20,9 +20,14 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
 SORTED_BY = {
-    "messages": "sent_at_ms", "log": "appended_at_ms", "operations": "called_at_ms", "elections": "started_at_ms", "outages": "from_ms",
-    "pre_votes": "started_at_ms", "leaderships": "from_ms",
-}  # fmt: skip
+    "messages": "sent_at_ms",
+    "log": "appended_at_ms",
+    "operations": "called_at_ms",
+    "elections": "started_at_ms",
+    "outages": "from_ms",
+    "pre_votes": "started_at_ms",
+    "leaderships": "from_ms",
+}
 
 
 # ---- shapes
@@ -30,7 +35,10 @@ SORTED_BY = {
 
 @pytest.mark.parametrize("name", TABLES)
 def test_an_empty_run_gives_an_empty_table_with_the_same_columns_and_dtypes(name: str) -> None:
-    empty, full = getattr(Cluster(size=3, trace=True).fork(0).recording, name), getattr(run_of(3).recording, name)
+    empty, full = (
+        getattr(Cluster(size=3, trace=True).fork(0).recording, name),
+        getattr(run_of(3).recording, name),
+    )
     nothing = getattr(nothing_happened(), name)
     assert nothing.empty
     for table in (nothing, empty, full):
@@ -74,7 +82,10 @@ def test_tables_grow_while_the_run_goes_on() -> None:
 def test_the_docstring_of_a_table_describes_its_columns() -> None:
     for name, columns in TABLES.items():
         said = getattr(Recording, name).__doc__
-        assert all(f"{column} ({description.dtype}): {description.meaning}" in said for column, description in columns.items())
+        assert all(
+            f"{column} ({description.dtype}): {description.meaning}" in said
+            for column, description in columns.items()
+        )
 
 
 # ---- events and messages
@@ -100,19 +111,33 @@ def test_events_equal_the_trace(seed: int) -> None:
 @every_run
 def test_each_message_has_its_end(seed: int) -> None:
     trace = run_of(seed).trace
-    ends = {event.id: event for event in trace if isinstance(event, ev.MessageDelivered | ev.MessageDropped)}
+    ends = {
+        event.id: event
+        for event in trace
+        if isinstance(event, ev.MessageDelivered | ev.MessageDropped)
+    }
     expected = []
     for sent in trace:
         if isinstance(sent, ev.MessageSent):
             end = ends.get(sent.id)
             dropped = isinstance(end, ev.MessageDropped)
             entries = getattr(sent.message, "entries", None)
-            expected.append((
-                sent.id, sent.at_ms, sent.source, sent.target, type(sent.message).__name__,
-                getattr(sent.message, "next_term", getattr(sent.message, "term", None)), None if entries is None else len(entries),
-                "dropped" if dropped else "delivered" if end else "in flight", end.at_ms if end else None,
-                end.at_ms - sent.at_ms if end else None, end.reason.value if dropped else None, sent.copy_of or None,
-            ))  # fmt: skip
+            expected.append(
+                (
+                    sent.id,
+                    sent.at_ms,
+                    sent.source,
+                    sent.target,
+                    type(sent.message).__name__,
+                    getattr(sent.message, "next_term", getattr(sent.message, "term", None)),
+                    None if entries is None else len(entries),
+                    "dropped" if dropped else "delivered" if end else "in flight",
+                    end.at_ms if end else None,
+                    end.at_ms - sent.at_ms if end else None,
+                    end.reason.value if dropped else None,
+                    sent.copy_of or None,
+                )
+            )
     assert plain(run_of(seed).recording.messages.drop(columns="size_bytes")) == expected
 
 
@@ -131,9 +156,14 @@ def test_servers_equal_the_views(seed: int) -> None:
         if server is None:
             continue
         state = (
-            server.alive, server.paused, server.role.value, server.current_term, server.commit_index, server.last_applied,
+            server.alive,
+            server.paused,
+            server.role.value,
+            server.current_term,
+            server.commit_index,
+            server.last_applied,
             server.log.last_index,
-        )  # fmt: skip
+        )
         if last.get(server.id) != state:
             last[server.id] = state
             expected.append((event.at_ms, server.id, *state))
@@ -142,7 +172,9 @@ def test_servers_equal_the_views(seed: int) -> None:
 
 @every_run
 def test_the_remaining_entries_are_those_of_the_logs(seed: int) -> None:
-    """At the end, and after each of some moments: what was appended and not removed, above the snapshot, is the log."""
+    """At the end, and after each of some moments: what was appended and not removed, above the
+    snapshot, is the log.
+    """
     cluster = run_of(seed)
     table = cluster.recording.log
     for share in (0.3, 0.7, 1.0):
@@ -150,9 +182,13 @@ def test_the_remaining_entries_are_those_of_the_logs(seed: int) -> None:
         view = cluster.trace.view_at(at_ms)
         standing = table[(table["appended_at_ms"] <= at_ms) & ~(table["removed_at_ms"] <= at_ms)]
         for server in view.servers.values():
-            rows = standing[(standing["server"] == server.id) & (standing["index"] > server.log.base_index)]
+            rows = standing[
+                (standing["server"] == server.id) & (standing["index"] > server.log.base_index)
+            ]
             by_index = rows.drop_duplicates("index", keep="last").sort_values("index")
-            assert by_index["index"].tolist() == list(range(server.log.base_index + 1, server.log.last_index + 1))
+            assert by_index["index"].tolist() == list(
+                range(server.log.base_index + 1, server.log.last_index + 1)
+            )
             assert by_index["term"].tolist() == [entry.term for entry in server.log]
             assert by_index["proposed_at_ms"].tolist() == [entry.at_ms for entry in server.log]
             told = [told_of(entry.command) for entry in server.log]
@@ -176,7 +212,14 @@ def test_entries_have_their_times_of_commit_and_application(seed: int) -> None:
             applied[event.server, event.index].append(event.at_ms)
     for row in cluster.recording.log.itertuples():
         over_ms = row.removed_at_ms if not isnan(row.removed_at_ms) else cluster.now_ms
-        first = next((at for at, index in committed[row.server] if row.appended_at_ms <= at <= over_ms and index >= row.index), None)
+        first = next(
+            (
+                at
+                for at, index in committed[row.server]
+                if row.appended_at_ms <= at <= over_ms and index >= row.index
+            ),
+            None,
+        )
         if isnan(row.committed_at_ms):
             assert first is None or first == over_ms
         else:
@@ -187,13 +230,23 @@ def test_entries_have_their_times_of_commit_and_application(seed: int) -> None:
 
 
 def test_an_entry_that_a_power_loss_brings_back_has_a_row_with_its_own_term() -> None:
-    cluster = Cluster(3, seed=1, config=Config(pre_vote=False, leader_guard=False), logs={"S1": "1 3", "S2": "1 3", "S3": "1 2"})
+    cluster = Cluster(
+        3,
+        seed=1,
+        config=Config(pre_vote=False, leader_guard=False),
+        logs={"S1": "1 3", "S2": "1 3", "S3": "1 2"},
+    )
     cluster.time_out("S1")
     while not any(type(event) is ev.LogTruncated for event in cluster.trace):
         cluster.step()
     cluster.crash("S3")
     cluster.restart("S3")
-    assert [entry.term for event in cluster.trace if type(event) is ev.Restarted for entry in event.entries] == [2]
+    assert [
+        entry.term
+        for event in cluster.trace
+        if type(event) is ev.Restarted
+        for entry in event.entries
+    ] == [2]
     rows = cluster.recording.log.query("server == 'S3'")
     assert list(rows[rows.removed_by.isna()].term) == [1, 2]
 
@@ -203,7 +256,9 @@ def test_a_snapshot_removes_only_uncommitted_entries() -> None:
     events = [
         ev.EntriesAppended(1.0, "S1", 1, entries),
         ev.Committed(2.0, "S1", 2),
-        ev.SnapshotInstalled(3.0, "S1", last_included_index=3, last_included_term=2, kept=False, data=b""),
+        ev.SnapshotInstalled(
+            3.0, "S1", last_included_index=3, last_included_term=2, kept=False, data=b""
+        ),
     ]
     log = Recording(InMemorySource(Trace(("S1",), events), Cluster(size=1).scenario)).log
     assert log["committed_at_ms"].notna().tolist() == [True, True, False]
@@ -216,17 +271,38 @@ def test_a_snapshot_removes_only_uncommitted_entries() -> None:
 @every_run
 def test_operations_equal_the_client_events(seed: int) -> None:
     trace = run_of(seed).trace
-    ends = {(event.client, event.sequence_num): event for event in trace if isinstance(event, ev.Completed)}
+    ends = {
+        (event.client, event.sequence_num): event
+        for event in trace
+        if isinstance(event, ev.Completed)
+    }
     words = {True: "ok", False: "failed", None: "unknown"}
     expected = []
     for call in trace:
         if isinstance(call, ev.Invoked):
             end = ends.get((call.client, call.sequence_num))
-            expected.append((
-                call.client, call.sequence_num, type(call.command).__name__.lower(), call.command.key, format_command(call.command),
-                call.at_ms, *((end.at_ms, words[end.ok], end.value, end.index or None, end.attempts, end.latency_ms) if end
-                              else (None, "pending", None, None, None, None)),
-            ))  # fmt: skip
+            expected.append(
+                (
+                    call.client,
+                    call.sequence_num,
+                    type(call.command).__name__.lower(),
+                    call.command.key,
+                    format_command(call.command),
+                    call.at_ms,
+                    *(
+                        (
+                            end.at_ms,
+                            words[end.ok],
+                            end.value,
+                            end.index or None,
+                            end.attempts,
+                            end.latency_ms,
+                        )
+                        if end
+                        else (None, "pending", None, None, None, None)
+                    ),
+                )
+            )
     assert plain(run_of(seed).recording.operations) == expected
 
 
@@ -234,13 +310,24 @@ def test_operations_equal_the_client_events(seed: int) -> None:
 def test_elections_are_the_terms_with_candidates(seed: int) -> None:
     trace = run_of(seed).trace
     for row in run_of(seed).recording.elections.itertuples():
-        roles = [event for event in trace if isinstance(event, ev.RoleChanged) and event.term == row.term]
+        roles = [
+            event for event in trace if isinstance(event, ev.RoleChanged) and event.term == row.term
+        ]
         stood = [event for event in roles if event.role is Role.CANDIDATE]
         votes = []
-        for candidate in row.candidates.split():  # one who crashes and stands again in the same term counts anew
-            since = max(at for at, event in enumerate(trace) if event in stood and event.server == candidate)
-            counted = [event for event in trace[since:] if isinstance(event, ev.VoteCounted) and not event.pre_vote]
-            votes.append(sum(event.server == candidate and event.term == row.term for event in counted))
+        # one who crashes and stands again in the same term counts anew
+        for candidate in row.candidates.split():
+            since = max(
+                at for at, event in enumerate(trace) if event in stood and event.server == candidate
+            )
+            counted = [
+                event
+                for event in trace[since:]
+                if isinstance(event, ev.VoteCounted) and not event.pre_vote
+            ]
+            votes.append(
+                sum(event.server == candidate and event.term == row.term for event in counted)
+            )
         won = [event for event in roles if event.role is Role.LEADER]
         assert row.candidates.split() == list(dict.fromkeys(event.server for event in stood))
         assert row.started_at_ms == stood[0].at_ms
@@ -255,7 +342,11 @@ def test_elections_are_the_terms_with_candidates(seed: int) -> None:
 
 def test_every_candidate_is_in_an_election() -> None:
     for seed in SEEDS:
-        terms = {event.term for event in run_of(seed).trace if isinstance(event, ev.RoleChanged) and event.role is Role.CANDIDATE}
+        terms = {
+            event.term
+            for event in run_of(seed).trace
+            if isinstance(event, ev.RoleChanged) and event.role is Role.CANDIDATE
+        }
         assert set(run_of(seed).recording.elections["term"]) == terms
 
 
@@ -263,7 +354,9 @@ def test_every_candidate_is_in_an_election() -> None:
 
 
 def test_tables_can_be_joined() -> None:
-    """Which messages carried what, who led when a command was answered: by columns of the same name."""
+    """Which messages carried what, who led when a command was answered: by columns of the same
+    name.
+    """
     cluster = Cluster(size=5, seed=3)
     cluster.client("C1").set("x", "1")
     recording = cluster.recording
@@ -272,7 +365,9 @@ def test_tables_can_be_joined() -> None:
     assert set(answered["command_x"]) == set(answered["command_y"]) == {"SET x 1"}
     led = answered.merge(recording.elections, on="term")
     assert set(led["winner"]) == {cluster.leader}
-    delivered = recording.events[recording.events["kind"] == "MessageDelivered"].merge(recording.messages, on="id")
+    delivered = recording.events[recording.events["kind"] == "MessageDelivered"].merge(
+        recording.messages, on="id"
+    )
     assert (delivered["at_ms"] == delivered["ended_at_ms"]).all()
 
 
@@ -301,7 +396,18 @@ def section(name: str) -> str:
     """The section of a table in docs/data.md."""
     head = (getattr(Recording, name).__doc__ or "").splitlines()[0]
     rows = [f"| `{column}` | {it.dtype} | {it.meaning} |" for column, it in TABLES[name].items()]
-    return "\n".join([f"## run.{name}", "", head, "", "| column | dtype | meaning |", "| --- | --- | --- |", *rows, ""])
+    return "\n".join(
+        [
+            f"## run.{name}",
+            "",
+            head,
+            "",
+            "| column | dtype | meaning |",
+            "| --- | --- | --- |",
+            *rows,
+            "",
+        ]
+    )
 
 
 @pytest.mark.parametrize("name", TABLES)

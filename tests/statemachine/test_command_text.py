@@ -6,7 +6,18 @@ from helpers.strategies import commands, keys, values
 from hypothesis import given
 
 from raftcore.statemachine.command_text import format_command, parse_command
-from raftcore.vocabulary.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES, Append, Cas, Command, Delete, Get, OpenSession, ReadMode, Set
+from raftcore.vocabulary.commands import (
+    MAX_KEY_BYTES,
+    MAX_VALUE_BYTES,
+    Append,
+    Cas,
+    Command,
+    Delete,
+    Get,
+    OpenSession,
+    ReadMode,
+    Set,
+)
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.validation import check_command
 
@@ -88,16 +99,40 @@ READS = "GET x or GET x LOG | READ_INDEX | LEASE | STALE"
         ("SET", "SET needs a key and a value: SET x 1"),
         ("SET x", "SET needs a key and a value: SET x 1"),
         ("get", f"GET needs a key: {READS}"),
-        ("GET x y z", f"GET needs a key: {READS}; 3 words follow; put quotes around a text with spaces"),
-        ("GET x fast", f"there is no read mode 'fast'; write {READS}, and quotes around a key with spaces"),
+        (
+            "GET x y z",
+            f"GET needs a key: {READS}; 3 words follow; put quotes around a text with spaces",
+        ),
+        (
+            "GET x fast",
+            f"there is no read mode 'fast'; write {READS}, and quotes around a key with spaces",
+        ),
         ("OPEN SESSION", f"there is no command 'OPEN'; there are {ALL}"),
         ("DEL", "DELETE needs a key: DELETE x"),
         ("APPEND x", "APPEND needs a key and a text to add: APPEND x abc"),
         ("CAS x 1", "CAS needs a key, the value that it should hold, and a new value: CAS x 1 2"),
-        ("SET x two words", "SET needs a key and a value: SET x 1; 3 words follow; put quotes around a text with spaces"),
-        ('SET x "open', 'the quotes must close at the end of a word: "open; write \\" for a " between them'),
-        ('SET x "a"b', 'the quotes must close at the end of a word: "a"b; write \\" for a " between them'),
-        (r'SET x "C:\temp\d"', r"""in "C:\temp\d" a backslash begins no escape that there is; write \\ for a backslash, or use '…'"""),
+        (
+            "SET x two words",
+            (
+                "SET needs a key and a value: SET x 1; 3 words follow; "
+                "put quotes around a text with spaces"
+            ),
+        ),
+        (
+            'SET x "open',
+            'the quotes must close at the end of a word: "open; write \\" for a " between them',
+        ),
+        (
+            'SET x "a"b',
+            'the quotes must close at the end of a word: "a"b; write \\" for a " between them',
+        ),
+        (
+            r'SET x "C:\temp\d"',
+            (
+                r"""in "C:\temp\d" a backslash begins no escape that there is; """
+                r"""write \\ for a backslash, or use '…'"""
+            ),
+        ),
         ('SET "" 1', "the key is empty; write one: SET x 1"),
         (r'SET x "a\ud800"', "the value is not text: its character 2 is half of a surrogate pair"),
     ],
@@ -113,7 +148,12 @@ def test_parse_error_shows_the_syntax(text: str, message: str) -> None:
 
 @pytest.mark.parametrize(
     "command",
-    [Set("k" * MAX_KEY_BYTES, FULL), Set("é" * (MAX_KEY_BYTES // 2), "é" * (MAX_VALUE_BYTES // 2)), Cas("x", FULL, FULL), Append("x", "")],
+    [
+        Set("k" * MAX_KEY_BYTES, FULL),
+        Set("é" * (MAX_KEY_BYTES // 2), "é" * (MAX_VALUE_BYTES // 2)),
+        Cas("x", FULL, FULL),
+        Append("x", ""),
+    ],
 )
 def test_a_command_of_the_largest_size_is_accepted(command: Command) -> None:
     assert check_command(command) == command
@@ -127,16 +167,31 @@ def test_a_command_of_the_largest_size_is_accepted(command: Command) -> None:
         (Get("k" * 257), "the key is 257 bytes long; it may have 256"),
         (Get("é" * 129), "the key is 258 bytes long; it may have 256"),
         (Set("x", FULL + "v"), "the value is 1,048,577 bytes long; it may have 1,048,576"),
-        (Append("x", "é" * (MAX_VALUE_BYTES // 2) + "v"), "the value is 1,048,577 bytes long; it may have 1,048,576"),
-        (Cas("x", FULL + "v", "1"), "the expected value is 1,048,577 bytes long; it may have 1,048,576"),
+        (
+            Append("x", "é" * (MAX_VALUE_BYTES // 2) + "v"),
+            "the value is 1,048,577 bytes long; it may have 1,048,576",
+        ),
+        (
+            Cas("x", FULL + "v", "1"),
+            "the expected value is 1,048,577 bytes long; it may have 1,048,576",
+        ),
         (Set("x", 1), "the value 1 is not text; write '1'"),
         (Set("x", np.int64(1)), "the value np.int64(1) is not text; write '1'"),
         (Get(None), "the key None is not text; write 'None'"),
         (
             Get("x", "stale"),
-            "'stale' is not a read mode; give one of ReadMode.LOG, ReadMode.READ_INDEX, ReadMode.LEASE, ReadMode.STALE, or None",
+            (
+                "'stale' is not a read mode; give one of ReadMode.LOG, ReadMode.READ_INDEX, "
+                "ReadMode.LEASE, ReadMode.STALE, or None"
+            ),
         ),
-        (OpenSession(), "a client opens its sessions by itself when it needs one; give it the command that it is to carry out"),
+        (
+            OpenSession(),
+            (
+                "a client opens its sessions by itself when it needs one; "
+                "give it the command that it is to carry out"
+            ),
+        ),
         (Set("x", "a\ud800"), "the value is not text: its character 2 is half of a surrogate pair"),
     ],
 )

@@ -9,7 +9,18 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore.statemachine.state_machine import StateMachine
-from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Append, Cas, Command, Delete, Get, OpenSession, ReadMode, Result, Set
+from raftcore.vocabulary.commands import (
+    MAX_VALUE_BYTES,
+    Append,
+    Cas,
+    Command,
+    Delete,
+    Get,
+    OpenSession,
+    ReadMode,
+    Result,
+    Set,
+)
 from raftcore.vocabulary.errors import CorruptSnapshotError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
@@ -52,13 +63,20 @@ def machine_with(*commands: Command | None) -> StateMachine:
         (None, Cas("x", "", "1"), Result(False, None, reason=Reason.MISMATCH), None),
         ("0", None, Result(True), "0"),
         ("0", Configuration(("S1", "S2")), Result(True), "0"),
-        (FULL[1:], Append("x", "w"), Result(True, FULL[1:] + "w", "x", FULL[1:] + "w"), FULL[1:] + "w"),
+        (
+            FULL[1:],
+            Append("x", "w"),
+            Result(True, FULL[1:] + "w", "x", FULL[1:] + "w"),
+            FULL[1:] + "w",
+        ),
         (FULL, Append("x", "w"), Result(False, reason=Reason.TOO_LARGE), FULL),
         (FULL[1:], Append("x", "é"), Result(False, reason=Reason.TOO_LARGE), FULL[1:]),
         (FULL, Append("x", ""), Result(True, FULL, "x", FULL), FULL),
     ],
 )
-def test_command_result_and_effect(held: str | None, command: Command | None, result: Result, holds: str | None) -> None:
+def test_command_result_and_effect(
+    held: str | None, command: Command | None, result: Result, holds: str | None
+) -> None:
     machine = machine_with(Set("other", "kept"), None if held is None else Set("x", held))
 
     assert machine.apply_all(3, [Entry(1, command)]) == [result]
@@ -133,15 +151,24 @@ class History:
     def open(self, client: str, at_ms: float = 0.0) -> Result:
         return self.apply(Entry(1, OpenSession(), client, -1, 0, at_ms))
 
-    def ask(self, sequence_num: int, command: Command, session: int = 1, at_ms: float = 0.0) -> Result:
+    def ask(
+        self, sequence_num: int, command: Command, session: int = 1, at_ms: float = 0.0
+    ) -> Result:
         return self.apply(Entry(1, command, "C1", sequence_num, session, at_ms))
 
 
 def test_session_id_is_the_index_of_its_entry() -> None:
     machine = StateMachine(TIMEOUT_MS)
     opening = Entry(1, OpenSession(), "C1", -1, at_ms=5.0)
-    assert machine.apply_all(7, [Entry(1), opening, opening]) == [Result(True), Result(True), Result(True)]
-    assert machine.sessions == {8: Session("C1", 0, True, None, 5.0), 9: Session("C1", 0, True, None, 5.0)}
+    assert machine.apply_all(7, [Entry(1), opening, opening]) == [
+        Result(True),
+        Result(True),
+        Result(True),
+    ]
+    assert machine.sessions == {
+        8: Session("C1", 0, True, None, 5.0),
+        9: Session("C1", 0, True, None, 5.0),
+    }
 
 
 @pytest.mark.parametrize(
@@ -199,9 +226,14 @@ def test_a_command_in_an_unknown_session_is_refused(session: int) -> None:
 def test_inactive_session_expires_by_log_time() -> None:
     history = History()
     assert history.ask(1, Append("x", "a"), at_ms=1_000.0) == Result(True, "a", "x", "a")
-    assert history.ask(2, Append("x", "b"), at_ms=2_000.0) == Result(True, "ab", "x", "ab")  # not longer than the timeout
-    assert history.ask(2, Append("x", "b"), at_ms=3_001.0) == Result(False, reason=Reason.SESSION_EXPIRED, expired=(("C1", 1),))
-    assert history.ask(2, Append("x", "b"), at_ms=3_001.0) == Result(False, reason=Reason.SESSION_EXPIRED)
+    # not longer than the timeout
+    assert history.ask(2, Append("x", "b"), at_ms=2_000.0) == Result(True, "ab", "x", "ab")
+    assert history.ask(2, Append("x", "b"), at_ms=3_001.0) == Result(
+        False, reason=Reason.SESSION_EXPIRED, expired=(("C1", 1),)
+    )
+    assert history.ask(2, Append("x", "b"), at_ms=3_001.0) == Result(
+        False, reason=Reason.SESSION_EXPIRED
+    )
     assert history.machine.read("x") == "ab"
     assert not history.machine.sessions
 
@@ -227,28 +259,47 @@ def test_any_entry_can_expire_sessions(command: Command | Configuration | None) 
 # ---- snapshots
 
 session_commands = st.tuples(
-    st.none() | st.just(OpenSession()) | st.just(Configuration(("S1",))) | commands(few_keys, few_values),
+    st.none()
+    | st.just(OpenSession())
+    | st.just(Configuration(("S1",)))
+    | commands(few_keys, few_values),
     st.integers(1, 6),  # the number of the command
     st.integers(0, 12),  # its session: often one that there is
-    st.sampled_from([0.0, 0.0, 100.0, 400.0, 1_100.0, -300.0]),  # time since the entry before; a new leader's clock may be behind
+    # time since the entry before; a new leader's clock may be behind
+    st.sampled_from([0.0, 0.0, 100.0, 400.0, 1_100.0, -300.0]),
 )
 
 
 @st.composite
 def logs(draw: st.DrawFn) -> list[Entry]:
-    drawn = [(OpenSession(), 0, 0, 0.0), (OpenSession(), 0, 0, 100.0), *draw(st.lists(session_commands, max_size=40))]
+    drawn = [
+        (OpenSession(), 0, 0, 0.0),
+        (OpenSession(), 0, 0, 100.0),
+        *draw(st.lists(session_commands, max_size=40)),
+    ]
     times = accumulate(pause for *_, pause in drawn)
-    return [Entry(1, command, f"C{session}", number, session, at) for (command, number, session, _), at in zip(drawn, times, strict=True)]
+    return [
+        Entry(1, command, f"C{session}", number, session, at)
+        for (command, number, session, _), at in zip(drawn, times, strict=True)
+    ]
 
 
 @given(logs(), st.data())
-def test_state_does_not_depend_on_batches_or_snapshots(log: list[Entry], data: st.DataObject) -> None:
+def test_state_does_not_depend_on_batches_or_snapshots(
+    log: list[Entry], data: st.DataObject
+) -> None:
     """One server applies a batch, another single entries, and a third starts from a snapshot."""
-    one, other, restored = machine_with(), machine_with(), machine_with(Set("z", "gone"), OpenSession())
+    one, other, restored = (
+        machine_with(),
+        machine_with(),
+        machine_with(Set("z", "gone"), OpenSession()),
+    )
     middle = data.draw(st.integers(0, len(log)))
     before = [other.apply_all(index, [entry])[0] for index, entry in enumerate(log[:middle], 1)]
     restored.restore(other.snapshot_data())
-    after = [other.apply_all(index, [entry])[0] for index, entry in enumerate(log[middle:], middle + 1)]
+    after = [
+        other.apply_all(index, [entry])[0] for index, entry in enumerate(log[middle:], middle + 1)
+    ]
 
     assert one.apply_all(1, log) == before + after
     assert restored.apply_all(middle + 1, log[middle:]) == after
@@ -261,15 +312,27 @@ def test_state_does_not_depend_on_batches_or_snapshots(log: list[Entry], data: s
 
 
 def test_equal_states_have_equal_snapshot_data() -> None:
-    one, other = machine_with(Set("a", "1"), Set("b", "2")), machine_with(Set("b", "1"), Set("c", "3"), Set("a", "1"))
+    one, other = (
+        machine_with(Set("a", "1"), Set("b", "2")),
+        machine_with(Set("b", "1"), Set("c", "3"), Set("a", "1")),
+    )
     other.apply_all(4, [Entry(1, Delete("c")), Entry(1, Set("b", "2"))])
     assert one.snapshot_data() == other.snapshot_data()
-    assert list(msgspec.msgpack.decode(one.snapshot_data(), type=SnapshotData).kv_store) == ["a", "b"]
+    assert list(msgspec.msgpack.decode(one.snapshot_data(), type=SnapshotData).kv_store) == [
+        "a",
+        "b",
+    ]
 
 
 @pytest.mark.parametrize("is_restored", [False, True])
-@pytest.mark.parametrize("last_ms, active_at_ms", [(600.0, 500.0), (2_000.0, 100.0)], ids=["sessions are left", "all have expired"])
-def test_a_clock_that_is_behind_counts_only_without_later_sessions(is_restored: bool, last_ms: float, active_at_ms: float) -> None:
+@pytest.mark.parametrize(
+    "last_ms, active_at_ms",
+    [(600.0, 500.0), (2_000.0, 100.0)],
+    ids=["sessions are left", "all have expired"],
+)
+def test_a_clock_that_is_behind_counts_only_without_later_sessions(
+    is_restored: bool, last_ms: float, active_at_ms: float
+) -> None:
     history = History()
     history.open("C2", 500.0)
     history.apply(Entry(1, at_ms=last_ms))
@@ -284,11 +347,19 @@ def test_restored_session_expires_in_time() -> None:
     history = History()
     machine = machine_with()
     machine.restore(history.machine.snapshot_data())
-    assert machine.apply_all(2, [Entry(1, at_ms=1_000.0), Entry(1, at_ms=1_000.5)])[1].expired == (("C1", 1),)
+    assert machine.apply_all(2, [Entry(1, at_ms=1_000.0), Entry(1, at_ms=1_000.5)])[1].expired == (
+        ("C1", 1),
+    )
 
 
 @pytest.mark.parametrize(
-    "damage", [lambda data: data[:-1], lambda data: data[1:], lambda data: data[:0], lambda data: data.replace(b"v", b"\xff")]
+    "damage",
+    [
+        lambda data: data[:-1],
+        lambda data: data[1:],
+        lambda data: data[:0],
+        lambda data: data.replace(b"v", b"\xff"),
+    ],
 )
 def test_damaged_snapshot_data_is_refused(damage) -> None:
     machine = machine_with(Set("x", "v"), OpenSession())

@@ -32,7 +32,15 @@ def test_synced_data_survives_a_power_failure() -> None:
     assert not disk.keeps_all
     disk.crash(Random(0))
     assert disk.keeps_all
-    assert disk.read("a") in (b"one", b"onet", b"onetw", b"onetwo", b"one\0", b"one\0\0", b"one\0\0\0")
+    assert disk.read("a") in (
+        b"one",
+        b"onet",
+        b"onetw",
+        b"onetwo",
+        b"one\0",
+        b"one\0\0",
+        b"one\0\0\0",
+    )
 
 
 @pytest.mark.parametrize("crash", [SimDisk.process_crash, lambda disk: disk.crash(Random(0))])
@@ -269,7 +277,10 @@ def test_write_beyond_capacity_is_refused_completely() -> None:
     disk = SimDisk(Clock().call_after, DiskState(capacity_bytes=10))
     disk.append("a", b"1234")
     disk.append("b", b"567")
-    with pytest.raises(DiskFullError, match="the disk is full: 7 of its 10 bytes are used, and 4 more for c do not fit") as caught:
+    with pytest.raises(
+        DiskFullError,
+        match="the disk is full: 7 of its 10 bytes are used, and 4 more for c do not fit",
+    ) as caught:
         disk.append("c", b"89ab")
     assert isinstance(caught.value, RaftLabError)
     assert disk.names() == ["a", "b"]
@@ -307,7 +318,13 @@ def test_lost_writes_are_readable_until_a_crash() -> None:
 def test_write_lost_before_a_kept_one_becomes_zeros() -> None:
     clock = Clock()
     disk = disk_on(clock)
-    for data, loses_writes in [(b"one", False), (b"two", True), (b"three", False), (b"four", True), (b"five", True)]:
+    for data, loses_writes in [
+        (b"one", False),
+        (b"two", True),
+        (b"three", False),
+        (b"four", True),
+        (b"five", True),
+    ]:
         disk.set_state(DiskState(sync_ms=5, loses_writes=loses_writes))
         assert synced(disk, clock, data)
     disk.crash(Random(0))
@@ -349,12 +366,18 @@ def test_only_synced_bits_are_flipped() -> None:
         before = disk.read("a")
         said = disk.flip_bit(Random(seed))
         flipped.add(said)
-        [offset] = [offset for offset, (old, new) in enumerate(zip(before, disk.read("a"), strict=True)) if old != new]
+        [offset] = [
+            offset
+            for offset, (old, new) in enumerate(zip(before, disk.read("a"), strict=True))
+            if old != new
+        ]
         bit = (before[offset] ^ disk.read("a")[offset]).bit_length() - 1
         assert before[offset] ^ disk.read("a")[offset] == 1 << bit
         assert said == f"bit {bit} of byte {offset} of a"
 
-    assert flipped == {f"bit {bit} of byte {offset} of a" for bit in range(8) for offset in (0, 5, 10)}
+    assert flipped == {
+        f"bit {bit} of byte {offset} of a" for bit in range(8) for offset in (0, 5, 10)
+    }
 
 
 def test_same_seed_flips_the_same_bit() -> None:

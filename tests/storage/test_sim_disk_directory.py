@@ -1,4 +1,6 @@
-"""File names on the simulated disk: changes happen in order, and a power failure may undo the latest unsynced ones."""
+"""File names on the simulated disk: changes happen in order, and a power failure may undo the
+latest unsynced ones.
+"""
 
 from random import Random
 
@@ -82,7 +84,9 @@ def test_failed_sync_keeps_no_name() -> None:
     assert left == {"", "a"}
 
 
-@pytest.mark.parametrize("fault", [DiskState(sync_ms=0, sync_fails=True), DiskState(sync_ms=0, loses_writes=True)])
+@pytest.mark.parametrize(
+    "fault", [DiskState(sync_ms=0, sync_fails=True), DiskState(sync_ms=0, loses_writes=True)]
+)
 def test_restored_file_lacks_what_a_fault_lost(fault: DiskState) -> None:
     for seed in range(20):
         disk = disk_on(Clock(), sync_ms=0)

@@ -3,7 +3,15 @@
 from random import Random
 
 import pytest
-from helpers.wal_harness import SYNC_MS, Clock, disk_on, files, ignore_sync, wal_harness_with_seed, wal_harness_without_delay
+from helpers.wal_harness import (
+    SYNC_MS,
+    Clock,
+    disk_on,
+    files,
+    ignore_sync,
+    wal_harness_with_seed,
+    wal_harness_without_delay,
+)
 
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.storage.wal import WriteAheadLog, generations, is_part_of
@@ -30,12 +38,17 @@ def test_log_continues_after_a_power_failure(seed: int) -> None:
     disk.crash(Random(seed))
 
     wal = WriteAheadLog(disk)
-    assert wal.recover() in [Recovered(HardState(1, "S1"), None, entries) for entries in ([], [Entry(1, Set("x", "lost"))])]
+    assert wal.recover() in [
+        Recovered(HardState(1, "S1"), None, entries)
+        for entries in ([], [Entry(1, Set("x", "lost"))])
+    ]
     wal.append(LogSuffix(1, (Entry(2, Set("x", "kept")),)))
     wal.sync(ignore_sync)
     clock.run_for(1)
     disk.crash(Random(seed))
-    assert WriteAheadLog(disk).recover() == Recovered(HardState(1, "S1"), None, [Entry(2, Set("x", "kept"))])
+    assert WriteAheadLog(disk).recover() == Recovered(
+        HardState(1, "S1"), None, [Entry(2, Set("x", "kept"))]
+    )
 
 
 # ---- recovery
@@ -54,7 +67,10 @@ def test_recovery_writes_a_new_file_and_the_next_sync_removes_the_others() -> No
     assert writer.recover() == expected
 
 
-@pytest.mark.parametrize("steps, file_count", [(["vote", "write", "sync"], 2), (["vote", "compact", "vote", "compact"], 3)])
+@pytest.mark.parametrize(
+    "steps, file_count",
+    [(["vote", "write", "sync"], 2), (["vote", "compact", "vote", "compact"], 3)],
+)
 def test_repeated_recoveries_leave_one_unsynced_copy(steps: list[str], file_count: int) -> None:
     writer = wal_harness_without_delay()
     writer.step(*steps)
@@ -71,10 +87,14 @@ def test_recovery_of_a_disk_without_a_log_writes_nothing() -> None:
 
 
 @pytest.mark.parametrize(
-    "fault", [DiskState(sync_ms=0, sync_fails=True), None], ids=["after a failed sync", "after a crash of the process"]
+    "fault",
+    [DiskState(sync_ms=0, sync_fails=True), None],
+    ids=["after a failed sync", "after a crash of the process"],
 )
 def test_recovered_records_survive_a_power_failure_after_a_sync(fault: DiskState | None) -> None:
-    """Without the new file, this sync would report success and keep nothing of what the failed one lost."""
+    """Without the new file, this sync would report success and keep nothing of what the failed one
+    lost.
+    """
     for seed in range(20):
         writer = wal_harness_without_delay()
         writer.step("vote", "sync")
@@ -218,10 +238,15 @@ def test_crash_before_a_compaction_is_synced_uses_the_newest_complete_file(seed:
 
 @pytest.mark.parametrize("seed", range(20))
 def test_new_log_may_start_with_a_checkpoint(seed: int) -> None:
-    checkpoint = Checkpoint(HardState(5), Snapshot(9, 4, Configuration(("S1",)), b"image"), (Entry(5),))
+    checkpoint = Checkpoint(
+        HardState(5), Snapshot(9, 4, Configuration(("S1",)), b"image"), (Entry(5),)
+    )
     clock = Clock()
     disk = disk_on(clock, SYNC_MS)
-    for last_words in (Recovered(HardState(), None, []), Recovered(checkpoint.hard_state, checkpoint.snapshot, [Entry(5)])):
+    for last_words in (
+        Recovered(HardState(), None, []),
+        Recovered(checkpoint.hard_state, checkpoint.snapshot, [Entry(5)]),
+    ):
         wal = WriteAheadLog(disk)
         wal.recover()
         wal.compact(checkpoint)
@@ -271,7 +296,9 @@ def test_other_files_are_no_log() -> None:
 
 
 def test_damaged_checkpoint_is_refused_although_the_old_file_exists() -> None:
-    """It may have been synced, and records after it acknowledged, which the old file does not contain."""
+    """It may have been synced, and records after it acknowledged, which the old file does not
+    contain.
+    """
     writer = wal_harness_without_delay()
     writer.step("vote", "write", "sync")
     old = writer.disk.read("wal.1")
@@ -304,7 +331,10 @@ def test_lost_checkpoint_is_refused_and_not_taken_for_an_empty_disk() -> None:
     writer.step("compact", "write", "sync")
     writer.disk.crash(Random(0))
 
-    with pytest.raises(CorruptLogError, match=r"at byte 0 of wal\.2, in record 1: it should begin with a checkpoint, and is empty"):
+    with pytest.raises(
+        CorruptLogError,
+        match=r"at byte 0 of wal\.2, in record 1: it should begin with a checkpoint, and is empty",
+    ):
         writer.recover()
 
 
@@ -373,7 +403,10 @@ def test_format_matches_its_description() -> None:
     assert first[34:36] == b"\x03\0"
     data = encode_record(LogSuffix(1, (Entry(1, Set("x", "v" * 1_000)),)), 1)
     sectors = [data[begin : begin + 512] for begin in (0, 512)]
-    assert [int.from_bytes(sector[place : place + 2], "little") for sector, place in zip(sectors, (32, 16), strict=True)] == [472, 488]
+    assert [
+        int.from_bytes(sector[place : place + 2], "little")
+        for sector, place in zip(sectors, (32, 16), strict=True)
+    ] == [472, 488]
 
 
 def test_entries_after_a_snapshot_can_be_overwritten() -> None:
@@ -384,12 +417,21 @@ def test_entries_after_a_snapshot_can_be_overwritten() -> None:
     wal.append(LogSuffix(7, (Entry(2),)))
 
     for _ in range(2):
-        assert WriteAheadLog(disk).recover() == Recovered(HardState(1), snapshot, [Entry(1), Entry(2)])
+        assert WriteAheadLog(disk).recover() == Recovered(
+            HardState(1), snapshot, [Entry(1), Entry(2)]
+        )
 
 
 @pytest.mark.parametrize(
     "sectors, is_part",
-    [(["a", "b", "c"], True), (["a", "", "c"], True), (["", "", "c"], True), (["a", "b"], True), (["a", "c", "c"], False), (["b"], False)],
+    [
+        (["a", "b", "c"], True),
+        (["a", "", "c"], True),
+        (["", "", "c"], True),
+        (["a", "b"], True),
+        (["a", "c", "c"], False),
+        (["b"], False),
+    ],
 )
 def test_interrupted_copy_has_some_of_its_sectors(sectors: list[str], is_part: bool) -> None:
     copy = b"a" * 512 + b"b" * 512 + b"c" * 10

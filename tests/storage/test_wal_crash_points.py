@@ -1,4 +1,6 @@
-"""The write-ahead log with a power failure between any two disk operations, for every legal outcome."""
+"""The write-ahead log with a power failure between any two disk operations, for every legal
+outcome.
+"""
 
 from random import Random
 
@@ -11,8 +13,8 @@ from raftcore.storage.wal_format import Recovered
 
 
 class CrashPoints:
-    """A log whose power may fail before each operation of its disk. seen: the disk contents that result, and what is recovered from
-    them.
+    """A log whose power may fail before each operation of its disk. seen: the disk contents that
+    result, and what is recovered from them.
     """
 
     def __init__(self, seed: int) -> None:
@@ -33,13 +35,18 @@ class CrashPoints:
             self.check()
 
     def kill(self) -> None:
-        """The process crashes alone and starts again. What the disk had promised is promised still; what it has read, not yet."""
+        """The process crashes alone and starts again.
+
+        What the disk had promised is promised still; what it has read, not yet.
+        """
         self.disk.process_crash()
         self.writer.wal = WriteAheadLog(self.disk)
         assert self.writer.wal.recover() == self.writer.states[-1]
 
     def check(self) -> None:
-        """Whatever the power failure leaves: no less is recovered than was promised, and nothing that never was."""
+        """Whatever the power failure leaves: no less is recovered than was promised, and nothing
+        that never was.
+        """
         writer = self.writer
         possible = writer.states[writer.synced_state :]
         for left in self.disk.crash_states():
@@ -59,9 +66,15 @@ PLAYS = {
     "a new server begins with a checkpoint": "compact vote sync done write",
     "a crash of the process": "vote sync done write vote kill sync done vote sync done",
     "crashes of the process while recovery is not synced": "vote write sync done vote kill kill vote sync done",
-    "many crashes of the process in recovery": "vote write sync done big kill kill kill kill sync done vote sync done",
-    "crashes of the process after compaction": "vote write sync done compact kill kill kill sync done vote",
-    "a crash of the process in compaction": "vote write sync done vote compact write kill sync done write",
+    "many crashes of the process in recovery": (
+        "vote write sync done big kill kill kill kill sync done vote sync done"
+    ),
+    "crashes of the process after compaction": (
+        "vote write sync done compact kill kill kill sync done vote"
+    ),
+    "a crash of the process in compaction": (
+        "vote write sync done vote compact write kill sync done write"
+    ),
     "a crash of the process before old files are removed": "vote sync done compact sync kill sync done vote",
 }
 
@@ -81,8 +94,11 @@ def test_power_failure_during_recovery_recovers_the_same(steps: str) -> None:
         check_recovery(dict(left), expected, recovered)
 
 
-def check_recovery(left: Files, expected: Recovered, recovered: dict[frozenset[tuple[str, bytes]], Recovered]) -> None:
-    """Recovery, its sync and the removal of old files, with a power failure before and after each operation.
+def check_recovery(
+    left: Files, expected: Recovered, recovered: dict[frozenset[tuple[str, bytes]], Recovered]
+) -> None:
+    """Recovery, its sync and the removal of old files, with a power failure before and after each
+    operation.
 
     recovered: what is recovered from contents that were seen before.
     """
@@ -121,7 +137,8 @@ def test_simulated_disk_has_only_legal_outcomes(seed: int) -> None:
     simulated.crash(random)
     left = {name: simulated.read(name) for name in simulated.names()}
     assert any(
-        left.keys() == outcome.keys() and all(outcome[name].startswith(left[name]) for name in left) for outcome in legal.crash_states()
+        left.keys() == outcome.keys() and all(outcome[name].startswith(left[name]) for name in left)
+        for outcome in legal.crash_states()
     )
 
 
@@ -134,4 +151,10 @@ def test_simulated_disk_has_the_extreme_outcomes() -> None:
         disk.append("b", b"CCCC")
         disk.crash(Random(seed))
         left.add((disk.read("a"), disk.read("b")))
-    assert {(b"AAAA", b"BBBBCCCC"), (b"", b""), (b"AAAA", b""), (b"", b"BBBBCCCC"), (b"AAAA", b"BBBB")} <= left
+    assert {
+        (b"AAAA", b"BBBBCCCC"),
+        (b"", b""),
+        (b"AAAA", b""),
+        (b"", b"BBBBCCCC"),
+        (b"AAAA", b"BBBB"),
+    } <= left

@@ -5,7 +5,18 @@ from types import SimpleNamespace
 from zlib import crc32
 
 import pytest
-from helpers.wal_records import CHUNKS, COMPACTED, FIRST, RECORDS, SECOND, big, disk_with, model, split, written
+from helpers.wal_records import (
+    CHUNKS,
+    COMPACTED,
+    FIRST,
+    RECORDS,
+    SECOND,
+    big,
+    disk_with,
+    model,
+    split,
+    written,
+)
 
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import encode_record
@@ -15,7 +26,9 @@ from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffi
 
 
 def check_refused(data: bytes, record_number: int, name: str = FIRST) -> str:
-    """Returns the message with which a log with this file is refused, and checks that the disk is unchanged."""
+    """Returns the message with which a log with this file is refused, and checks that the disk is
+    unchanged.
+    """
     disk = disk_with(data, name)
     with pytest.raises(CorruptLogError, match=f"of {name}, in record {record_number}:") as caught:
         WriteAheadLog(disk).recover()
@@ -35,7 +48,8 @@ def test_every_flipped_bit_is_found(name: str, chunks: list[bytes]) -> None:
             check_refused(bytes(flipped), record_at[offset], name)
 
 
-VOTES = written([HardState(term, f"S{term}") for term in range(1, 7)])  # without checksums, a missing one would go unnoticed
+# without checksums, a missing one would go unnoticed
+VOTES = written([HardState(term, f"S{term}") for term in range(1, 7)])
 FILE_HEADER, VOTES[0] = VOTES[0][:16], VOTES[0][16:]
 
 
@@ -45,7 +59,9 @@ def votes_in(order: Sequence[int]) -> bytes:
 
 
 @pytest.mark.parametrize("flips", range(2, 5))
-@pytest.mark.parametrize("offset, record_number", [(0, 1), (len(CHUNKS[0]), 2)], ids=["file header", "record"])
+@pytest.mark.parametrize(
+    "offset, record_number", [(0, 1), (len(CHUNKS[0]), 2)], ids=["file header", "record"]
+)
 def test_flipped_bits_in_a_tag_are_damage(offset: int, record_number: int, flips: int) -> None:
     data = bytearray(b"".join(CHUNKS))
     for bit in range(flips):
@@ -55,13 +71,20 @@ def test_flipped_bits_in_a_tag_are_damage(offset: int, record_number: int, flips
 
 def test_file_of_another_version_is_refused() -> None:
     start = b"raft-wal" + (3).to_bytes(4, "little")
-    message = check_refused(start + crc32(start).to_bytes(4, "little") + b"what the future brings", record_number=1)
-    assert "at byte 0 of wal.1, in record 1: it is in version 3 of the format, and this program reads version 2" in message
+    message = check_refused(
+        start + crc32(start).to_bytes(4, "little") + b"what the future brings", record_number=1
+    )
+    assert (
+        "at byte 0 of wal.1, in record 1: it is in version 3 of the format, "
+        "and this program reads version 2"
+    ) in message
 
 
 @pytest.mark.parametrize("number", range(5))
 def test_a_record_missing_in_the_middle_is_found(number: int) -> None:
-    message = check_refused(votes_in([other for other in range(6) if other != number]), record_number=number + 1)
+    message = check_refused(
+        votes_in([other for other in range(6) if other != number]), record_number=number + 1
+    )
 
     assert "does not belong to this place in the file" in message
 
@@ -69,7 +92,10 @@ def test_a_record_missing_in_the_middle_is_found(number: int) -> None:
 @pytest.mark.parametrize("number", range(5))
 def test_synced_record_that_became_zeros_is_found(number: int) -> None:
     votes = written([HardState(term, f"S{term}") for term in range(1, 7)], each_synced=True)
-    check_refused(b"".join(votes[:number]) + bytes(len(votes[number])) + b"".join(votes[number + 1 :]), record_number=number + 1)
+    check_refused(
+        b"".join(votes[:number]) + bytes(len(votes[number])) + b"".join(votes[number + 1 :]),
+        record_number=number + 1,
+    )
 
 
 @pytest.mark.parametrize("number", range(6))
@@ -79,7 +105,10 @@ def test_duplicate_record_is_found(number: int) -> None:
 
 @pytest.mark.parametrize("number", range(5))
 def test_swapped_records_are_found(number: int) -> None:
-    check_refused(votes_in([*range(number), number + 1, number, *range(number + 2, 6)]), record_number=number + 1)
+    check_refused(
+        votes_in([*range(number), number + 1, number, *range(number + 2, 6)]),
+        record_number=number + 1,
+    )
 
 
 def test_missing_record_is_found_before_a_torn_one() -> None:
@@ -94,11 +123,31 @@ def test_renamed_file_is_refused() -> None:
     "records, number, reason",
     [
         (RECORDS, 1, "wal.2 should begin with a checkpoint, and begins with another record"),
-        ([COMPACTED[0], COMPACTED[0]], 2, "a checkpoint should begin a file, and follows other records"),
-        ([*COMPACTED, COMPACTED[0]], 5, "a checkpoint should begin a file, and follows other records"),
-        ([COMPACTED[0], LogSuffix(7, (Entry(3),))], 2, "should begin at an index from 8 to 10, and begin at 7"),
-        ([COMPACTED[0], LogSuffix(11, (Entry(3),))], 2, "should begin at an index from 8 to 10, and begin at 11"),
-        ([Checkpoint(HardState(1), None, (Entry(1),)), LogSuffix(3, ())], 2, "should begin at an index from 1 to 2, and begin at 3"),
+        (
+            [COMPACTED[0], COMPACTED[0]],
+            2,
+            "a checkpoint should begin a file, and follows other records",
+        ),
+        (
+            [*COMPACTED, COMPACTED[0]],
+            5,
+            "a checkpoint should begin a file, and follows other records",
+        ),
+        (
+            [COMPACTED[0], LogSuffix(7, (Entry(3),))],
+            2,
+            "should begin at an index from 8 to 10, and begin at 7",
+        ),
+        (
+            [COMPACTED[0], LogSuffix(11, (Entry(3),))],
+            2,
+            "should begin at an index from 8 to 10, and begin at 11",
+        ),
+        (
+            [Checkpoint(HardState(1), None, (Entry(1),)), LogSuffix(3, ())],
+            2,
+            "should begin at an index from 1 to 2, and begin at 3",
+        ),
     ],
 )
 def test_inconsistent_records_are_refused(records: list[Record], number: int, reason: str) -> None:
@@ -116,9 +165,21 @@ def test_incomplete_checkpoint_without_an_old_file_is_refused(cut: int) -> None:
     assert len(disk.read(SECOND)) == cut
 
 
-@pytest.mark.parametrize("payload", [b"\xc1", b"\x93\xa4vote\x01\xc0", b"\x93\xaahard_state\x01\xa1\xff", b"\x93\xaahard_state\x01\xc0\0"])
-def test_invalid_payload_with_a_valid_checksum_is_refused(payload: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftcore.storage.wal_format._ENCODER", SimpleNamespace(encode=lambda _record: payload))
+@pytest.mark.parametrize(
+    "payload",
+    [
+        b"\xc1",
+        b"\x93\xa4vote\x01\xc0",
+        b"\x93\xaahard_state\x01\xa1\xff",
+        b"\x93\xaahard_state\x01\xc0\0",
+    ],
+)
+def test_invalid_payload_with_a_valid_checksum_is_refused(
+    payload: bytes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(
+        "raftcore.storage.wal_format._ENCODER", SimpleNamespace(encode=lambda _record: payload)
+    )
     data = encode_record(HardState(), 1)
     monkeypatch.undo()
 
@@ -145,7 +206,10 @@ def test_missing_synced_sectors_are_damage() -> None:
     sectors = split(b"".join(chunks))
     assert len(sectors) == 4
     for missing in range(3):
-        check_refused(b"".join([*sectors[:missing], bytes(512), *sectors[missing + 1 :]]), record_number=2 if missing else 1)
+        check_refused(
+            b"".join([*sectors[:missing], bytes(512), *sectors[missing + 1 :]]),
+            record_number=2 if missing else 1,
+        )
     assert WriteAheadLog(disk_with(b"".join(chunks[:2])[:-10])).recover() == model(records[:1])
 
 
@@ -154,7 +218,9 @@ def test_parts_of_two_records_are_not_combined() -> None:
     data = encode_record(HardState(1), 1) + bytes(512)
     first = encode_record(big(600), 1, len(encode_record(HardState(1), 1)))
     other = encode_record(HardState(7), 1, 512)
-    check_refused((data[: len(encode_record(HardState(1), 1))] + first)[:512] + other, record_number=2)
+    check_refused(
+        (data[: len(encode_record(HardState(1), 1))] + first)[:512] + other, record_number=2
+    )
 
 
 @pytest.mark.parametrize("over", range(1, 40))

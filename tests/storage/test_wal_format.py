@@ -1,16 +1,36 @@
-"""The write-ahead log returns what was written, drops an interrupted write, and refuses any other damage."""
+"""The write-ahead log returns what was written, drops an interrupted write, and refuses any other
+damage.
+"""
 
 from itertools import combinations, product
 
 import pytest
-from helpers.wal_records import CHUNKS, COMPACTED, FIRST, RECORDS, SECOND, big, disk_at_once, disk_with, model, split, written
+from helpers.wal_records import (
+    CHUNKS,
+    COMPACTED,
+    FIRST,
+    RECORDS,
+    SECOND,
+    big,
+    disk_at_once,
+    disk_with,
+    model,
+    split,
+    written,
+)
 from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore.storage import wal_format
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
-from raftcore.storage.wal_format import Recovered, encode_record, file_name, newest_complete_file, read_records
+from raftcore.storage.wal_format import (
+    Recovered,
+    encode_record,
+    file_name,
+    newest_complete_file,
+    read_records,
+)
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
 from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.membership import Configuration
@@ -26,9 +46,16 @@ commands = st.one_of(
     st.builds(Append, texts, texts),
     st.builds(Cas, texts, texts, texts),
 )
-configurations = st.builds(Configuration, st.lists(texts, max_size=3).map(tuple), st.just(()), st.lists(texts, max_size=2).map(tuple))
+configurations = st.builds(
+    Configuration,
+    st.lists(texts, max_size=3).map(tuple),
+    st.just(()),
+    st.lists(texts, max_size=2).map(tuple),
+)
 times = st.floats(0, 1e12)
-entries = st.builds(Entry, numbers, st.none() | commands | configurations, texts, numbers, numbers, times)
+entries = st.builds(
+    Entry, numbers, st.none() | commands | configurations, texts, numbers, numbers, times
+)
 hard_states = st.builds(HardState, numbers, st.none() | texts)
 
 
@@ -42,13 +69,24 @@ def record_sequences(draw: st.DrawFn) -> list[Record]:
         if kind == "hard state":
             records.append(draw(hard_states))
         elif kind == "suffix":
-            suffix = LogSuffix(draw(st.integers(before_index + 1, last_index + 1)), tuple(draw(st.lists(entries, max_size=4))))
+            suffix = LogSuffix(
+                draw(st.integers(before_index + 1, last_index + 1)),
+                tuple(draw(st.lists(entries, max_size=4))),
+            )
             records.append(suffix)
             last_index = suffix.first_index - 1 + len(suffix.entries)
         else:
             before_index = draw(st.integers(0, 100))
-            snapshot = Snapshot(before_index, draw(numbers), draw(configurations), draw(st.binary(max_size=40))) if before_index else None
-            checkpoint = Checkpoint(draw(hard_states), snapshot, tuple(draw(st.lists(entries, max_size=4))))
+            snapshot = (
+                Snapshot(
+                    before_index, draw(numbers), draw(configurations), draw(st.binary(max_size=40))
+                )
+                if before_index
+                else None
+            )
+            checkpoint = Checkpoint(
+                draw(hard_states), snapshot, tuple(draw(st.lists(entries, max_size=4)))
+            )
             records.append(checkpoint)
             last_index = before_index + len(checkpoint.entries)
     return records
@@ -75,7 +113,9 @@ def test_appended_records_are_recovered(records: list[Record]) -> None:
 def test_empty_disk_recovers_an_empty_state() -> None:
     disk = disk_at_once()
 
-    assert WriteAheadLog(disk).recover() == Recovered(HardState(current_term=0, voted_for=None), None, [])
+    assert WriteAheadLog(disk).recover() == Recovered(
+        HardState(current_term=0, voted_for=None), None, []
+    )
     assert disk.names() == []
 
 
@@ -98,7 +138,9 @@ def test_append_writes_only_the_new_record_and_how_much_was_synced_before() -> N
                 wal.compact(record)
             else:
                 wal.append(record)
-            assert disk.read(file_name(generation)) == before + encode_record(record, generation, len(before), synced_bytes)
+            assert disk.read(file_name(generation)) == before + encode_record(
+                record, generation, len(before), synced_bytes
+            )
             if number % 2:
                 wal.sync(lambda _kept: None)
                 synced_bytes = len(disk.read(file_name(generation)))
@@ -147,12 +189,18 @@ UNWRITTEN = [bytes(512), b"\xa5" * 512, b"\xff" * 512, bytes(range(256)) * 2]
 
 @pytest.mark.parametrize("unwritten", UNWRITTEN, ids=["zeros", "a5", "ff", "counting"])
 def test_any_unsynced_sectors_may_be_missing(unwritten: bytes) -> None:
-    """Sectors reach the disk in any order (Pillai et al., OSDI 2014). Only the first of the four records is synced."""
+    """Sectors reach the disk in any order (Pillai et al., OSDI 2014).
+
+    Only the first of the four records is synced.
+    """
     records: list[Record] = [HardState(3, "S1"), big(900), HardState(4, "S2"), big(700)]
     chunks = written(records)
     kept, sectors = chunks[0], split(b"".join(chunks))
     for is_written in product([True, False], repeat=len(sectors)):
-        parts = [sector if there else unwritten[: len(sector)] for sector, there in zip(sectors, is_written, strict=True)]
+        parts = [
+            sector if there else unwritten[: len(sector)]
+            for sector, there in zip(sectors, is_written, strict=True)
+        ]
         if not is_written[0]:
             parts[0] = kept + bytes(512 - len(kept))
         recovered = WriteAheadLog(disk_with(b"".join(parts))).recover()
@@ -163,8 +211,12 @@ def test_any_unsynced_sectors_may_be_missing(unwritten: bytes) -> None:
 
 @pytest.mark.parametrize("filler", [b"\0", b"\xa5"])
 @pytest.mark.parametrize("begin, end", [(100, None), (600, None), (1_100, None), (1_020, 1_028)])
-def test_damage_from_the_middle_of_a_fragment_on_is_refused(begin: int, end: int | None, filler: bytes) -> None:
-    """Disks write whole sectors, so no power failure leaves this, and the records may have been acknowledged."""
+def test_damage_from_the_middle_of_a_fragment_on_is_refused(
+    begin: int, end: int | None, filler: bytes
+) -> None:
+    """Disks write whole sectors, so no power failure leaves this, and the records may have been
+    acknowledged.
+    """
     data = b"".join(written([HardState(3, "S1"), big(1_600)]))
     proof = encode_record(HardState(4, "S2"), 1, len(data), synced_bytes=len(data))
     for damaged in map(bytearray, (data, data + proof)):
@@ -177,15 +229,21 @@ def test_damage_from_the_middle_of_a_fragment_on_is_refused(begin: int, end: int
 def test_no_burst_of_damage_hides_a_later_proof_of_a_sync(filler: bytes) -> None:
     data = b"".join(written([HardState(3, "S1"), big(1_600)]))
     proof = encode_record(HardState(4, "S2"), 1, len(data), synced_bytes=len(data))
-    for begin, end in combinations(sorted({*range(0, len(data), 61), 512, 1_024, 1_536, len(data)}), 2):
+    for begin, end in combinations(
+        sorted({*range(0, len(data), 61), 512, 1_024, 1_536, len(data)}), 2
+    ):
         damaged = data[:begin] + filler * (end - begin) + data[end:]
         if damaged != data:
             with pytest.raises(CorruptLogError):
                 WriteAheadLog(disk_with(damaged + proof)).recover()
 
 
-@pytest.mark.parametrize("places", [(100,), (100, 600), (100, 600, 1_100, 1_600), (100, 520), (1_600,)])
-def test_a_last_record_that_was_written_completely_is_refused_whatever_payloads_are_wrong(places: tuple[int, ...]) -> None:
+@pytest.mark.parametrize(
+    "places", [(100,), (100, 600), (100, 600, 1_100, 1_600), (100, 520), (1_600,)]
+)
+def test_a_last_record_that_was_written_completely_is_refused_whatever_payloads_are_wrong(
+    places: tuple[int, ...],
+) -> None:
     data = bytearray(b"".join(written([HardState(3, "S1"), big(1_600)])))
     for place in places:
         data[place] ^= 0xFF
@@ -198,26 +256,42 @@ def test_incomplete_unsynced_checkpoint_falls_back_to_the_old_file(unwritten: by
     checkpoint = Checkpoint(HardState(9), Snapshot(1, 3, Configuration(("S1",)), b"i" * 1_500), ())
     sectors = split(encode_record(checkpoint, 2))
     for is_written in product([True, False], repeat=len(sectors)):
-        parts = [sector if there else unwritten[: len(sector)] for sector, there in zip(sectors, is_written, strict=True)]
+        parts = [
+            sector if there else unwritten[: len(sector)]
+            for sector, there in zip(sectors, is_written, strict=True)
+        ]
         disk = disk_with(b"".join(CHUNKS))
         disk.append(SECOND, b"".join(parts))
 
-        assert WriteAheadLog(disk).recover() == (model([checkpoint]) if all(is_written) else model(RECORDS))
+        assert WriteAheadLog(disk).recover() == (
+            model([checkpoint]) if all(is_written) else model(RECORDS)
+        )
 
 
 def test_newest_file_with_a_complete_checkpoint_counts() -> None:
     contents = {1: b"".join(CHUNKS)} | {
-        generation: encode_record(Checkpoint(HardState(generation), None, ()), generation) for generation in (2, 3, 4)
+        generation: encode_record(Checkpoint(HardState(generation), None, ()), generation)
+        for generation in (2, 3, 4)
     }
     for interrupted in (4, 3):
         contents[interrupted] = contents[interrupted][:-1]
         generation, found = newest_complete_file([1, 2, 3, 4], contents.__getitem__)
-        assert (generation, found.recovered.hard_state) == (interrupted - 1, HardState(interrupted - 1))
+        assert (generation, found.recovered.hard_state) == (
+            interrupted - 1,
+            HardState(interrupted - 1),
+        )
 
 
 def test_file_without_a_checkpoint_was_interrupted_by_a_power_failure() -> None:
-    """The name of a new file may survive without its contents; then the previous file counts. The first file may have no record."""
-    found = [read_records(contents, generation) for contents in (b"", CHUNKS[0][:16]) for generation in (1, 2)]
+    """The name of a new file may survive without its contents; then the previous file counts.
+
+    The first file may have no record.
+    """
+    found = [
+        read_records(contents, generation)
+        for contents in (b"", CHUNKS[0][:16])
+        for generation in (1, 2)
+    ]
     assert [it.is_empty for it in found] == [False, True, False, True]
     assert [it.damage and it.damage.offset for it in found] == [None, 0, None, 16]
 
@@ -235,8 +309,12 @@ def test_every_sector_starts_with_a_header_that_no_client_can_forge() -> None:
     assert WriteAheadLog(disk_with(b"".join(lost))).recover() == model([])
 
 
-def test_compaction_starts_a_new_file_whatever_the_checksums_are(monkeypatch: pytest.MonkeyPatch) -> None:
-    """CRC-32 is linear, so a client can give a record any checksum, also the initial value of a new file."""
+def test_compaction_starts_a_new_file_whatever_the_checksums_are(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """CRC-32 is linear, so a client can give a record any checksum, also the initial value of a new
+    file.
+    """
     monkeypatch.setattr(wal_format, "crc32", lambda *_: 0)
     monkeypatch.setattr(wal_format, "_seed", lambda _: 0)
     disk, checkpoint = disk_at_once(), Checkpoint(HardState(2), None, (Entry(1),))

@@ -1,4 +1,6 @@
-"""Which file the write-ahead log writes after a recovery or a compaction, and how much of it counts as synced."""
+"""Which file the write-ahead log writes after a recovery or a compaction, and how much of it counts
+as synced.
+"""
 
 from helpers.wal_harness import Clock, disk_on, ignore_sync
 

@@ -23,11 +23,26 @@ def check_kept(writer: WalHarness) -> Recovered:
 
 # ---- random runs
 
-STEPS = ["vote", "write", "write", "write", "sync", "sync", "wait", "wait", "compact", "crash", "kill"]
+STEPS = [
+    "vote",
+    "write",
+    "write",
+    "write",
+    "sync",
+    "sync",
+    "wait",
+    "wait",
+    "compact",
+    "crash",
+    "kill",
+]
 
 
 def play(writer: WalHarness, steps: int) -> None:
-    """Random steps. After a power failure all synced records must be there; after a process crash, all records."""
+    """Random steps.
+
+    After a power failure all synced records must be there; after a process crash, all records.
+    """
     for _ in range(steps):
         step = writer.random.choice(STEPS)
         if step == "crash":
@@ -37,7 +52,9 @@ def play(writer: WalHarness, steps: int) -> None:
             possible = writer.states[writer.synced_state :]
             writer.disk.process_crash()
             assert writer.recover() == possible[-1]
-            writer.states = possible  # until a sync keeps what was read, a power failure may go back to what was promised before
+            # until a sync keeps what was read, a power failure may go back to what was promised
+            # before
+            writer.states = possible
         else:
             writer.step(step)
 
@@ -52,7 +69,11 @@ def test_failed_sync_or_full_disk_loses_no_synced_record(seed: int) -> None:
     writer = wal_harness_with_seed(seed)
     random, faults = Random(seed + 1), 0
     for _ in range(200):
-        fault = DiskState(sync_ms=random.choice([0, 1, 7]), sync_fails=random.random() < 0.3, capacity_bytes=random.choice([None, 900]))
+        fault = DiskState(
+            sync_ms=random.choice([0, 1, 7]),
+            sync_fails=random.random() < 0.3,
+            capacity_bytes=random.choice([None, 900]),
+        )
         writer.disk.set_state(fault if random.random() < 0.3 else DiskState(sync_ms=SYNC_MS))
         full = False
         try:

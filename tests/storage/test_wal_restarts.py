@@ -22,7 +22,9 @@ def test_process_crashes_before_the_first_sync_leave_one_copy(before: str) -> No
         writer.disk.process_crash()
         assert writer.recover() == expected
         assert len(writer.disk.names()) <= most
-    assert len(writer.disk.unsynced_names) < RESTARTS, "nor does the disk remember all that it has removed"
+    assert len(writer.disk.unsynced_names) < RESTARTS, (
+        "nor does the disk remember all that it has removed"
+    )
     writer.step("sync", "wait", "wait")
 
     assert len(writer.disk.names()) == 1
@@ -36,7 +38,9 @@ def test_power_failures_before_the_first_sync_leave_at_most_one_copy(seed: int) 
     writer.step("vote", "big", "write", "sync", "wait", "wait")
     expected = writer.states[-1]
     for _ in range(RESTARTS):
-        writer.disk.crash(writer.random) if writer.random.random() < 0.5 else writer.disk.process_crash()
+        writer.disk.crash(
+            writer.random
+        ) if writer.random.random() < 0.5 else writer.disk.process_crash()
         assert writer.recover() == expected
         assert len(writer.disk.names()) == 2
 

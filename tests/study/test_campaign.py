@@ -1,4 +1,6 @@
-"""Campaigns: one row for each run, whatever happens to the run or its worker, and however many workers there are."""
+"""Campaigns: one row for each run, whatever happens to the run or its worker, and however many
+workers there are.
+"""
 
 import linecache
 import os
@@ -111,7 +113,9 @@ def vote_for_anybody(server, request):
 
 
 def elect_two(seed: int) -> Cluster:
-    cluster = Cluster(size=3, seed=seed, config=FIGURE_2, rules=Rules(answer_request_vote=vote_for_anybody))
+    cluster = Cluster(
+        size=3, seed=seed, config=FIGURE_2, rules=Rules(answer_request_vote=vote_for_anybody)
+    )
     cluster.time_out("S1")
     cluster.time_out("S2")
     cluster.run_for(100)
@@ -122,11 +126,25 @@ measured = partial(campaign, measure=outcome, on_progress=SILENT)
 
 
 def test_rows_are_the_same_with_any_executor(workers):
-    here = pd.DataFrame({"seed": seed, **outcome(first_election(seed, size))} for size in (3, 5) for seed in range(8))
+    here = pd.DataFrame(
+        {"seed": seed, **outcome(first_election(seed, size))}
+        for size in (3, 5)
+        for seed in range(8)
+    )
     with ThreadPoolExecutor(1) as thread:
         for executor in (workers, thread):
-            rows = measured(first_election, seeds=8, parameters=grid(size=[3, 5]), executor=executor)
-            assert list(rows.columns) == ["seed", "size", "won_ms", "winner", "servers", "failure", "scenario"]
+            rows = measured(
+                first_election, seeds=8, parameters=grid(size=[3, 5]), executor=executor
+            )
+            assert list(rows.columns) == [
+                "seed",
+                "size",
+                "won_ms",
+                "winner",
+                "servers",
+                "failure",
+                "scenario",
+            ]
             assert rows["size"].tolist() == rows["servers"].tolist() == [3] * 8 + [5] * 8
             assert rows[list(here.columns)].to_numpy().tolist() == here.to_numpy().tolist()
             assert rows["failure"].isna().all()
@@ -137,7 +155,9 @@ def test_exception_is_a_row_with_its_scenario(workers):
     assert rows["failure"].notna().tolist() == [seed >= 3 for seed in range(7)]
     assert rows["failure"][6].startswith("ConfigError: a cluster can't have 60 servers")
     assert rows["failure"][4].startswith(r"ValueError: \ud83d (line ")
-    assert rows["failure"][5].startswith("Unshowable: a value of type Unshowable that can't be shown (line ")
+    assert rows["failure"][5].startswith(
+        "Unshowable: a value of type Unshowable that can't be shown (line "
+    )
     failed = rows.loc[3]
     assert failed["failure"].startswith("ServerNotFound: no server 'S9'")
     assert pd.isna(failed["won_ms"])
@@ -148,7 +168,11 @@ def test_exception_is_a_row_with_its_scenario(workers):
 
 def test_measures_that_no_column_can_hold_are_converted(workers):
     rows = campaign(
-        first_election, lambda _: {"large": 2**70, "text": "\ud83d", "none": pd.NA}, seeds=1, executor=workers, on_progress=SILENT
+        first_election,
+        lambda _: {"large": 2**70, "text": "\ud83d", "none": pd.NA},
+        seeds=1,
+        executor=workers,
+        on_progress=SILENT,
     )
     assert rows[["large", "text"]].to_numpy().tolist() == [[2.0**70, r"\ud83d"]]
     assert rows["none"].isna().all()
@@ -169,12 +193,20 @@ def test_run_that_ends_its_worker_is_named_and_the_others_are_there(workers):
 
 def test_run_that_ends_its_process_does_not_break_a_process_pool(workers):
     with ProcessPoolExecutor(1, get_context("spawn")) as pool:
-        assert measured(end_the_process, seeds=5, executor=pool).equals(measured(end_the_process, seeds=5, executor=workers))
+        assert measured(end_the_process, seeds=5, executor=pool).equals(
+            measured(end_the_process, seeds=5, executor=workers)
+        )
 
 
 def test_run_that_was_lost_with_its_worker_is_repeated_later(workers, tmp_path: Path):
     (tmp_path / "ended").mkdir()
-    again = partial(measured, partial(end_twice, folder=tmp_path / "ended"), seeds=5, executor=workers, path=tmp_path / "runs")
+    again = partial(
+        measured,
+        partial(end_twice, folder=tmp_path / "ended"),
+        seeds=5,
+        executor=workers,
+        path=tmp_path / "runs",
+    )
     assert again()["won_ms"].isna().tolist() == [seed == 3 for seed in range(5)]
     assert again()["won_ms"].notna().all()
 
@@ -190,20 +222,30 @@ def test_campaign_continues_where_it_was_interrupted(workers, tmp_path: Path, ca
         if progress.startswith("5 of"):
             raise KeyboardInterrupt
 
-    continued = partial(measured, first_election, parameters=grid(size=[1, 3]), executor=workers, path=tmp_path / "runs")
+    continued = partial(
+        measured,
+        first_election,
+        parameters=grid(size=[1, 3]),
+        executor=workers,
+        path=tmp_path / "runs",
+    )
     with pytest.raises(KeyboardInterrupt):
         continued(seeds=6, on_progress=interrupt)
     assert len(pd.read_parquet(tmp_path / "runs")) == 5
     seen: list[str] = []
     rows = continued(seeds=6, on_progress=seen.append)
     assert len(seen) == 7
-    pd.testing.assert_frame_equal(rows, measured(first_election, seeds=6, parameters=grid(size=[1, 3]), executor=workers))
+    pd.testing.assert_frame_equal(
+        rows, measured(first_election, seeds=6, parameters=grid(size=[1, 3]), executor=workers)
+    )
     assert continued(seeds=[2, 4], on_progress=None)["seed"].tolist() == [2, 4, 2, 4]
     assert capsys.readouterr().out == "", "without runs, there is no progress"
 
 
 def test_a_bar_shows_how_many_runs_are_done_and_how_many_failed(workers, capsys):
-    measured(elect_unless_three, seeds=5, parameters=grid(size=[1]), executor=workers, on_progress=None)
+    measured(
+        elect_unless_three, seeds=5, parameters=grid(size=[1]), executor=workers, on_progress=None
+    )
     screen = capsys.readouterr()
     assert "5/5" in screen.out
     assert "1 failed" in screen.out
@@ -213,9 +255,15 @@ def test_a_bar_shows_how_many_runs_are_done_and_how_many_failed(workers, capsys)
 
 def test_a_campaign_continues_with_more_seeds_beside_a_lambda(workers, tmp_path: Path):
     for seeds in (1, 2):
-        text = f"campaign(run, lambda it: (\n{{'é': it.now_ms}}), seeds={seeds}, path=path, executor=workers, on_progress=print)"
+        text = (
+            f"campaign(run, lambda it: (\n{{'é': it.now_ms}}), seeds={seeds}, path=path, "
+            "executor=workers, on_progress=print)"
+        )
         linecache.cache["cell"] = (len(text), None, text.splitlines(keepends=True), "cell")
-        rows = eval(compile(text, "cell", "eval"), {"campaign": campaign, "run": first_election, "path": tmp_path, "workers": workers})
+        rows = eval(
+            compile(text, "cell", "eval"),
+            {"campaign": campaign, "run": first_election, "path": tmp_path, "workers": workers},
+        )
         assert len(rows) == seeds
 
 
@@ -226,20 +274,40 @@ def test_campaigns_can_share_a_folder(workers, tmp_path: Path):
         if progress.startswith("1 of"):
             measured(first_election, seeds=range(2, 5), executor=workers, path=tmp_path)
 
-    measured(first_election, seeds=range(3), executor=workers, path=tmp_path, on_progress=start_another)
+    measured(
+        first_election, seeds=range(3), executor=workers, path=tmp_path, on_progress=start_another
+    )
     assert len(pd.read_parquet(tmp_path)) == 6
-    assert measured(first_election, seeds=5, executor=workers, path=tmp_path)["seed"].tolist() == [0, 1, 2, 3, 4]
+    assert measured(first_election, seeds=5, executor=workers, path=tmp_path)["seed"].tolist() == [
+        0,
+        1,
+        2,
+        3,
+        4,
+    ]
 
 
 def test_tables_of_all_runs_are_the_concatenated_ones_of_each(tmp_path: Path):
     run = elect_unless_three
     with ThreadPoolExecutor(1) as thread:
         for seeds in (3, 5):
-            measured(run, seeds=seeds, parameters=grid(size=[5, 3]), tables=["outages", "elections"], executor=thread, path=tmp_path)
+            measured(
+                run,
+                seeds=seeds,
+                parameters=grid(size=[5, 3]),
+                tables=["outages", "elections"],
+                executor=thread,
+                path=tmp_path,
+            )
     [*_, latest] = tmp_path.glob("_tables/*/*")
-    copyfile(latest, latest.with_name("part-9.parquet"))  # as if these runs had been repeated after a crash
+    # as if these runs had been repeated after a crash
+    copyfile(latest, latest.with_name("part-9.parquet"))
     for name in ("elections", "outages"):
-        frames = [getattr(run(seed, size).recording, name).assign(seed=seed, size=size) for size in (3, 5) for seed in (0, 1, 2, 4)]
+        frames = [
+            getattr(run(seed, size).recording, name).assign(seed=seed, size=size)
+            for size in (3, 5)
+            for seed in (0, 1, 2, 4)
+        ]
         rows = read_table(tmp_path, name)
         assert [*rows][:2] == ["seed", "size"]
         pd.testing.assert_frame_equal(rows, pd.concat(frames, ignore_index=True), check_like=True)
@@ -251,10 +319,19 @@ def test_tables_of_all_runs_are_the_concatenated_ones_of_each(tmp_path: Path):
         read_table(tmp_path, latest.parent.name)
 
 
-def test_others_can_read_a_dataset_whose_files_began_with_other_types(workers, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_others_can_read_a_dataset_whose_files_began_with_other_types(
+    workers, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
     monkeypatch.setattr(result_table, "PART_S", 0)
     values = [None, 1, 0.5]
-    campaign(first_election, lambda run: {"a": values[run.scenario.seed]}, seeds=3, executor=workers, path=tmp_path, on_progress=SILENT)
+    campaign(
+        first_election,
+        lambda run: {"a": values[run.scenario.seed]},
+        seeds=3,
+        executor=workers,
+        path=tmp_path,
+        on_progress=SILENT,
+    )
     assert pd.read_parquet(tmp_path).sort_values("seed")["a"].fillna(0).tolist() == [0, 1, 0.5]
 
 
@@ -272,10 +349,17 @@ def test_dataset_of_another_function_is_refused(workers, tmp_path: Path):
 
 def test_a_campaign_is_extended_by_a_value_with_a_name(workers, tmp_path: Path):
     def extended(**named: tuple[int, int]) -> pd.DataFrame:
-        return measured(elect_over, seeds=2, parameters=grid(network=named), executor=workers, path=tmp_path)
+        return measured(
+            elect_over, seeds=2, parameters=grid(network=named), executor=workers, path=tmp_path
+        )
 
     extended(fast=(1, 2))
-    assert extended(fast=(1, 2), slow=(20, 30))["network"].tolist() == ["fast", "fast", "slow", "slow"]
+    assert extended(fast=(1, 2), slow=(20, 30))["network"].tolist() == [
+        "fast",
+        "fast",
+        "slow",
+        "slow",
+    ]
     with pytest.raises(FileError, match="of other functions"):
         extended(fast=(1, 3))
 
@@ -292,16 +376,23 @@ def test_interrupt_ends_local_processes():
 
 def test_mistake_in_the_functions_ends_the_campaign(workers, tmp_path: Path):
     for seeds in (1, 10_000):
-        with pytest.raises(RuntimeError, match=r"every run has failed so far; .* ZeroDivisionError: "):
+        with pytest.raises(
+            RuntimeError, match=r"every run has failed so far; .* ZeroDivisionError: "
+        ):
             measured(lambda seed: seed // 0, seeds=seeds, executor=workers, path=tmp_path)
     assert list(tmp_path.iterdir()) == []
 
 
 @pytest.mark.parametrize("impossible, seeds", [([60], 21), (range(60, 81), 1)])
-def test_points_at_which_every_run_fails_do_not_end_a_sweep(impossible, seeds, monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(batches, "BATCHES_AHEAD", 1)  # rows arrive in order, as those of slow runs do
+def test_points_at_which_every_run_fails_do_not_end_a_sweep(
+    impossible, seeds, monkeypatch: pytest.MonkeyPatch
+):
+    # rows arrive in order, as those of slow runs do
+    monkeypatch.setattr(batches, "BATCHES_AHEAD", 1)
     with ThreadPoolExecutor(1) as thread:
-        rows = measured(first_election, seeds=seeds, parameters=grid(size=[*impossible, 1]), executor=thread)
+        rows = measured(
+            first_election, seeds=seeds, parameters=grid(size=[*impossible, 1]), executor=thread
+        )
     assert rows["failure"].isna().tolist() == [False] * 21 + [True] * seeds
 
 
@@ -311,11 +402,27 @@ def test_points_at_which_every_run_fails_do_not_end_a_sweep(impossible, seeds, m
         (3, outcome, "run=3 must be a function"),
         (lambda seed: seed, outcome, r"run\(\d+\) must return the cluster"),
         (first_election, lambda cluster: cluster.now_ms, "measure must return a dictionary"),
-        (first_election, lambda _cluster: {"seed": 1}, "measure must return a dictionary .* other names than seed"),
+        (
+            first_election,
+            lambda _cluster: {"seed": 1},
+            "measure must return a dictionary .* other names than seed",
+        ),
         (first_election, lambda _cluster: {"times": [1, 2]}, r"the measure times is \[1, 2\]"),
-        (first_election, lambda cluster: {str(cluster.scenario.seed): 1}, "the same names for each run"),
-        (first_election, lambda cluster: {"a": "text" if cluster.scenario.seed else 1}, "must have the same type in each run"),
-        (partial(first_election, random.SystemRandom()), outcome, "can't be sent to another process"),
+        (
+            first_election,
+            lambda cluster: {str(cluster.scenario.seed): 1},
+            "the same names for each run",
+        ),
+        (
+            first_election,
+            lambda cluster: {"a": "text" if cluster.scenario.seed else 1},
+            "must have the same type in each run",
+        ),
+        (
+            partial(first_election, random.SystemRandom()),
+            outcome,
+            "can't be sent to another process",
+        ),
     ],
 )
 def test_wrong_functions_are_refused(workers, run, measure, sentence):
@@ -325,14 +432,28 @@ def test_wrong_functions_are_refused(workers, run, measure, sentence):
 
 def test_a_measure_can_not_replace_a_parameter(workers):
     with pytest.raises(ConfigError, match="other names than seed, failure, scenario, size"):
-        campaign(first_election, lambda _cluster: {"size": 1}, seeds=1, parameters=grid(size=[3]), executor=workers, on_progress=SILENT)
+        campaign(
+            first_election,
+            lambda _cluster: {"size": 1},
+            seeds=1,
+            parameters=grid(size=[3]),
+            executor=workers,
+            on_progress=SILENT,
+        )
 
 
 @pytest.mark.parametrize("points", [grid, partial(draws, 9)])
 def test_points_take_the_same_values_from_a_grid_and_at_random(points):
     chosen = points(loss=np.linspace(0, 1, 2), rules={"Raft": Rules()})
-    assert sorted((point["loss"], point["rules"].name) for point in chosen) == [(0, "Raft"), (1, "Raft")]
-    for wrong, sentence in (([], "at least one value"), (0.3, "a list of values"), ({3, 5}, "a list of values")):
+    assert sorted((point["loss"], point["rules"].name) for point in chosen) == [
+        (0, "Raft"),
+        (1, "Raft"),
+    ]
+    for wrong, sentence in (
+        ([], "at least one value"),
+        (0.3, "a list of values"),
+        ({3, 5}, "a list of values"),
+    ):
         with pytest.raises(ConfigError, match=f"size=.* must .*{sentence}"):
             points(size=wrong)
 

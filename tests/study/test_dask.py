@@ -21,7 +21,9 @@ elections = partial(campaign, measure=downtime, seeds=20, on_progress=str)
 @pytest.fixture
 def client() -> Iterator[Any]:
     """Even without a dashboard, Dask takes port 8787 unless it is given another one."""
-    processes = distributed.LocalCluster(n_workers=2, threads_per_worker=1, processes=True, dashboard_address="127.0.0.1:0")
+    processes = distributed.LocalCluster(
+        n_workers=2, threads_per_worker=1, processes=True, dashboard_address="127.0.0.1:0"
+    )
     with processes, distributed.Client(processes) as connected:
         yield connected
 
@@ -55,6 +57,8 @@ def test_runs_that_end_their_process_are_named_and_cost_no_worker(client):
 
 
 def test_runs_of_a_dead_worker_are_repeated(client, tmp_path: Path):
-    run = partial(kill_the_worker_once, workers=[*client.run(os.getpid).values()], mark=tmp_path / "killed")
+    run = partial(
+        kill_the_worker_once, workers=[*client.run(os.getpid).values()], mark=tmp_path / "killed"
+    )
     assert elections(run, executor=client.get_executor()).equals(elections(crash_leader))
     assert (tmp_path / "killed").exists()

@@ -30,10 +30,19 @@ def test_actions_that_are_impossible_in_a_continuation_are_left_out():
     run = Cluster(3, seed=1)
     run.crash(run.run_until_elected())
     run.run_for(600)
-    run.time_out(next(name for name, server in run.view.servers.items() if server.alive and name != run.leader))
+    run.time_out(
+        next(
+            name for name, server in run.view.servers.items() if server.alive and name != run.leader
+        )
+    )
     run.run_for(500)
-    lengths = {len(continuation(run.scenario, run.now_ms, seed, at_ms=0).scenario.actions) for seed in range(8)}
-    assert lengths == {2, 3}, "in some of them the follower has become the leader, which has no timer"
+    lengths = {
+        len(continuation(run.scenario, run.now_ms, seed, at_ms=0).scenario.actions)
+        for seed in range(8)
+    }
+    assert lengths == {2, 3}, (
+        "in some of them the follower has become the leader, which has no timer"
+    )
 
 
 def test_continuations_differ_also_where_the_run_was_reseeded_later():
@@ -53,7 +62,13 @@ def test_leader_is_certain_only_after_its_election():
     second = run.leader
     assert second not in (None, first)
     with ThreadPoolExecutor(1) as thread:
-        table = when_inevitable(run, lambda cluster: cluster.leader == second, continuations=12, executor=thread, on_progress=str)
+        table = when_inevitable(
+            run,
+            lambda cluster: cluster.leader == second,
+            continuations=12,
+            executor=thread,
+            on_progress=str,
+        )
     probability = table.groupby("at_ms")["outcome"].mean()
     assert probability.iloc[0] < 1
     assert probability.iloc[-1] == 1
@@ -64,7 +79,11 @@ def test_leader_is_certain_only_after_its_election():
 
 @pytest.mark.parametrize(
     "run, outcome, continuations, sentence",
-    [("run", bool, 1, "'run' is not a run"), (Cluster(3), 3, 1, "outcome=3 must be"), (Cluster(3), bool, 0, "continuations=0 must be")],
+    [
+        ("run", bool, 1, "'run' is not a run"),
+        (Cluster(3), 3, 1, "outcome=3 must be"),
+        (Cluster(3), bool, 0, "continuations=0 must be"),
+    ],
 )
 def test_wrong_arguments_are_named(run, outcome, continuations, sentence):
     with pytest.raises(ConfigError, match=sentence):

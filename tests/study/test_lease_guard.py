@@ -18,10 +18,15 @@ def verdict(seed: int, rules: Rules) -> str:
 
 def test_a_new_leader_must_wait_before_it_commits():
     assert verdict(5, LEASE_GUARD) == "no violation"
-    assert verdict(5, replace(LEASE_GUARD, advance_commit_index=Rules().advance_commit_index)) == "Linearizability"
+    assert (
+        verdict(5, replace(LEASE_GUARD, advance_commit_index=Rules().advance_commit_index))
+        == "Linearizability"
+    )
 
 
-def test_a_new_leader_answers_no_read_of_a_key_whose_latest_change_it_does_not_know(monkeypatch: pytest.MonkeyPatch):
+def test_a_new_leader_answers_no_read_of_a_key_whose_latest_change_it_does_not_know(
+    monkeypatch: pytest.MonkeyPatch,
+):
     assert verdict(34, LEASE_GUARD) == "no violation"
     monkeypatch.setattr(lease_guard, "may_have_changed", lambda *_: False)
     assert verdict(34, LEASE_GUARD) == "Linearizability"

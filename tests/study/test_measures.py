@@ -15,7 +15,9 @@ from raftcore.study.queries import precedence, situation_order
 from raftcore.study.workload import under_load
 from raftcore.vocabulary.errors import ConfigError
 
-constant = partial(under_load, size=3, run_ms=1_000, commands_per_s=200, clients=20, delay_ms=(10, 10), sync_ms=0)
+constant = partial(
+    under_load, size=3, run_ms=1_000, commands_per_s=200, clients=20, delay_ms=(10, 10), sync_ms=0
+)
 """A second of commands. Without faults, a round trip takes 20 ms."""
 
 
@@ -23,10 +25,16 @@ def test_measures_of_a_run_in_which_the_leader_crashed():
     run = constant(3, crash_every_ms=600, read_share=0.5, reads=ReadMode.STALE)
     start, crash = run.recording.outages.itertuples()
     available = measures.availability(run)
-    assert available["availability"] == pytest.approx(1 - crash.duration_ms / (run.now_ms - start.to_ms))
+    assert available["availability"] == pytest.approx(
+        1 - crash.duration_ms / (run.now_ms - start.to_ms)
+    )
     assert (available["outages"], available["longest_outage_ms"]) == (1, crash.duration_ms)
     assert measures.elections(run)["elections"] == 2
-    assert measures.elections(run)["election_p50_ms"] == measures.commit_latency(run)["commit_p50_ms"] == 20
+    assert (
+        measures.elections(run)["election_p50_ms"]
+        == measures.commit_latency(run)["commit_p50_ms"]
+        == 20
+    )
     assert measures.client_latency(run)["latency_p99_ms"] > 200
     assert 0 < measures.age_of_reads(run)["stale_reads"] < 0.2
     assert measures.traffic(run)["messages_per_commit"] > 2
@@ -43,13 +51,20 @@ def test_a_failover_lasts_from_the_crash_of_the_only_leader_to_the_next_heartbea
     crashed_ms = run.now_ms
     assert measures.failovers(run)["failovers"] == 0
     run.run_for(1_000)
-    heartbeats = run.recording.messages.query(f"kind == 'AppendEntries' and sent_at_ms > {crashed_ms}")
+    heartbeats = run.recording.messages.query(
+        f"kind == 'AppendEntries' and sent_at_ms > {crashed_ms}"
+    )
     measured = measures.failovers(run)
-    assert (measured["failovers"], measured["failover_p50_ms"]) == (1, heartbeats["sent_at_ms"].min() - crashed_ms)
+    assert (measured["failovers"], measured["failover_p50_ms"]) == (
+        1,
+        heartbeats["sent_at_ms"].min() - crashed_ms,
+    )
 
 
 def test_throughput_is_the_same_without_a_trace():
-    run, untraced = (constant(3, crash_every_ms=600, loss=0.1, trace=trace) for trace in (True, False))
+    run, untraced = (
+        constant(3, crash_every_ms=600, loss=0.1, trace=trace) for trace in (True, False)
+    )
     assert measures.throughput(run) == measures.throughput(untraced)
     assert run.totals.messages == measures.traffic(run)["messages"]
     assert run.totals.commit_index == run.recording.servers["commit_index"].max()
@@ -102,10 +117,17 @@ def test_overwritten_entries_are_counted():
 
 
 def test_sweep_varies_configuration_links_workload_and_rules():
-    points = grid(loss=[0.0, 0.2], duplication=[0.0, 0.5], commands_per_s=[20, 200], rules={"Raft": Rules()})
+    points = grid(
+        loss=[0.0, 0.2], duplication=[0.0, 0.5], commands_per_s=[20, 200], rules={"Raft": Rules()}
+    )
     with ThreadPoolExecutor(1) as thread:
         table = campaign(
-            constant, measure=measures.traffic, seeds=1, parameters=points, executor=thread, on_progress=lambda _progress: None
+            constant,
+            measure=measures.traffic,
+            seeds=1,
+            parameters=points,
+            executor=thread,
+            on_progress=lambda _progress: None,
         )
     assert table["failure"].isna().all()
     assert (table["rules"] == "Raft").all()
@@ -115,7 +137,14 @@ def test_sweep_varies_configuration_links_workload_and_rules():
 def test_each_field_of_config_can_be_a_parameter():
     point = asdict(Config())
     with ThreadPoolExecutor(1) as thread:
-        table = campaign(under_load, measures.throughput, seeds=1, parameters=[{**point, "run_ms": 50}], executor=thread, on_progress=str)
+        table = campaign(
+            under_load,
+            measures.throughput,
+            seeds=1,
+            parameters=[{**point, "run_ms": 50}],
+            executor=thread,
+            on_progress=str,
+        )
     assert table["failure"].isna().all()
     assert table["reads"].tolist() == ["READ_INDEX"]
 
@@ -128,7 +157,10 @@ def test_a_recording_is_measured_like_its_cluster():
 @pytest.mark.parametrize(
     "call, sentence",
     [
-        (lambda: measures.availability("run.parquet"), "'run.parquet' is not a run; give a cluster or a recording"),
+        (
+            lambda: measures.availability("run.parquet"),
+            "'run.parquet' is not a run; give a cluster or a recording",
+        ),
         (lambda: downtime(3), "3 is not a run"),
         (lambda: measures.throughput(None), "None is not a cluster"),
         (lambda: situation_order([]), r"\[\] is not a cluster"),

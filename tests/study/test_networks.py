@@ -34,10 +34,16 @@ def delays(config: Config) -> list[float]:
 def test_delays_follow_the_distribution():
     gaussian = delays(Config(**normal(20, 3)))
     assert (fmean(gaussian), stdev(gaussian)) == pytest.approx((20, 3), rel=0.05)
-    assert quantiles(delays(Config(**lognormal(10, 0.5))), n=20)[::9] == pytest.approx([4.4, 10, 22.8], rel=0.1)
-    assert quantiles(delays(Config(**pareto(5, 3))), n=10)[4::4] == pytest.approx([6.3, 10.8], rel=0.1)
+    assert quantiles(delays(Config(**lognormal(10, 0.5))), n=20)[::9] == pytest.approx(
+        [4.4, 10, 22.8], rel=0.1
+    )
+    assert quantiles(delays(Config(**pareto(5, 3))), n=10)[4::4] == pytest.approx(
+        [6.3, 10.8], rel=0.1
+    )
     assert set(map(round, delays(Config(**empirical([2, 2, 2, 9]))))) >= {2, 9}
-    assert fmean(delays(Config(**normal(0.05, 0.01)))) == pytest.approx(0.05, rel=0.05), "as in a data centre"
+    assert fmean(delays(Config(**normal(0.05, 0.01)))) == pytest.approx(0.05, rel=0.05), (
+        "as in a data centre"
+    )
 
 
 def test_quantiles_rise_from_0_to_1_and_survive_a_file():
@@ -51,7 +57,9 @@ def test_quantiles_rise_from_0_to_1_and_survive_a_file():
 def test_short_delays_of_a_heavy_tail_are_exact():
     heavy = pareto(5, 0.5)
     shortest, longest = heavy["delay_ms"]
-    assert shortest + heavy["delay_quantiles"][50] * (longest - shortest) == pytest.approx(5 / (1 - 50.5 / 200) ** 2, rel=0.01)
+    assert shortest + heavy["delay_quantiles"][50] * (longest - shortest) == pytest.approx(
+        5 / (1 - 50.5 / 200) ** 2, rel=0.01
+    )
 
 
 @pytest.mark.parametrize("usual_ms", [0.0, 0.04, 0.14, 1.04])
@@ -75,35 +83,56 @@ def test_two_thirds_of_the_replies_are_late_in_mits_network():
 
 def test_replies_have_a_distribution_of_their_own():
     config = Config(**normal(20, 3), **replies(normal(4, 1)))
-    cluster, untraced = (Cluster(size=5, seed=1, config=config, trace=trace) for trace in (True, False))
+    cluster, untraced = (
+        Cluster(size=5, seed=1, config=config, trace=trace) for trace in (True, False)
+    )
     for run in (cluster, untraced):
         run.run_for(10_000)
     assert cluster.totals == untraced.totals
     flights = cluster.recording.messages.groupby("kind")["flight_ms"].agg(["mean", "std"])
-    assert [*flights.loc["AppendEntries"], *flights.loc["AppendEntriesReply"]] == pytest.approx([20, 3, 4, 1], rel=0.1)
+    assert [*flights.loc["AppendEntries"], *flights.loc["AppendEntriesReply"]] == pytest.approx(
+        [20, 3, 4, 1], rel=0.1
+    )
     assert cluster.recording.parameters["reply_delays_ms"].count(" ") == 199
     follower = min(set(cluster.server_ids) - {cluster.leader})
     cluster.set_link(follower, cluster.leader, delay_ms=(30, 30))
     cluster.run_for(500)
-    assert cluster.recording.messages.query(f"source == '{follower}'")["flight_ms"].max() == pytest.approx(30)
+    assert cluster.recording.messages.query(f"source == '{follower}'")[
+        "flight_ms"
+    ].max() == pytest.approx(30)
 
 
 def test_regions_are_as_far_apart_as_measured():
     cluster = Cluster(size=5, seed=1, config=Config(election_timeout_ms=(1_500, 3_000)))
-    assert spread_over_regions(cluster) == ["Washington", "Frankfurt", "Tokyo", "Sydney", "São Paulo"]
-    assert cluster.view.links["S4", "S5"].delay_ms == cluster.view.links["S5", "S4"].delay_ms == pytest.approx((164, 180.4))
+    assert spread_over_regions(cluster) == [
+        "Washington",
+        "Frankfurt",
+        "Tokyo",
+        "Sydney",
+        "São Paulo",
+    ]
+    assert (
+        cluster.view.links["S4", "S5"].delay_ms
+        == cluster.view.links["S5", "S4"].delay_ms
+        == pytest.approx((164, 180.4))
+    )
     with pytest.raises(ConfigError, match="6 servers need as many regions, and there are 5"):
         spread_over_regions(Cluster(size=6), FIVE_REGIONS)
     two_ways = Cluster(size=2)
     spread_over_regions(two_ways, {("A", "B"): 100, ("B", "A"): 300}, jitter=0)
-    assert [two_ways.view.links[ends].delay_ms[0] for ends in (("S1", "S2"), ("S2", "S1"))] == [50, 150]
+    assert [two_ways.view.links[ends].delay_ms[0] for ends in (("S1", "S2"), ("S2", "S1"))] == [
+        50,
+        150,
+    ]
     with pytest.raises(ConfigError, match="has none for A and C"):
         spread_over_regions(Cluster(size=3), {("A", "B"): 10, ("B", "C"): 20})
 
 
 @pytest.mark.parametrize("wrong", [(0, 2), (0,), (0.1, 1), (0, 0.5), (0, 0.6, 0.5, 1), ("a", 1), 3])
 def test_wrong_quantiles_are_refused(wrong):
-    with pytest.raises(ConfigError, match=r"delay_quantiles=.* must be numbers that rise from 0 to 1"):
+    with pytest.raises(
+        ConfigError, match=r"delay_quantiles=.* must be numbers that rise from 0 to 1"
+    ):
         Config(delay_quantiles=wrong)
 
 

@@ -20,10 +20,15 @@ from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, Control
 
 
 def downtimes(timeout_ms: tuple[float, float], runs: int) -> pd.Series:
-    return pd.Series(downtime(crash_leader(seed, timeout_ms))["downtime_ms"] for seed in range(runs))
+    return pd.Series(
+        downtime(crash_leader(seed, timeout_ms))["downtime_ms"] for seed in range(runs)
+    )
 
 
-@pytest.mark.parametrize("line, most", [("150–155", 0.15), ("150–200", 0.1), ("150–300", 0.1), ("50–100", 0.12), ("12–24", 0.15)])
+@pytest.mark.parametrize(
+    "line, most",
+    [("150–155", 0.15), ("150–200", 0.1), ("150–300", 0.1), ("50–100", 0.12), ("12–24", 0.15)],
+)
 def test_elections_take_as_long_as_in_figure_16(line, most):
     shortest, longest = map(float, line.split("–"))
     assert FIGURE_16[line].distance(downtimes((shortest, longest), runs=100)) < most
@@ -31,11 +36,19 @@ def test_elections_take_as_long_as_in_figure_16(line, most):
 
 @pytest.mark.parametrize(
     "timer, line, most",
-    [("original", "150–175", 0.1), ("original", "150–300", 0.15), ("fixed", "150–155", 0.25), ("backoff", "150–155", 0.2)],
+    [
+        ("original", "150–175", 0.1),
+        ("original", "150–300", 0.15),
+        ("fixed", "150–155", 0.25),
+        ("backoff", "150–155", 0.2),
+    ],
 )
 def test_elections_take_as_long_as_in_raft_refloated(timer, line, most):
     shortest, longest = map(float, line.split("–"))
-    times = [election_time(elect_leader(seed, (shortest, longest), TIMERS[timer]))["downtime_ms"] for seed in range(60)]
+    times = [
+        election_time(elect_leader(seed, (shortest, longest), TIMERS[timer]))["downtime_ms"]
+        for seed in range(60)
+    ]
     assert REFLOATED[timer, line].distance(pd.Series(times)) < most
 
 
@@ -46,14 +59,20 @@ def test_equal_timeouts_may_split_every_vote():
 
 def test_the_authors_candidates_come_closer_to_raft_refloated():
     def distance(rules) -> float:
-        times = [election_time(elect_leader(seed, (150, 155), rules))["downtime_ms"] for seed in range(100)]
+        times = [
+            election_time(elect_leader(seed, (150, 155), rules))["downtime_ms"]
+            for seed in range(100)
+        ]
         return REFLOATED["fixed", "150–155"].distance(pd.Series(times))
 
     assert distance(AUTHORS_TIMERS["fixed"]) < 0.1 < distance(TIMERS["fixed"])
 
 
 def test_the_earliest_timeout_is_as_in_the_thesis():
-    clusters = [Cluster(4, seed, replace(FIGURE_2, election_timeout_ms=(100, 200)), checks=False) for seed in range(100)]
+    clusters = [
+        Cluster(4, seed, replace(FIGURE_2, election_timeout_ms=(100, 200)), checks=False)
+        for seed in range(100)
+    ]
     for cluster in clusters:
         cluster.run_until(lambda view: view.messages)
     mean_ms = sum(cluster.now_ms for cluster in clusters) / len(clusters)
@@ -70,23 +89,35 @@ def test_formulas_of_the_thesis_agree_with_the_simulation():
     assert split == pytest.approx(split_vote_rate(5, 4, latency / 100), abs=0.05)
     assert expected_downtime(5, 4, 1) == inf
     assert expected_downtime(5, 4, 0.1) > expected_downtime(5, 4, 0.0) == pytest.approx(0.95)
-    for wrong, name in (((5, 4, 20), "latency=20 must be a share"), ((5, 2, 0.2), "alive=2 must be a majority")):
+    for wrong, name in (
+        ((5, 4, 20), "latency=20 must be a share"),
+        ((5, 2, 0.2), "alive=2 must be a majority"),
+    ):
         with pytest.raises(ConfigError, match=name):
             expected_downtime(*wrong)
 
 
 def test_logs_of_figure_7_are_repaired_by_as_many_messages_as_the_figure_shows():
-    sent = {step: [*messages_to_repair(repair_logs(rules=rules)).values()] for step, rules in BACKTRACKING.items()}
+    sent = {
+        step: [*messages_to_repair(repair_logs(rules=rules)).values()]
+        for step, rules in BACKTRACKING.items()
+    }
     assert sent == {"one entry": [2, 7, 1, 1, 6, 8], "one term": [2, 2, 1, 1, 3, 3]}
 
 
 def test_pre_vote_and_check_quorum_keep_a_leader_where_links_fail():
-    """As Howard and Abraham say. In ten seconds, timeouts of 150 to 300 ms allow for about 50 terms."""
+    """As Howard and Abraham say.
+
+    In ten seconds, timeouts of 150 to 300 ms allow for about 50 terms.
+    """
     interrupted, stable = lose_links(1), lose_links(1, pre_vote=True)
     assert max(server.current_term for server in interrupted.view.servers.values()) > 30
     assert (stable.leader, stable.view.servers["S3"].current_term) == ("S3", 1)
     assert availability(lose_links(1, NO_MAJORITY, pre_vote=True))["availability"] < 0.01
-    assert availability(lose_links(1, NO_MAJORITY, pre_vote=True, check_quorum=True))["availability"] > 0.9
+    assert (
+        availability(lose_links(1, NO_MAJORITY, pre_vote=True, check_quorum=True))["availability"]
+        > 0.9
+    )
 
 
 def test_comparison_names_medians_and_distance():

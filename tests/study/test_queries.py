@@ -44,11 +44,19 @@ def test_failures_with_the_same_shortest_form_are_one_group():
         run.time_out("S1")
         run.time_out("S2")
         run.run_for(100)
-        rows.append({"seed": seed, "failure": str(run.violations[0]), "scenario": run.scenario.to_json()})
-    unfinished = {"failure": "ControlError: S1 is down (line 3)", "scenario": Cluster(3, 1, FIGURE_2, rules).scenario.to_json()}
+        rows.append(
+            {"seed": seed, "failure": str(run.violations[0]), "scenario": run.scenario.to_json()}
+        )
+    unfinished = {
+        "failure": "ControlError: S1 is down (line 3)",
+        "scenario": Cluster(3, 1, FIGURE_2, rules).scenario.to_json(),
+    }
     groups = group_failures(pd.DataFrame([unfinished, *rows]), rules, most=3)
     assert groups["property"].tolist() == ["Vote Once"] * 2
-    assert dict(zip(groups["actions"], groups["runs"], strict=True)) == {"TimeOut, TimeOut": 2, "TimeOut": 1}
+    assert dict(zip(groups["actions"], groups["runs"], strict=True)) == {
+        "TimeOut, TimeOut": 2,
+        "TimeOut": 1,
+    }
     assert "time_out" in groups["code"][0]
 
 

@@ -1,4 +1,6 @@
-"""The table of a campaign does not depend on the order of its rows, on the files that they are in, or on whether it was continued."""
+"""The table of a campaign does not depend on the order of its rows, on the files that they are in,
+or on whether it was continued.
+"""
 
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -28,7 +30,15 @@ def in_order(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[partia
     monkeypatch.setattr(batches, "BATCHES_AHEAD", 1)
     monkeypatch.setattr(result_table, "PART_S", 0)
     with ThreadPoolExecutor(1) as thread:
-        yield partial(campaign, start, measure=lambda _run: {"a": 1}, seeds=2, executor=thread, path=tmp_path, on_progress=str)
+        yield partial(
+            campaign,
+            start,
+            measure=lambda _run: {"a": 1},
+            seeds=2,
+            executor=thread,
+            path=tmp_path,
+            on_progress=str,
+        )
 
 
 @pytest.mark.parametrize("seeds", [[0, 1], [1, 0]])
@@ -38,7 +48,9 @@ def test_a_run_without_measures_is_refused_also_if_it_is_the_first(in_order, see
 
 
 def test_large_whole_numbers_and_fractions_in_different_files_are_one_column(in_order):
-    assert in_order(measure=lambda run: {"a": 0.5 if run.scenario.seed else 2**60 + 1})["a"].tolist() == [2.0**60, 0.5]
+    assert in_order(measure=lambda run: {"a": 0.5 if run.scenario.seed else 2**60 + 1})[
+        "a"
+    ].tolist() == [2.0**60, 0.5]
 
 
 def test_runs_with_nan_as_a_parameter_are_not_repeated(in_order, tmp_path: Path):
@@ -65,14 +77,21 @@ def test_a_large_setting_is_not_copied_into_each_file(in_order, tmp_path: Path):
 
 def test_a_table_without_rows_has_its_categories(in_order, tmp_path: Path):
     in_order(tables=["removals"])
-    assert read_table(tmp_path, "removals")["removed_by"].dtype == start(0).recording.removals["removed_by"].dtype
+    assert (
+        read_table(tmp_path, "removals")["removed_by"].dtype
+        == start(0).recording.removals["removed_by"].dtype
+    )
 
 
-@pytest.mark.parametrize("sources", [b"{", b"[1]", b"\xff", pytest.param(b"[" * 100_000, id="deep")])
+@pytest.mark.parametrize(
+    "sources", [b"{", b"[1]", b"\xff", pytest.param(b"[" * 100_000, id="deep")]
+)
 def test_a_file_with_damaged_metadata_is_refused(in_order, tmp_path: Path, sources):
     in_order()
     file = max(tmp_path.iterdir())
-    pq.write_table(pq.read_table(file).replace_schema_metadata({result_table.SOURCES: sources}), file)
+    pq.write_table(
+        pq.read_table(file).replace_schema_metadata({result_table.SOURCES: sources}), file
+    )
     with pytest.raises(FileError, match=file.name):
         in_order()
 
@@ -86,20 +105,26 @@ def test_a_file_without_a_column_is_refused(in_order, tmp_path: Path, column):
         in_order(parameters=grid(x=[1]))
 
 
-def test_a_campaign_that_is_interrupted_while_it_writes_has_each_run_once_in_its_files(in_order, tmp_path: Path):
+def test_a_campaign_that_is_interrupted_while_it_writes_has_each_run_once_in_its_files(
+    in_order, tmp_path: Path
+):
     with pytest.raises(KeyboardInterrupt), at_call(save_atomically.__code__, interrupt):
         in_order()
     in_order()
     assert sorted(pd.read_parquet(tmp_path)["seed"]) == [0, 1]
 
 
-def test_a_campaign_that_is_interrupted_at_its_end_leaves_files_that_are_one_dataset(in_order, tmp_path: Path):
+def test_a_campaign_that_is_interrupted_at_its_end_leaves_files_that_are_one_dataset(
+    in_order, tmp_path: Path
+):
     with pytest.raises(KeyboardInterrupt), at_call(result_table._unify_types.__code__, interrupt):
         in_order(measure=lambda run: {"a": [1, 0.5][run.scenario.seed]})
     assert list(pd.read_parquet(tmp_path)["a"]) == [1, 0.5]
 
 
-def test_a_campaign_without_missing_runs_repairs_the_types_that_a_killed_one_left(in_order, tmp_path: Path):
+def test_a_campaign_without_missing_runs_repairs_the_types_that_a_killed_one_left(
+    in_order, tmp_path: Path
+):
     mixed = partial(in_order, measure=lambda run: {"a": [1, 0.5][run.scenario.seed]})
     with pytest.raises(MemoryError), at_call(result_table._unify_types.__code__, fail):
         mixed()

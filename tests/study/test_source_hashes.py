@@ -46,9 +46,14 @@ def test_a_changed_text_is_noticed(run_of, script: str):
 
 
 def test_a_changed_value_behind_a_name_is_noticed():
-    one, same, other = (hash_sources(print, print, grid(network={"bad": {"loss": loss}}), []) for loss in (0.1, 0.1, 0.2))
+    one, same, other = (
+        hash_sources(print, print, grid(network={"bad": {"loss": loss}}), [])
+        for loss in (0.1, 0.1, 0.2)
+    )
     assert one == same != other
-    assert hash_sources(print, print, grid(a=[1], b=[2]), []) == hash_sources(print, print, grid(b=[2], a=[1]), [])
+    assert hash_sources(print, print, grid(a=[1], b=[2]), []) == hash_sources(
+        print, print, grid(b=[2], a=[1]), []
+    )
 
 
 def test_addresses_of_objects_do_not_count():

@@ -31,7 +31,9 @@ def test_view_at_any_time_is_the_fold_from_the_start(number: int, share: float) 
     view = trace.view_at(at_ms)
     assert view.at_ms == at_ms
     assert trace.position_at(at_ms) == count
-    assert written_out(trace.view_after(count)) == written_out(folded(trace, count, trace.server_ids))
+    assert written_out(trace.view_after(count)) == written_out(
+        folded(trace, count, trace.server_ids)
+    )
     assert view.servers == trace.view_after(count).servers
 
 
@@ -81,8 +83,11 @@ def test_fork_has_the_same_past(seed: int) -> None:
         assert fork.now_ms == at_ms
         past = cluster.trace[: cluster.trace.position_at(at_ms)]
         assert fork.trace[: len(past)] == past
-        assert all(event.at_ms == at_ms for event in fork.trace[len(past) :])  # what the original left undone of its instant
-        assert written_out(fork.trace.view_after(len(past))) == written_out(cluster.trace.view_after(len(past)))
+        # what the original left undone of its instant
+        assert all(event.at_ms == at_ms for event in fork.trace[len(past) :])
+        assert written_out(fork.trace.view_after(len(past))) == written_out(
+            cluster.trace.view_after(len(past))
+        )
 
 
 def test_fork_is_independent() -> None:
@@ -155,7 +160,11 @@ def test_longer_run_differs_at_the_end_of_the_shorter() -> None:
     fork.run_for(500)
     parted = diff(cluster, fork)
     assert parted
-    assert (parted.position, parted.event_a, parted.event_b) == (len(cluster.trace), None, fork.trace[len(cluster.trace)])
+    assert (parted.position, parted.event_a, parted.event_b) == (
+        len(cluster.trace),
+        None,
+        fork.trace[len(cluster.trace)],
+    )
 
 
 @pytest.mark.parametrize("other", [None, 7, "run.parquet"])

@@ -52,7 +52,9 @@ def test_view_equals_the_fold_from_the_start_and_never_changes(seed: int) -> Non
         kept.append((view, len(run.cluster.trace), written_out(view)))
     for view, count, written in kept:
         assert written_out(view) == written
-        assert written_out(folded(run.cluster.trace, count, run.cluster.trace.server_ids)) == written
+        assert (
+            written_out(folded(run.cluster.trace, count, run.cluster.trace.server_ids)) == written
+        )
 
 
 @pytest.mark.parametrize("seed", range(30))
@@ -73,8 +75,12 @@ def test_view_matches_the_servers_states(seed: int) -> None:
             assert (seen.commit_index, seen.paused) == (state.commit_index, server.paused)
             assert (set(seen.votes), set(seen.pre_votes)) == (state.votes, state.pre_votes)
             assert dict(seen.kv_store) == dict(server._machine.kv_store)
-            assert {peer: (it.next_index, it.match_index) for peer, it in seen.progress.items()} == {
-                peer: (it.next_index, it.match_index) for peer, it in state.progress.items() if peer in state.configuration.members
+            assert {
+                peer: (it.next_index, it.match_index) for peer, it in seen.progress.items()
+            } == {
+                peer: (it.next_index, it.match_index)
+                for peer, it in state.progress.items()
+                if peer in state.configuration.members
             }
             assert seen.timer_ms is not None
             assert seen.timer_ms[1] == state.deadline_ms
@@ -82,7 +88,9 @@ def test_view_matches_the_servers_states(seed: int) -> None:
 
 @pytest.mark.parametrize("seed", range(1, 9))
 def test_view_shows_the_snapshot_restored_by_a_power_failure(seed: int) -> None:
-    """The restarted server read its latest snapshot from the page cache, and its disk may have only the one before."""
+    """The restarted server read its latest snapshot from the page cache, and its disk may have only
+    the one before.
+    """
     cluster = Cluster(size=1, seed=seed, config=Config(sync_ms=5))
     for value in "ab":
         cluster.client("C1").set(value, value)
@@ -108,10 +116,16 @@ def test_view_keeps_the_last_synced_snapshot() -> None:
     entries = tuple(Entry(1, Set("x", str(index))) for index in (1, 2, 3, 4))
     events: list[ev.Event] = [ev.EntriesAppended(0, "S1", 1, entries)]
     for index in (1, 2, 3, 4):
-        events += [ev.Applied(index, "S1", index, "x", str(index)), ev.SnapshotTaken(index, "S1", index, 1, 10)]
+        events += [
+            ev.Applied(index, "S1", index, "x", str(index)),
+            ev.SnapshotTaken(index, "S1", index, 1, 10),
+        ]
         if index == 1:
             events.append(ev.Synced(index, "S1", 1, None, 4))
-    events += [ev.Crashed(5, "S1"), ev.Restarted(6, "S1", 1, None, kept_index=1, entries=entries[1:], snapshot_index=1)]
+    events += [
+        ev.Crashed(5, "S1"),
+        ev.Restarted(6, "S1", 1, None, kept_index=1, entries=entries[1:], snapshot_index=1),
+    ]
     shown = Trace(["S1"], events).view().servers["S1"]
     assert shown.snapshot
     assert (shown.snapshot.last_included_index, dict(shown.kv_store)) == (1, {"x": "1"})
@@ -121,8 +135,14 @@ def test_restarted_live_server_has_a_snapshot_that_it_could_not_record() -> None
     """`kill -9` came after the snapshot was saved, and before the event."""
     entries = (Entry(3, Set("x", "1")), Entry(3, Set("x", "2")))
     data = msgspec.msgpack.encode(SnapshotData({"x": "2"}, {}))
-    restarted = ev.Restarted(2, "S1", 3, None, 2, (), 2, Snapshot(2, 3, Configuration(("S1",)), data))
-    shown = Trace(["S1"], [ev.EntriesAppended(0, "S1", 1, entries), ev.Crashed(1, "S1"), restarted]).view().servers["S1"]
+    restarted = ev.Restarted(
+        2, "S1", 3, None, 2, (), 2, Snapshot(2, 3, Configuration(("S1",)), data)
+    )
+    shown = (
+        Trace(["S1"], [ev.EntriesAppended(0, "S1", 1, entries), ev.Crashed(1, "S1"), restarted])
+        .view()
+        .servers["S1"]
+    )
     assert (dict(shown.kv_store), shown.log.base_term, shown.last_applied) == ({"x": "2"}, 3, 2)
 
 
@@ -136,15 +156,24 @@ def test_leader_changes_only_with_leadership_events(seed: int) -> None:
 
 
 def leadership(view: ClusterView) -> object:
-    return view.leader, [(it.id, it.alive, it.role, it.current_term, it.leader, it.configuration) for it in view.servers.values()]
+    return view.leader, [
+        (it.id, it.alive, it.role, it.current_term, it.leader, it.configuration)
+        for it in view.servers.values()
+    ]
 
 
 def test_view_contains_messages_in_flight() -> None:
     cluster = Cluster(3)
     cluster.run_until(lambda view: view.leader is not None)
-    gone = {event.id for event in cluster.trace if isinstance(event, ev.MessageDelivered | ev.MessageDropped)}
+    gone = {
+        event.id
+        for event in cluster.trace
+        if isinstance(event, ev.MessageDelivered | ev.MessageDropped)
+    }
     sent = {event.id: event for event in cluster.trace if isinstance(event, ev.MessageSent)}
-    assert dict(cluster.view.messages) == {number: event for number, event in sent.items() if number not in gone}
+    assert dict(cluster.view.messages) == {
+        number: event for number, event in sent.items() if number not in gone
+    }
     assert all(event.deliver_at_ms >= cluster.now_ms for event in cluster.view.messages.values())
 
 
@@ -167,7 +196,11 @@ def test_denied_votes_are_kept_until_the_next_request() -> None:
     assert denied(stands, no_vote) == {"S2": Reason.LOG_BEHIND}
     for over in (asks[0], stands, ev.LeaderRecognized(4.0, "S1", "S2", 1)):
         assert denied(*asks, no_promise, over) == {}
-    for late in ((*asks, stands, no_promise), (stands, ev.RoleChanged(2.0, "S1", Role.CANDIDATE, 2), no_vote), (stands, *asks, no_vote)):
+    for late in (
+        (*asks, stands, no_promise),
+        (stands, ev.RoleChanged(2.0, "S1", Role.CANDIDATE, 2), no_vote),
+        (stands, *asks, no_vote),
+    ):
         assert denied(*late) == {}
 
 
@@ -206,7 +239,12 @@ def test_events_are_in_order_of_time() -> None:
 # ---- logs in views
 
 
-moves = st.lists(st.tuples(st.integers(0, 30), st.one_of(st.just("truncate"), st.just("append")), st.integers(0, 9)), max_size=30)
+moves = st.lists(
+    st.tuples(
+        st.integers(0, 30), st.one_of(st.just("truncate"), st.just("append")), st.integers(0, 9)
+    ),
+    max_size=30,
+)
 
 
 @given(moves, st.integers(0, 3))
@@ -266,4 +304,6 @@ def test_random_reads_of_a_log_agree_with_its_window() -> None:
     log = LogView().append(tuple(Entry(1, None, "", number) for number in range(1, 1_000)))
     for _ in range(100):
         first, last = random.randint(1, 999), random.randint(1, 999)
-        assert [entry.sequence_num for entry in log.window(first, last)] == list(range(first, last + 1))
+        assert [entry.sequence_num for entry in log.window(first, last)] == list(
+            range(first, last + 1)
+        )

@@ -4,4 +4,6 @@ import pytest
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--rewrite", action="store_true", help="write the present output into the transcripts")
+    parser.addoption(
+        "--rewrite", action="store_true", help="write the present output into the transcripts"
+    )

@@ -17,7 +17,13 @@ def test_transcript(path: Path, request: pytest.FixtureRequest) -> None:
     if request.config.getoption("--rewrite", default=False):
         path.write_text(actual, encoding="utf-8", newline="\n")
     elif actual != expected:
-        diff = unified_diff(expected.splitlines(), actual.splitlines(), f"{path.name}, expected", f"{path.name}, actual", lineterm="")
+        diff = unified_diff(
+            expected.splitlines(),
+            actual.splitlines(),
+            f"{path.name}, expected",
+            f"{path.name}, actual",
+            lineterm="",
+        )
         pytest.fail("\n".join(diff), pytrace=False)
 
 

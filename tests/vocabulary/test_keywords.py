@@ -17,18 +17,54 @@ from raftcore.vocabulary.keywords import short_repr
 from widgets import Lab
 
 MISSPELT: dict[str, tuple[Callable[..., object], str, str]] = {
-    "a knob": (Config, "heartbeet_ms", "Config takes no 'heartbeet_ms'; did you mean 'heartbeat_ms'?"),
-    "a rule": (Rules, "answer_apend_entries", "Rules takes no 'answer_apend_entries'; did you mean 'answer_append_entries'?"),
+    "a knob": (
+        Config,
+        "heartbeet_ms",
+        "Config takes no 'heartbeet_ms'; did you mean 'heartbeat_ms'?",
+    ),
+    "a rule": (
+        Rules,
+        "answer_apend_entries",
+        "Rules takes no 'answer_apend_entries'; did you mean 'answer_append_entries'?",
+    ),
     "a bound": (Bounds, "crash", "Bounds takes no 'crash'; did you mean 'crashes'?"),
-    "a kind of trouble": (FaultMix, "partition", "FaultMix takes no 'partition'; did you mean 'partitions'?"),
-    "a part of a scenario": (Scenario, "action", "Scenario takes no 'action'; did you mean 'actions'?"),
-    "an option of a cluster": (Cluster, "confg", "Cluster takes no 'confg'; did you mean 'config'?"),
+    "a kind of trouble": (
+        FaultMix,
+        "partition",
+        "FaultMix takes no 'partition'; did you mean 'partitions'?",
+    ),
+    "a part of a scenario": (
+        Scenario,
+        "action",
+        "Scenario takes no 'action'; did you mean 'actions'?",
+    ),
+    "an option of a cluster": (
+        Cluster,
+        "confg",
+        "Cluster takes no 'confg'; did you mean 'config'?",
+    ),
     "an option of a lab": (Lab, "cluster", "Lab takes no 'cluster'; there are run"),
     "an option of a hunt": (hunt, "seed", "hunt takes no 'seed'; did you mean 'seeds'?"),
-    "an option of an exploration": (explore, "limits", "explore takes no 'limits'; did you mean 'limit'?"),
-    "a fault of a link": (Cluster(3).set_link, "los", "set_link takes no 'los'; did you mean 'loss'?"),
-    "a fault of a disk": (Cluster(3).set_disk, "sync", "set_disk takes no 'sync'; did you mean 'sync_ms'?"),
-    "nothing like any": (Bounds, "qqq", "Bounds takes no 'qqq'; there are size, terms, commands, heartbeats, crashes, losses"),
+    "an option of an exploration": (
+        explore,
+        "limits",
+        "explore takes no 'limits'; did you mean 'limit'?",
+    ),
+    "a fault of a link": (
+        Cluster(3).set_link,
+        "los",
+        "set_link takes no 'los'; did you mean 'loss'?",
+    ),
+    "a fault of a disk": (
+        Cluster(3).set_disk,
+        "sync",
+        "set_disk takes no 'sync'; did you mean 'sync_ms'?",
+    ),
+    "nothing like any": (
+        Bounds,
+        "qqq",
+        "Bounds takes no 'qqq'; there are size, terms, commands, heartbeats, crashes, losses",
+    ),
 }
 
 
@@ -42,7 +78,13 @@ def test_unknown_keyword_gets_a_suggestion(case: str) -> None:
 
 @pytest.mark.parametrize("table", [Config, Rules, Bounds, FaultMix, Scenario])
 def test_positional_value_is_refused(table: Any) -> None:
-    with pytest.raises(ConfigError, match=rf"takes no value without its name; write {table.__name__}\({table.__struct_fields__[0]}=…\)"):
+    with pytest.raises(
+        ConfigError,
+        match=(
+            r"takes no value without its name; write "
+            rf"{table.__name__}\({table.__struct_fields__[0]}=…\)"
+        ),
+    ):
         table(len)
 
 
@@ -62,7 +104,16 @@ def test_keyword_only_structs_work_as_structs() -> None:
 
 
 def test_decorated_function_keeps_its_signature() -> None:
-    assert list(inspect.signature(Cluster).parameters) == ["size", "seed", "config", "rules", "trace", "checks", "logs", "term"]
+    assert list(inspect.signature(Cluster).parameters) == [
+        "size",
+        "seed",
+        "config",
+        "rules",
+        "trace",
+        "checks",
+        "logs",
+        "term",
+    ]
     assert hunt.__doc__
     assert hunt.__name__ == "hunt"
 

@@ -14,23 +14,36 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import has_majority, majority_index, quorum_index
 
 FOLDER = SHARED / "quorum"
-QUESTION = re.compile(r"(?P<verb>committed|vote)(?: cfg=\((?P<voters>[^)]*)\))?(?: (?:idx|votes)=\((?P<heard>[^)]*)\))?")
+QUESTION = re.compile(
+    r"(?P<verb>committed|vote)(?: cfg=\((?P<voters>[^)]*)\))?(?: "
+    r"(?:idx|votes)=\((?P<heard>[^)]*)\))?"
+)
 EMPTY = "<empty majority quorum>∞"
 
-pytestmark = pytest.mark.skipif(not FOLDER.is_dir(), reason="the cases do not lie beside the project")
+pytestmark = pytest.mark.skipif(
+    not FOLDER.is_dir(), reason="the cases do not lie beside the project"
+)
 
 
 def cases(verb: str) -> Iterator[tuple[tuple[str, ...], list[str], str]]:
     """(voters, reply of each, expected result) of every case of this kind."""
     for path in sorted(FOLDER.glob("*.txt")):
-        lines = [line for line in path.read_text(encoding="utf-8").splitlines() if not line.startswith("#")]
+        lines = [
+            line
+            for line in path.read_text(encoding="utf-8").splitlines()
+            if not line.startswith("#")
+        ]
         for case in "\n".join(lines).split("\n\n"):
             if "----" in case:
                 question, _, drawing = case.strip().partition("\n----\n")
                 asked = QUESTION.fullmatch(question.strip())
                 assert asked, f"{path.name}: {question!r} is no question that this test knows"
                 if asked["verb"] == verb:
-                    yield words(asked["voters"]), list(words(asked["heard"])), drawing.splitlines()[-1].strip()
+                    yield (
+                        words(asked["voters"]),
+                        list(words(asked["heard"])),
+                        drawing.splitlines()[-1].strip(),
+                    )
 
 
 def words(listed: str | None) -> tuple[str, ...]:
@@ -64,6 +77,9 @@ def test_vote_result_equals_etcds() -> None:
         refused = {voter for voter in said if said[voter] != "y"}
 
         assert has_majority(voters, granted) == (answer == "VoteWon"), (voters, heard)
-        assert has_majority(voters, set(voters) - refused) == (answer != "VoteLost"), (voters, heard)
+        assert has_majority(voters, set(voters) - refused) == (answer != "VoteLost"), (
+            voters,
+            heard,
+        )
         count += 1
     assert count == 22

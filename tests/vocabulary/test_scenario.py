@@ -76,12 +76,24 @@ TEXT = Scenario(size=3, seed=7, actions=ACTIONS).to_json()
         ("", "only a part of one"),
         (TEXT[: len(TEXT) // 2], "only a part of one"),
         ("{}", "no scenario of this lab"),
-        (TEXT.replace('"raftlab scenario"', '"raftlab recording"'), "has the format 'raftlab recording'"),
+        (
+            TEXT.replace('"raftlab scenario"', '"raftlab recording"'),
+            "has the format 'raftlab recording'",
+        ),
         (TEXT.replace('"version": 1', '"version": 2'), "version 2, and this lab reads up to 1"),
-        (TEXT.replace('"seed": 7', '"seed": "x"'), "damaged scenario: Expected `int`, got `str` - at `$.scenario.seed`"),
+        (
+            TEXT.replace('"seed": 7', '"seed": "x"'),
+            "damaged scenario: Expected `int`, got `str` - at `$.scenario.seed`",
+        ),
         (TEXT.replace('"Crash"', '"Krash"'), "damaged scenario: Invalid value 'Krash'"),
-        (TEXT.replace('"seed"', '"seat"'), "damaged scenario: Object contains unknown field `seat`"),
-        (TEXT.replace('"power_loss"', '"powerloss"'), "damaged scenario: Object contains unknown field `powerloss`"),
+        (
+            TEXT.replace('"seed"', '"seat"'),
+            "damaged scenario: Object contains unknown field `seat`",
+        ),
+        (
+            TEXT.replace('"power_loss"', '"powerloss"'),
+            "damaged scenario: Object contains unknown field `powerloss`",
+        ),
         (TEXT.replace('"size": 3', '"size": 99'), "a cluster can't have 99 servers"),
     ],
 )
@@ -93,7 +105,9 @@ def test_invalid_file_is_refused_by_name(text: str, said: str) -> None:
 
 def test_published_schema_matches_the_code() -> None:
     published = json.loads((ROOT / "docs" / "scenario.schema.json").read_text(encoding="utf-8"))
-    assert published == json.loads(msgspec.json.encode(msgspec.json.schema(ScenarioFile))), "run make tidy"
+    assert published == json.loads(msgspec.json.encode(msgspec.json.schema(ScenarioFile))), (
+        "run make tidy"
+    )
 
 
 def test_integer_and_float_make_the_same_run() -> None:
@@ -114,25 +128,45 @@ def refuse_all(me: NodeState, request: RequestVote) -> RequestVoteReply:
 
 
 def test_rules_of_raftcore_are_imported_by_name_and_others_must_be_given() -> None:
-    cluster = Cluster(3, seed=7, rules={"S2": Rules(answer_request_vote=transfer.answer_timeout_now)})
+    cluster = Cluster(
+        3, seed=7, rules={"S2": Rules(answer_request_vote=transfer.answer_timeout_now)}
+    )
     (rule,) = cluster.scenario.rules
-    assert rule == CustomRule("S2", "answer_request_vote", "raftcore.consensus.extensions.transfer:answer_timeout_now", importable=True)
+    assert rule == CustomRule(
+        "S2",
+        "answer_request_vote",
+        "raftcore.consensus.extensions.transfer:answer_timeout_now",
+        importable=True,
+    )
 
     cluster = Cluster(3, seed=7, rules=Rules(answer_request_vote=refuse_all))
     cluster.run_for(2_000)
-    again = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()), Rules(answer_request_vote=refuse_all))
+    again = Cluster.from_scenario(
+        Scenario.from_json(cluster.scenario.to_json()), Rules(answer_request_vote=refuse_all)
+    )
     again.run_for(2_000)
     assert again.trace.to_bytes() == cluster.trace.to_bytes()
     assert again.leader is None
-    assert cluster.fork(500).trace.to_bytes() == cluster.trace.to_bytes()[: len(cluster.fork(500).trace.to_bytes())]
+    assert (
+        cluster.fork(500).trace.to_bytes()
+        == cluster.trace.to_bytes()[: len(cluster.fork(500).trace.to_bytes())]
+    )
 
 
 def test_run_with_unnamed_rules_needs_them_to_be_repeated() -> None:
-    rules = Rules(answer_request_vote=lambda me, _ask: RequestVoteReply(me.current_term, me.id, vote_granted=False))
+    rules = Rules(
+        answer_request_vote=lambda me, _ask: RequestVoteReply(
+            me.current_term, me.id, vote_granted=False
+        )
+    )
     cluster = Cluster(3, seed=7, rules=rules)
     cluster.run_for(1_000)
     with pytest.raises(
-        UnknownRulesError, match=r"the rule answer_request_vote was .*<lambda>\. Only rules of raftcore .*=my_answer_request_vote"
+        UnknownRulesError,
+        match=(
+            r"the rule answer_request_vote was .*<lambda>\. Only rules of raftcore "
+            r".*=my_answer_request_vote"
+        ),
     ):
         Cluster.from_scenario(cluster.scenario)
     again = Cluster.from_scenario(cluster.scenario, rules=rules)
@@ -143,7 +177,10 @@ def test_run_with_unnamed_rules_needs_them_to_be_repeated() -> None:
 @pytest.mark.parametrize(
     "function, said",
     [
-        ("no.such.module:f", "Only rules of raftcore are imported .*from no.such.module import f; "),
+        (
+            "no.such.module:f",
+            "Only rules of raftcore are imported .*from no.such.module import f; ",
+        ),
         ("math:gcd", "Only rules of raftcore are imported .*from math import gcd; "),
         ("raftcorelike:f", "Only rules of raftcore are imported"),
         ("raftcore", "Only rules of raftcore are imported .*=my_answer_pre_vote"),
@@ -155,7 +192,9 @@ def test_run_with_unnamed_rules_needs_them_to_be_repeated() -> None:
     ],
 )
 def test_missing_rule_is_named(function: str, said: str) -> None:
-    scenario = Scenario(size=3, seed=7, rules=(CustomRule(None, "answer_pre_vote", function, importable=True),))
+    scenario = Scenario(
+        size=3, seed=7, rules=(CustomRule(None, "answer_pre_vote", function, importable=True),)
+    )
     with pytest.raises(UnknownRulesError, match=f"the rule answer_pre_vote was {function}.*{said}"):
         Cluster.from_scenario(scenario)
 
@@ -166,17 +205,29 @@ class PatientServer(Server):
 
 def test_server_class_is_imported_by_name() -> None:
     cluster = Cluster(3, seed=7, rules=Rulebook(server=PatientServer))
-    assert cluster.scenario.rules == (CustomRule(None, "server", f"{__name__}:PatientServer", importable=True),)
-    assert "cluster = Cluster(size=3, seed=7, rules=Rulebook(server=PatientServer))" in cluster.as_code()
+    assert cluster.scenario.rules == (
+        CustomRule(None, "server", f"{__name__}:PatientServer", importable=True),
+    )
+    assert (
+        "cluster = Cluster(size=3, seed=7, rules=Rulebook(server=PatientServer))"
+        in cluster.as_code()
+    )
 
-    again = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()), Rulebook(server=PatientServer))
+    again = Cluster.from_scenario(
+        Scenario.from_json(cluster.scenario.to_json()), Rulebook(server=PatientServer)
+    )
     assert type(again._world.servers["S3"]) is PatientServer
 
 
 def test_rulebook_survives_a_file() -> None:
     book = Rulebook({"S2": Rules()}, Rules(answer_request_vote=refuse_all), PatientServer)
     cluster = Cluster(3, seed=7, rules=book)
-    with pytest.raises(UnknownRulesError, match=r"the server class was .*PatientServer, the rule answer_request_vote was .*refuse_all"):
+    with pytest.raises(
+        UnknownRulesError,
+        match=(
+            r"the server class was .*PatientServer, the rule answer_request_vote was .*refuse_all"
+        ),
+    ):
         Cluster.from_scenario(cluster.scenario)
 
     names: dict[str, Any] = {}
@@ -185,8 +236,15 @@ def test_rulebook_survives_a_file() -> None:
 
 
 def test_invalid_server_class_is_named() -> None:
-    scenario = Scenario(size=3, seed=7, rules=(CustomRule(None, "server", "raftcore.consensus.rule_table:Rules", importable=True),))
-    with pytest.raises(UnknownRulesError, match=r"the server class was .*\.rule_table:Rules, which is not a subclass of Server"):
+    scenario = Scenario(
+        size=3,
+        seed=7,
+        rules=(CustomRule(None, "server", "raftcore.consensus.rule_table:Rules", importable=True),),
+    )
+    with pytest.raises(
+        UnknownRulesError,
+        match=r"the server class was .*\.rule_table:Rules, which is not a subclass of Server",
+    ):
         Cluster.from_scenario(scenario)
 
 
@@ -211,7 +269,9 @@ def strangers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]
 
 
 def sent(function: str, rule: str = "answer_request_vote") -> Scenario:
-    scenario = replace(Cluster(3, seed=1).scenario, rules=(CustomRule(None, rule, function, importable=True),))
+    scenario = replace(
+        Cluster(3, seed=1).scenario, rules=(CustomRule(None, rule, function, importable=True),)
+    )
     return Scenario.from_json(scenario.to_json())
 
 
@@ -219,7 +279,10 @@ def sent(function: str, rule: str = "answer_request_vote") -> Scenario:
 @pytest.mark.parametrize("rule", ["answer_request_vote", "server"])
 def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
     scenario = sent("sent_along:vote", rule)
-    with pytest.raises(UnknownRulesError, match=r"from sent_along import vote; Cluster\.from_scenario\(scenario, rules=Rule.*vote\)"):
+    with pytest.raises(
+        UnknownRulesError,
+        match=r"from sent_along import vote; Cluster\.from_scenario\(scenario, rules=Rule.*vote\)",
+    ):
         Cluster.from_scenario(scenario)
     recording = Recording(InMemorySource(Cluster(3, seed=1).trace, scenario))
     with pytest.raises(UnknownRulesError):
@@ -228,14 +291,23 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
         text = share.run_as_code(recording, 0.0, what)
         assert "# The rule" in text if rule != "server" else "Rulebook(server=my_server)" in text
         with pytest.raises(NameError):
-            exec(text + "\n" + text.partition("def ")[2].partition("(")[0] + "()" * (what == "test"), {})
+            exec(
+                text + "\n" + text.partition("def ")[2].partition("(")[0] + "()" * (what == "test"),
+                {},
+            )
 
 
 @pytest.mark.parametrize(
-    "function", ["raftcore.course.grading.submissions.grading_process:_work", "raftcore.course.grading.submissions.isolation:isolate"]
+    "function",
+    [
+        "raftcore.course.grading.submissions.grading_process:_work",
+        "raftcore.course.grading.submissions.isolation:isolate",
+    ],
 )
 def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(function: str) -> None:
-    """These would close the standard streams of the process, limit its processor time, and fork it."""
+    """These would close the standard streams of the process, limit its processor
+    time, and fork it.
+    """
     scenario = sent(function)
     with pytest.raises(UnknownRulesError, match="which is not such a rule"):
         Cluster.from_scenario(scenario)
@@ -245,7 +317,8 @@ def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(fun
 @pytest.mark.parametrize(
     "function, rule",
     [
-        ("raftcore.vocabulary.keywords:KeywordsOnly", "is_quorum"),  # inspect.signature raises TypeError for it
+        # inspect.signature raises TypeError for it
+        ("raftcore.vocabulary.keywords:KeywordsOnly", "is_quorum"),
         ("raftcore.consensus.leader_state:ConfChange", "is_quorum"),
         ("raftcore.course.grading.submissions.isolation:isolate", "server"),
         ("raftcore.course.grading.submissions.isolation:isolate", "no_such_rule"),
@@ -258,7 +331,9 @@ def test_copied_code_does_not_import_what_a_cluster_refuses(function: str, rule:
     assert f"# The rule {rule} was {function}" in as_code(scenario, 0.0)
 
 
-def test_a_name_does_not_reach_into_a_library_that_raftcore_imports(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_name_does_not_reach_into_a_library_that_raftcore_imports(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """NumPy imports some of its packages, such as f2py, when they are first asked for."""
     asked: list[str] = []
     monkeypatch.setattr("numpy.__getattr__", asked.append)
@@ -271,18 +346,28 @@ def test_a_name_does_not_reach_into_a_library_that_raftcore_imports(monkeypatch:
 
 @pytest.mark.usefixtures("strangers")
 def test_copied_code_does_not_import_a_swapped_rule_that_the_user_replaced() -> None:
-    scenario = Scenario(size=3, seed=1, actions=(act.SwapRules(0.0, sent("sent_along:vote").rules),))
+    scenario = Scenario(
+        size=3, seed=1, actions=(act.SwapRules(0.0, sent("sent_along:vote").rules),)
+    )
     cluster = Cluster.from_scenario(scenario, Rulebook(functions={"sent_along:vote": refuse_all}))
-    for text in (cluster.as_code(), cluster.as_test(), share.run_as_code(cluster.recording, 0.0, "code")):
+    for text in (
+        cluster.as_code(),
+        cluster.as_test(),
+        share.run_as_code(cluster.recording, 0.0, "code"),
+    ):
         assert "from sent_along" not in text
 
 
 def test_quantiles_are_not_checked_again_for_each_action(monkeypatch: pytest.MonkeyPatch) -> None:
     """A file of one megabyte would take minutes to load."""
     changes = tuple(act.SetConfig(0.0, heartbeat_ms=float(ms)) for ms in range(1, 21))
-    text = Scenario(size=3, seed=1, config=Config(late_replies_ms=(0.0,) * 100), actions=changes).to_json()
+    text = Scenario(
+        size=3, seed=1, config=Config(late_replies_ms=(0.0,) * 100), actions=changes
+    ).to_json()
     checked: list[float] = []
-    monkeypatch.setattr("raftcore.vocabulary.config._as_quantiles", lambda values: checked.extend(values) or values)
+    monkeypatch.setattr(
+        "raftcore.vocabulary.config._as_quantiles", lambda values: checked.extend(values) or values
+    )
     assert Scenario.from_json(text).latest_config.heartbeat_ms == 20
     assert len(checked) <= 200
 
@@ -299,7 +384,11 @@ STATEMENTS = [
 def test_no_line_of_a_file_becomes_a_line_of_the_code(function: str) -> None:
     scenario = sent(function)
     text = as_code(scenario, 500.0)
-    assert [node for node in ast.walk(ast.parse(text)) if isinstance(node, ast.Name) and node.id == "print"] == []
+    assert [
+        node
+        for node in ast.walk(ast.parse(text))
+        if isinstance(node, ast.Name) and node.id == "print"
+    ] == []
     assert text.replace("\n", "").isprintable()
     with pytest.raises(UnknownRulesError) as caught:
         Cluster.from_scenario(scenario)
@@ -310,7 +399,14 @@ def test_no_line_of_a_file_becomes_a_line_of_the_code(function: str) -> None:
     CustomRule(None, "a", "math:gcd", True), CustomRule("S1", "a", "math:gcd", True),
 ])  # fmt: skip
 @pytest.mark.parametrize(
-    "field, value", [("rule", "a=1)\nprint('PWNED'"), ("rule", ""), ("rule", "a.b"), ("rule", "class"), ("server", "S1'")]
+    "field, value",
+    [
+        ("rule", "a=1)\nprint('PWNED'"),
+        ("rule", ""),
+        ("rule", "a.b"),
+        ("rule", "class"),
+        ("server", "S1'"),
+    ],
 )
 def test_invalid_rule_names_are_refused(rule: CustomRule, field: str, value: str) -> None:
     with pytest.raises(ConfigError, match="rule"):
@@ -329,7 +425,11 @@ def test_integers_give_the_same_bytes_after_a_file() -> None:
         size=3,
         seed=7,
         config=Config(delay_ms=(5, 9), election_timeout_ms=(150, 300), heartbeat_ms=50, sync_ms=1),
-        actions=(act.SetLink(0, "S1", "S2", delay_ms=(1, 2), loss=1), act.Crash(400, "S3"), act.Heal(500)),
+        actions=(
+            act.SetLink(0, "S1", "S2", delay_ms=(1, 2), loss=1),
+            act.Crash(400, "S3"),
+            act.Heal(500),
+        ),
     )
     from_file = msgspec.json.decode(msgspec.json.encode(scenario), type=Scenario)
     traces = []
@@ -358,7 +458,9 @@ def test_invalid_link_in_a_file_is_refused() -> None:
 
 
 def test_equal_scenarios_are_equal_values() -> None:
-    one, other = (Scenario(size=3, seed=1, actions=(act.Submit(1.0, "C1", Set("x", "1")),)) for _ in range(2))
+    one, other = (
+        Scenario(size=3, seed=1, actions=(act.Submit(1.0, "C1", Set("x", "1")),)) for _ in range(2)
+    )
     assert one == other
 
 

@@ -2,7 +2,11 @@ from raftcore.course.grading import student_seed
 
 
 def test_each_student_and_assignment_has_a_seed_of_its_own() -> None:
-    seeds = {student_seed(f"student {number}", task) for number in range(300) for task in ("lab 01", "lab 02")}
+    seeds = {
+        student_seed(f"student {number}", task)
+        for number in range(300)
+        for task in ("lab 01", "lab 02")
+    }
     assert len(seeds) == 600
 
 

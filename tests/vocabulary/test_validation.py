@@ -32,7 +32,9 @@ SOUND: tuple[act.Action, ...] = (
     act.Pause(0.0, "S1"),
     act.Resume(0.0, "S1"),
     act.TimeOut(0.0, "S1"),
-    act.SetLink(0.0, "S1", "S2", up=True, delay_ms=(1.0, 2.0), loss=0.5, duplication=0.5, reordering=0.5),
+    act.SetLink(
+        0.0, "S1", "S2", up=True, delay_ms=(1.0, 2.0), loss=0.5, duplication=0.5, reordering=0.5
+    ),
     act.SetTimers(0.0, {"S1": 20.0}),
     act.DropMessage(0.0, 1),
     act.DuplicateMessage(0.0, 1),
@@ -42,17 +44,38 @@ SOUND: tuple[act.Action, ...] = (
     act.Partition(0.0, (("S1",), ("S2", "C1"))),
     act.Isolate(0.0, "S1"),
     act.Heal(0.0),
-    act.SetConfig(0.0, election_timeout_ms=(200.0, 400.0), heartbeat_ms=60.0, delay_ms=(1.0, 2.0), loss=0.5),
+    act.SetConfig(
+        0.0, election_timeout_ms=(200.0, 400.0), heartbeat_ms=60.0, delay_ms=(1.0, 2.0), loss=0.5
+    ),
     act.Submit(0.0, "C1", Set("x", "1"), "S2"),
     act.CreateServer(0.0, "S4"),
     act.ChangeMembership(0.0, ("S1",), ("S2",)),
     act.TransferLeadership(0.0, "S1"),
     act.TakeSnapshot(0.0, "S1"),
     act.SetClockRate(0.0, "S1", 2.0),
-    act.SetDisk(0.0, "S1", sync_ms=1.0, sync_fails=True, capacity_bytes=9, loses_writes=True, reads_fail=True),
+    act.SetDisk(
+        0.0,
+        "S1",
+        sync_ms=1.0,
+        sync_fails=True,
+        capacity_bytes=9,
+        loses_writes=True,
+        reads_fail=True,
+    ),
     act.FlipBit(0.0, "S1"),
     act.Reseed(0.0, 5),
-    act.SwapRules(0.0, (CustomRule(None, "hears_leader", "raftcore.consensus.extensions.stickiness:hears_leader", importable=True),), "S1"),
+    act.SwapRules(
+        0.0,
+        (
+            CustomRule(
+                None,
+                "hears_leader",
+                "raftcore.consensus.extensions.stickiness:hears_leader",
+                importable=True,
+            ),
+        ),
+        "S1",
+    ),
 )
 """One of each, with every field given."""
 
@@ -150,14 +173,23 @@ def test_refused_action_creates_no_server() -> None:
 @pytest.mark.parametrize(
     "actions, said",
     [
-        ((act.Crash(1.0, "S9"),), r"action 1 \(Crash at 1 ms\) names 'S9'; servers are then S1, S2, S3"),
-        ((act.Heal(5.0), act.Heal(4.0)), r"action 2 \(Heal at 4 ms\) comes after one at 5 ms; actions must be in order of time"),
+        (
+            (act.Crash(1.0, "S9"),),
+            r"action 1 \(Crash at 1 ms\) names 'S9'; servers are then S1, S2, S3",
+        ),
+        (
+            (act.Heal(5.0), act.Heal(4.0)),
+            r"action 2 \(Heal at 4 ms\) comes after one at 5 ms; actions must be in order of time",
+        ),
         ((act.Heal(-5.0),), "can't act at -5"),
         ((act.Heal(1e13),), "can't act at 1"),
         ((act.Submit(0.0, "C1", Set("x", "v" * 2_000_000)),), "the value is 2,000,000 bytes long"),
         ((act.Submit(0.0, "Bob", Set("x", "1")),), "names 'Bob'"),
         ((act.CreateServer(0.0, "S2"),), "can't create S2: it exists already"),
-        (tuple(act.CreateServer(0.0, f"S{n}") for n in range(4, 11)), "can't create S10: a cluster has at most 9 servers"),
+        (
+            tuple(act.CreateServer(0.0, f"S{n}") for n in range(4, 11)),
+            "can't create S10: a cluster has at most 9 servers",
+        ),
         ((act.Crash(0.0, "S4"), act.CreateServer(0.0, "S4")), "names 'S4'"),
         ((act.SetClockRate(0.0, "S1", 1e6),), "rate=1000000.0 must be"),
         ((act.SetDisk(0.0, "S1", capacity_bytes=-1),), "capacity_bytes=-1 must be"),
@@ -169,7 +201,9 @@ def test_impossible_actions_are_neither_saved_nor_loaded(
     scenario = Scenario(size=3, seed=1, actions=actions)
     with pytest.raises((ConfigError, CommandError), match=said):
         scenario.to_json()
-    monkeypatch.setattr("raftcore.vocabulary.scenario.check_scenario", lambda scenario: scenario.actions)
+    monkeypatch.setattr(
+        "raftcore.vocabulary.scenario.check_scenario", lambda scenario: scenario.actions
+    )
     text = scenario.to_json()
     monkeypatch.undo()
     with pytest.raises(RaftLabError, match=f"run.json is a damaged scenario: .*{said}"):
@@ -191,8 +225,24 @@ class Whole:
         return 1
 
 
-ONE = [1, Whole(), np.int64(1), np.uint8(1), np.int32(1), np.array(1), pd.Series([1], dtype="Int64")[0], pd.Series([1])[0]]
-HALF = [0.5, np.float64(0.5), np.float32(0.5), np.float16(0.5), pd.Series([0.5], dtype="Float64")[0], np.longdouble(0.5)]
+ONE = [
+    1,
+    Whole(),
+    np.int64(1),
+    np.uint8(1),
+    np.int32(1),
+    np.array(1),
+    pd.Series([1], dtype="Int64")[0],
+    pd.Series([1])[0],
+]
+HALF = [
+    0.5,
+    np.float64(0.5),
+    np.float32(0.5),
+    np.float16(0.5),
+    pd.Series([0.5], dtype="Float64")[0],
+    np.longdouble(0.5),
+]
 
 
 @pytest.mark.parametrize("one", ONE, ids=lambda one: type(one).__name__)
@@ -200,7 +250,10 @@ def test_numpy_and_pandas_integers_are_accepted(one: Any) -> None:
     assert type(as_int(one)) is int
     for made, usual in (
         (Cluster(size=one, seed=one).scenario, Cluster(size=1, seed=1).scenario),
-        (Config(snapshot_every=one, snapshot_chunk_bytes=one), Config(snapshot_every=1, snapshot_chunk_bytes=1)),
+        (
+            Config(snapshot_every=one, snapshot_chunk_bytes=one),
+            Config(snapshot_every=1, snapshot_chunk_bytes=1),
+        ),
         (DiskState(capacity_bytes=one), DiskState(capacity_bytes=1)),
         (Bounds(size=one, terms=one, commands=one), Bounds(size=1, terms=1, commands=1)),
         (FaultMix(crashes=one), FaultMix(crashes=1)),
@@ -241,7 +294,9 @@ def test_numpy_and_pandas_floats_are_accepted(half: Any) -> None:
     assert runs[0] == runs[1]
 
 
-@pytest.mark.parametrize("duration", [np.timedelta64(5, "ms"), pd.Timedelta(5, "ms"), timedelta(milliseconds=5)])
+@pytest.mark.parametrize(
+    "duration", [np.timedelta64(5, "ms"), pd.Timedelta(5, "ms"), timedelta(milliseconds=5)]
+)
 def test_durations_with_a_unit_are_no_numbers(duration: Any) -> None:
     with pytest.raises(ConfigError, match="give a finite number"):
         Cluster(1).run_for(duration)
@@ -274,7 +329,9 @@ def test_numpy_strings_leave_the_same_bytes() -> None:
 def test_seed_of_256_bits_survives_a_file() -> None:
     for seed in (2**256 - 1, -(2**200), 0):
         assert Scenario.from_json(Cluster(3, seed=seed).scenario.to_json()).seed == seed
-    with pytest.raises(ConfigError, match="seed=a number of 33,220 bits must be a whole number of at most 256 bits"):
+    with pytest.raises(
+        ConfigError, match="seed=a number of 33,220 bits must be a whole number of at most 256 bits"
+    ):
         Cluster(3, seed=10**10_000)
 
 

@@ -37,7 +37,11 @@ def solve(lab: Challenge) -> None:
 
 
 def rings(widget: object) -> list[Ring]:
-    return [widget] if isinstance(widget, Ring) else [ring for child in getattr(widget, "children", ()) for ring in rings(child)]
+    return (
+        [widget]
+        if isinstance(widget, Ring)
+        else [ring for child in getattr(widget, "children", ()) for ring in rings(child)]
+    )
 
 
 def test_the_rings_offer_only_the_allowed_actions(lab: Challenge) -> None:
@@ -50,7 +54,10 @@ def test_the_rings_offer_only_the_allowed_actions(lab: Challenge) -> None:
 def test_it_begins_paused_with_the_goal_and_the_hints(lab: Challenge) -> None:
     shown = panel(lab)
     assert not lab.playing
-    assert (shown["goal"], shown["status"]) == ("Let two servers lead at the same time.", "No more than one leader so far")
+    assert (shown["goal"], shown["status"]) == (
+        "Let two servers lead at the same time.",
+        "No more than one leader so far",
+    )
     assert shown["hints"][2].startswith("Isolate S4, and wait")
     assert status(lab) == ("open", "0 of 4 actions", "")
 
@@ -91,7 +98,9 @@ def test_it_starts_again_in_a_new_run(lab: Challenge) -> None:
     first = lab.cluster
     first.crash("S1")
     shown = panel(lab)
-    handle_command(lab._player, {"type": "OpenChallenge", "name": shown["name"], "seed": shown["seed"]})
+    handle_command(
+        lab._player, {"type": "OpenChallenge", "name": shown["name"], "seed": shown["seed"]}
+    )
     assert lab.notice == ""
     assert lab.cluster is not first
     assert lab.cluster.scenario == CHALLENGES["Two leaders"].start(3).scenario

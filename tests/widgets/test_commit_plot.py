@@ -1,4 +1,6 @@
-"""The commit plot: its lines are what the servers had at each moment, and their size does not grow with the run."""
+"""The commit plot: its lines are what the servers had at each moment, and their size does not grow
+with the run.
+"""
 
 import re
 
@@ -39,13 +41,17 @@ def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
     cluster = Cluster(seed=seed, config=Config(snapshot_every=4))
     Autopilot("medium").run_for(Branch(1, cluster), cluster, SPAN_MS)
     lines = plotted(cluster).drawing["lines"]
-    assert any(index is None for line in lines for _, index in line["commits"]), "a server has crashed"
+    assert any(index is None for line in lines for _, index in line["commits"]), (
+        "a server has crashed"
+    )
     for step in range(1, int(SPAN_MS / STEP_MS)):
         view = cluster.trace.view_at(step * STEP_MS - 1e-6)
         for line in lines:
             server = view.servers[line["server"]]
             indexes = index_at(line["commits"], view.at_ms), index_at(line["log_ends"], view.at_ms)
-            assert indexes == ((server.commit_index, server.log.last_index) if server.alive else (None, None))
+            assert indexes == (
+                (server.commit_index, server.log.last_index) if server.alive else (None, None)
+            )
 
 
 def test_a_crashed_server_has_no_label_and_faults_are_shaded():
@@ -53,7 +59,10 @@ def test_a_crashed_server_has_no_label_and_faults_are_shaded():
     cluster.crash("S5")
     plot = plotted(cluster)
     assert list(plot.state["commits"]) == ["S1", "S2", "S3", "S4"]
-    assert [(it["label"], it["end_ms"]) for it in plot.drawing["faults"]] == [("S1 isolated", None), ("S5 crashed", None)]
+    assert [(it["label"], it["end_ms"]) for it in plot.drawing["faults"]] == [
+        ("S1 isolated", None),
+        ("S5 crashed", None),
+    ]
 
 
 def test_in_the_past_the_labels_are_those_of_that_moment():
@@ -74,16 +83,32 @@ def test_only_the_seconds_around_the_moment_are_sent():
 def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
     cluster = partitioned()
     texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
-    assert {"Commit index", "0", "4", "0 ms", "200 ms", "S1 isolated", "S1: 3", "S2 S3 S4 S5: 4"} <= set(texts)
+    assert {
+        "Commit index",
+        "0",
+        "4",
+        "0 ms",
+        "200 ms",
+        "S1 isolated",
+        "S1: 3",
+        "S2 S3 S4 S5: 4",
+    } <= set(texts)
 
 
 @pytest.mark.parametrize("first_ms, then_ms", [(10_000, 59_500), (100_000, 71_000)])
-def test_in_a_long_run_the_lines_are_right_on_both_sides_of_the_moment(first_ms: float, then_ms: float):
+def test_in_a_long_run_the_lines_are_right_on_both_sides_of_the_moment(
+    first_ms: float, then_ms: float
+):
     cluster = Cluster(size=1, seed=1)
     while cluster.now_ms < 130_000:
         cluster.client("C1").set("x", "1")
         cluster.run_for(1_000)
     plot = plotted(cluster, first_ms)
-    plot.show(Frame(view=cluster.trace.view_at(then_ms), trace=cluster.trace, end_ms=cluster.now_ms))
+    plot.show(
+        Frame(view=cluster.trace.view_at(then_ms), trace=cluster.trace, end_ms=cluster.now_ms)
+    )
     for at_ms in (then_ms - SPAN_MS + 1_000, then_ms + SPAN_MS):
-        assert index_at(plot.drawing["lines"][0]["commits"], at_ms) == cluster.trace.view_at(at_ms).servers["S1"].commit_index
+        assert (
+            index_at(plot.drawing["lines"][0]["commits"], at_ms)
+            == cluster.trace.view_at(at_ms).servers["S1"].commit_index
+        )

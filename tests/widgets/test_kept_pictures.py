@@ -5,7 +5,10 @@ from nbconvert.preprocessors import ExecutePreprocessor
 from nbformat.v4 import new_code_cell, new_notebook
 
 CELLS = {
-    "imports": "from raftcore import Cluster\nfrom widgets import Lab, LogGrid, Ring\nruns = [Cluster(size=3) for _ in range(5)]",
+    "imports": (
+        "from raftcore import Cluster\nfrom widgets import Lab, LogGrid, Ring\n"
+        "runs = [Cluster(size=3) for _ in range(5)]"
+    ),
     "a view that is closed": "ring = Ring(runs[0]); ring",
     "closing": "runs[0].run_to(2_000); ring.close()",
     "a view in its first cell": "logs = LogGrid(runs[1]); logs",
@@ -25,7 +28,10 @@ def pictures() -> dict[str, list[str]]:
     book = new_notebook(cells=[new_code_cell(cell) for cell in CELLS.values()], metadata=kernel)
     ExecutePreprocessor(timeout=120).preprocess(book)
     data = ([output.get("data", {}) for output in cell.outputs] for cell in book.cells)
-    return {name: [one["text/plain"] for one in shown if "image/svg+xml" in one] for name, shown in zip(CELLS, data, strict=True)}
+    return {
+        name: [one["text/plain"] for one in shown if "image/svg+xml" in one]
+        for name, shown in zip(CELLS, data, strict=True)
+    }
 
 
 @pytest.mark.parametrize("cell", [name for name in CELLS if name.startswith("a ")])

@@ -1,4 +1,6 @@
-"""Labs that open and close while the browser's messages come from another thread, and what they leave behind."""
+"""Labs that open and close while the browser's messages come from another thread, and what they
+leave behind.
+"""
 
 import threading
 from collections.abc import Callable
@@ -46,7 +48,9 @@ def start(thread: threading.Thread, wait_s: float) -> None:
     thread.join(wait_s)  # it may have to wait for a lock of this thread
 
 
-def meanwhile(function: Callable[..., object], other: Callable[[], object], work: Callable[[], object]) -> None:
+def meanwhile(
+    function: Callable[..., object], other: Callable[[], object], work: Callable[[], object]
+) -> None:
     """Do the work. When it calls the function, another thread acts, as far as locks let it."""
     thread = threading.Thread(target=other)
     with at_call(function.__code__, partial(start, thread, 0.2)):
@@ -56,14 +60,18 @@ def meanwhile(function: Callable[..., object], other: Callable[[], object], work
 
 def models() -> set[str]:
     """The open widgets, except those that all views share."""
-    return _instances.keys() - {part.model_id for shared in _models.values() for part in (shared, shared.layout)}
+    return _instances.keys() - {
+        part.model_id for shared in _models.values() for part in (shared, shared.layout)
+    }
 
 
 # ---- two threads
 
 
 @pytest.mark.parametrize("make", [Ring, Lab])
-def test_a_view_that_the_browser_closes_does_not_take_the_player_from_the_next_one(cluster: Cluster, make: Callable[[Cluster], Ring | Lab]):
+def test_a_view_that_the_browser_closes_does_not_take_the_player_from_the_next_one(
+    cluster: Cluster, make: Callable[[Cluster], Ring | Lab]
+):
     old, made = Ring(cluster), []
     send(old, "OpenView")
     meanwhile(Player.attach, lambda: send(old, "CloseView"), lambda: made.append(make(cluster)))
@@ -78,7 +86,11 @@ def test_a_new_view_does_not_get_the_player_that_is_closing(cluster: Cluster):
 
 def test_two_threads_get_the_same_player(cluster: Cluster):
     players: list[Player] = []
-    meanwhile(ThreadPacer.__init__, lambda: players.append(Player.of(cluster)), lambda: players.append(Player.of(cluster)))
+    meanwhile(
+        ThreadPacer.__init__,
+        lambda: players.append(Player.of(cluster)),
+        lambda: players.append(Player.of(cluster)),
+    )
     for player in players:
         player.close()
     assert players[0] is players[1]
@@ -97,7 +109,9 @@ def test_closing_a_player_again_after_an_interrupt_leaves_its_successor_alone(cl
 
 
 @pytest.mark.parametrize("shown", [False, True])
-def test_a_pause_holds_although_the_lab_is_hidden_or_shown_at_that_moment(cluster: Cluster, shown: bool):
+def test_a_pause_holds_although_the_lab_is_hidden_or_shown_at_that_moment(
+    cluster: Cluster, shown: bool
+):
     player = Player.of(cluster)
     for line in range(1, 8):
         player.play()
@@ -129,7 +143,10 @@ def test_undo_in_a_cell_is_refused_if_a_click_deletes_its_run_meanwhile(cluster:
     lab, fork = Lab(cluster, playing=False), cluster.fork()
     fork.crash("S1")
     lab.show(fork, fork.now_ms, playing=False)
-    with pytest.raises(ControlError, match="deleted"), at_call(Cluster.run_to.__code__, lambda: lab._player.delete_run(2)):
+    with (
+        pytest.raises(ControlError, match="deleted"),
+        at_call(Cluster.run_to.__code__, lambda: lab._player.delete_run(2)),
+    ):
         lab.undo()
     assert [branch.run for branch in lab._player.playhead.branches] == [cluster]
 
@@ -153,7 +170,9 @@ def test_the_views_of_a_comparison_that_has_ended_leave_with_their_cell(cluster:
     assert models() == before
 
 
-@pytest.mark.parametrize("end", [PredictionWidget.close, lambda widget: send(widget._view, "AskAgain")])
+@pytest.mark.parametrize(
+    "end", [PredictionWidget.close, lambda widget: send(widget._view, "AskAgain")]
+)
 def test_the_lab_below_a_question_leaves_with_it(end: Callable[[PredictionWidget], None]):
     widget = predict(QUESTION, seed=1)
     widget.show_continuation()
@@ -164,13 +183,19 @@ def test_the_lab_below_a_question_leaves_with_it(end: Callable[[PredictionWidget
 
 
 @pytest.mark.parametrize("show", [Lab.dock, Lab._ipython_display_])
-def test_a_cell_that_shows_a_lab_again_and_again_has_one_picture_to_update(cluster: Cluster, show, monkeypatch: pytest.MonkeyPatch):
+def test_a_cell_that_shows_a_lab_again_and_again_has_one_picture_to_update(
+    cluster: Cluster, show, monkeypatch: pytest.MonkeyPatch
+):
     lab = Lab(cluster, playing=False)
     monkeypatch.setattr(cell_outputs, "has_kernel", lambda: True)
     for execution, cell in enumerate("ababa"):
-        monkeypatch.setattr(cell_outputs, "current_execution", lambda ids=(cell, str(execution)): ids)
+        monkeypatch.setattr(
+            cell_outputs, "current_execution", lambda ids=(cell, str(execution)): ids
+        )
         show(lab)
-    assert sum(isinstance(observer, StaticOutput) for observer in lab._player.playhead.observers) == 1
+    assert (
+        sum(isinstance(observer, StaticOutput) for observer in lab._player.playhead.observers) == 1
+    )
 
 
 @pytest.mark.parametrize(
@@ -186,10 +211,16 @@ def test_a_run_that_is_refused_changes_nothing(cluster: Cluster, call: Callable[
     with pytest.raises((ConfigError, ControlError)):
         call(lab)
     head = lab._player.playhead
-    assert (lab.playing, head.is_comparing, [branch.run for branch in head.branches]) == (True, False, [cluster])
+    assert (lab.playing, head.is_comparing, [branch.run for branch in head.branches]) == (
+        True,
+        False,
+        [cluster],
+    )
 
 
-def test_a_view_that_fails_at_the_end_does_not_keep_its_lab_from_closing(cluster: Cluster, caplog: pytest.LogCaptureFixture):
+def test_a_view_that_fails_at_the_end_does_not_keep_its_lab_from_closing(
+    cluster: Cluster, caplog: pytest.LogCaptureFixture
+):
     class Broken(FrameObserver):
         def end(self, reason: str) -> None:
             raise ZeroDivisionError("a mistake of ours")
@@ -229,8 +260,12 @@ def hidden(cluster: Cluster) -> Lab:
     return lab
 
 
-@pytest.mark.parametrize("show", [Lab.dock, Lab._ipython_display_, lambda lab: lab._watch(watched=True)])
-def test_a_hidden_lab_is_not_open_until_it_is_shown_again(hidden: Lab, show: Callable[[Lab], object]):
+@pytest.mark.parametrize(
+    "show", [Lab.dock, Lab._ipython_display_, lambda lab: lab._watch(watched=True)]
+)
+def test_a_hidden_lab_is_not_open_until_it_is_shown_again(
+    hidden: Lab, show: Callable[[Lab], object]
+):
     assert not hidden.is_open
     show(hidden)
     assert hidden.is_open
@@ -241,7 +276,9 @@ def test_try_it_shows_a_hidden_lab_again(hidden: Lab):
     assert dock_pane.shown is hidden
 
 
-def test_a_question_shows_what_a_hidden_lab_has_and_keeps_that_lab_from_showing_the_answer(cluster: Cluster, hidden: Lab):
+def test_a_question_shows_what_a_hidden_lab_has_and_keeps_that_lab_from_showing_the_answer(
+    cluster: Cluster, hidden: Lab
+):
     widget = predict(QUESTION, cluster)
     assert len(widget.children) == 2
     hidden._watch(watched=True)

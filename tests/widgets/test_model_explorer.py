@@ -46,14 +46,23 @@ def test_a_transition_is_chosen_and_taken_back(explorer: ModelExplorer) -> None:
 
 def test_the_ring_offers_only_the_actions_of_the_model(explorer: ModelExplorer) -> None:
     ring = explorer._views[0]
-    assert ring.state["available_commands"] == ["TimeOut", "Crash", "Restart", "ReleaseMessage", "DropMessage", "DuplicateMessage"]
+    assert ring.state["available_commands"] == [
+        "TimeOut",
+        "Crash",
+        "Restart",
+        "ReleaseMessage",
+        "DropMessage",
+        "DuplicateMessage",
+    ]
     for command in ring.state["available_commands"][:3]:
         ask(explorer, type=command, server="S1")
         assert "only the choices in the list" not in explorer.notice
     assert Ring(Cluster(3)).state["available_commands"] is None
 
 
-def test_an_action_on_the_ring_chooses_its_transition_if_it_is_enabled(explorer: ModelExplorer) -> None:
+def test_an_action_on_the_ring_chooses_its_transition_if_it_is_enabled(
+    explorer: ModelExplorer,
+) -> None:
     ring = explorer._views[0]
     ring._on_message(None, {"type": "Crash", "server": "S2"}, None)
     assert not explorer.model_path.view.servers["S2"].alive
@@ -109,7 +118,9 @@ def test_a_crash_loses_what_the_disk_has_not_synced() -> None:
         ({"type": "Heal"}, "choose a step from the list"),
     ],
 )
-def test_a_command_that_is_impossible_becomes_the_notice(explorer: ModelExplorer, command: dict[str, object], sentence: str) -> None:
+def test_a_command_that_is_impossible_becomes_the_notice(
+    explorer: ModelExplorer, command: dict[str, object], sentence: str
+) -> None:
     ask(explorer, **command)
     assert sentence in explorer.notice
     assert explorer._choices.state["notice"] == explorer.notice
@@ -124,7 +135,13 @@ def test_a_violation_is_shown_in_the_state_that_has_it() -> None:
     assert explorer._choices.state["violation"] == ""
 
 
-@pytest.mark.parametrize("end", [lambda explorer: explorer._views[0]._on_message(None, {"type": "CloseView"}, None), ModelExplorer.close])
+@pytest.mark.parametrize(
+    "end",
+    [
+        lambda explorer: explorer._views[0]._on_message(None, {"type": "CloseView"}, None),
+        ModelExplorer.close,
+    ],
+)
 def test_heartbeats_are_sent_while_it_is_open_in_a_browser(
     explorer: ModelExplorer, end: Callable[[ModelExplorer], None], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -153,7 +170,10 @@ def test_a_model_path_can_be_replayed_and_not_forked() -> None:
 
 @pytest.mark.parametrize(
     "world",
-    [Bounds(rules=ANY_VOTE, commands=0), Bounds(rules=UNSAVED, commands=0, terms=1, crashes=1, slow_disks=True)],
+    [
+        Bounds(rules=ANY_VOTE, commands=0),
+        Bounds(rules=UNSAVED, commands=0, terms=1, crashes=1, slow_disks=True),
+    ],
     ids=["rule", "server"],
 )
 def test_a_model_path_is_copied_as_code(world: Bounds) -> None:

@@ -1,4 +1,6 @@
-"""`try_it` puts a student's rule into the running lab, which pauses at the first difference from Raft."""
+"""`try_it` puts a student's rule into the running lab, which pauses at the first difference from
+Raft.
+"""
 
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -44,8 +46,16 @@ def play(lab: Lab, span_ms: float) -> None:
         lab._player.advance(10)
 
 
-@pytest.mark.parametrize("wrong, said", [(refuse_all, "refused S2 a vote in term 1; Raft grants it"), (broken, "raised LookupError: S2")])
-def test_the_lab_pauses_at_the_first_difference_and_the_next_try_starts_before_it(lab: Lab, wrong: Callable[..., Any], said: str) -> None:
+@pytest.mark.parametrize(
+    "wrong, said",
+    [
+        (refuse_all, "refused S2 a vote in term 1; Raft grants it"),
+        (broken, "raised LookupError: S2"),
+    ],
+)
+def test_the_lab_pauses_at_the_first_difference_and_the_next_try_starts_before_it(
+    lab: Lab, wrong: Callable[..., Any], said: str
+) -> None:
     try_it(answer_request_vote=wrong)
     play(lab, 1_000)
     difference = lab.cluster.rule_difference
@@ -61,7 +71,9 @@ def test_the_lab_pauses_at_the_first_difference_and_the_next_try_starts_before_i
     assert lab.cluster.leader is not None
 
 
-def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_first_did(lab: Lab) -> None:
+def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_first_did(
+    lab: Lab,
+) -> None:
     answered = set()
 
     def once_a_term(me: NodeState, request: RequestVote) -> RequestVoteReply:
@@ -82,8 +94,12 @@ def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_fi
     assert lab.cluster.leader is not None
 
 
-@pytest.mark.parametrize("mistake", ["votes twice", "ignores the logs", "returns nothing when it refuses"])
-def test_a_mistake_that_the_run_of_the_lab_never_reaches_is_shown_in_another_run(lab: Lab, mistake: str) -> None:
+@pytest.mark.parametrize(
+    "mistake", ["votes twice", "ignores the logs", "returns nothing when it refuses"]
+)
+def test_a_mistake_that_the_run_of_the_lab_never_reaches_is_shown_in_another_run(
+    lab: Lab, mistake: str
+) -> None:
     try_it(answer_request_vote=dict(solutions("01", "WRONG"))[mistake])
     assert lab.cluster.rule_difference is None
     play(lab, 50)
@@ -97,7 +113,9 @@ def test_a_mistake_that_the_run_of_the_lab_never_reaches_is_shown_in_another_run
 @pytest.mark.parametrize("number", EXERCISES)
 def test_a_right_function_is_shown_no_other_run(number: str) -> None:
     _, right = next(solutions(number, "RIGHT"))
-    assert run_before_difference(EXERCISES[number], Rules(**{EXERCISES[number].rule: right})) is None
+    assert (
+        run_before_difference(EXERCISES[number], Rules(**{EXERCISES[number].rule: right})) is None
+    )
 
 
 def test_a_report_shows_its_run_beside_the_notebook() -> None:
@@ -110,7 +128,11 @@ def test_a_report_shows_its_run_beside_the_notebook() -> None:
 def test_a_rule_can_be_tried_on_one_server_alone(lab: Lab) -> None:
     try_it(answer_request_vote=refuse_all)
     try_it(answer_request_vote=RIGHT, server="S2")
-    swaps = [(it.server, [rule.rule for rule in it.rules]) for it in lab.cluster.scenario.actions[-2:] if isinstance(it, SwapRules)]
+    swaps = [
+        (it.server, [rule.rule for rule in it.rules])
+        for it in lab.cluster.scenario.actions[-2:]
+        if isinstance(it, SwapRules)
+    ]
     assert swaps == [(None, []), ("S2", ["answer_request_vote"])]
 
 

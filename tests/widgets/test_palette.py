@@ -1,4 +1,6 @@
-"""The colours of terms and servers: neighbouring ones must differ clearly, and text on them must be readable."""
+"""The colours of terms and servers: neighbouring ones must differ clearly, and text on them must be
+readable.
+"""
 
 from itertools import combinations, pairwise, product
 
@@ -24,7 +26,9 @@ def lab(colour: str) -> tuple[float, float, float]:
     x = (0.4124 * red + 0.3576 * green + 0.1805 * blue) / 0.9505
     y = 0.2126 * red + 0.7152 * green + 0.0722 * blue
     z = (0.0193 * red + 0.1192 * green + 0.9505 * blue) / 1.089
-    fx, fy, fz = (part ** (1 / 3) if part > 0.008856 else 7.787 * part + 16 / 116 for part in (x, y, z))
+    fx, fy, fz = (
+        part ** (1 / 3) if part > 0.008856 else 7.787 * part + 16 / 116 for part in (x, y, z)
+    )
     return 116 * fy - 16, 500 * (fx - fy), 200 * (fy - fz)
 
 
@@ -34,7 +38,11 @@ def distance(one: str, other: str) -> float:
 
 def contrast(one: str, other: str) -> float:
     brighter, darker = sorted(
-        (0.2126 * red + 0.7152 * green + 0.0722 * blue for red, green, blue in map(light, (one, other))), reverse=True
+        (
+            0.2126 * red + 0.7152 * green + 0.0722 * blue
+            for red, green, blue in map(light, (one, other))
+        ),
+        reverse=True,
     )
     return (brighter + 0.05) / (darker + 0.05)
 

@@ -1,4 +1,6 @@
-"""A prediction in a notebook: the answer stays in the kernel until the student has committed to one."""
+"""A prediction in a notebook: the answer stays in the kernel until the student has committed to
+one.
+"""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -38,7 +40,11 @@ def send(widget: PredictionWidget, **command: object) -> None:
 def test_the_answer_is_sent_after_the_student_has_committed_to_one(cluster: Cluster) -> None:
     widget = predict(QUESTION, cluster)
     state = widget._view.state
-    assert (state["kind"], state["options"], state["verdict"]) == ("several", ["S1", "S2", "S3"], None)
+    assert (state["kind"], state["options"], state["verdict"]) == (
+        "several",
+        ["S1", "S2", "S3"],
+        None,
+    )
     assert "§" not in str(state)
     send(widget, type="CommitAnswer", given=["S1"])
     verdict = widget._view.state["verdict"]
@@ -53,7 +59,9 @@ def test_an_invalid_answer_becomes_a_notice(cluster: Cluster) -> None:
     assert widget._view.state["verdict"] is None
 
 
-def test_an_answer_survives_the_cell_and_the_kernel(cluster: Cluster, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_answer_survives_the_cell_and_the_kernel(
+    cluster: Cluster, folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     asked = predict(QUESTION, cluster)
     monkeypatch.chdir(folder.parent)  # another cell may do so before the answer
     send(asked, type="CommitAnswer", given=["S2", "S3"])
@@ -92,7 +100,9 @@ def test_without_a_lab_the_situation_is_shown_and_then_played(cluster: Cluster) 
     assert not lab.playing
 
 
-def test_the_lab_that_shows_the_cluster_pauses_and_plays_the_continuation(cluster: Cluster, lab: Lab) -> None:
+def test_the_lab_that_shows_the_cluster_pauses_and_plays_the_continuation(
+    cluster: Cluster, lab: Lab
+) -> None:
     widget = predict(QUESTION, cluster)
     assert not lab.playing
     assert len(widget.children) == 1
@@ -115,7 +125,9 @@ def test_after_run_all_a_docked_challenge_keeps_its_run(cluster: Cluster, lab: L
     widget.close()
 
 
-def test_the_question_comes_before_the_picture_that_its_style_hides(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_question_comes_before_the_picture_that_its_style_hides(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
     laid: list[dict[str, object]] = []
     for module in ("widgets.views.static_output", "widgets.prediction_widget"):
         monkeypatch.setattr(f"{module}.display", lambda data, **_: laid.append(data))

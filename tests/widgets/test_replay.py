@@ -55,7 +55,10 @@ def test_an_action_in_a_replay_is_taken_in_a_fork(recording: Recording):
         player = Player.of(recording)
         handle_command(player, {"type": "GoToEnd"})
         handle_command(player, {"type": "Restart", "server": "S1"})
-        assert player.question == "This is a recording at 2,000 ms. It can't change. Fork here and restart S1 in the fork?"
+        assert player.question == (
+            "This is a recording at 2,000 ms. It can't change. "
+            "Fork here and restart S1 in the fork?"
+        )
         with pytest.raises(ControlError, match="this is a recording"):
             lab.cluster.restart("S1")
         handle_command(player, {"type": "ForkRun"})
@@ -67,7 +70,9 @@ def test_an_action_in_a_replay_is_taken_in_a_fork(recording: Recording):
     assert recording.trace.to_bytes() == before
 
 
-def test_a_recording_with_rules_that_cannot_be_imported_can_be_replayed_and_not_forked(tmp_path: Path):
+def test_a_recording_with_rules_that_cannot_be_imported_can_be_replayed_and_not_forked(
+    tmp_path: Path,
+):
     def mine(me, request):
         return Rules().answer_request_vote(me, request)
 

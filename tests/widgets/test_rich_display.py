@@ -18,7 +18,9 @@ Outputs = list[dict[str, str]]
 def shown(monkeypatch: pytest.MonkeyPatch) -> Any:
     """Returns the outputs of a cell that ends with this."""
     formatter, outputs = DisplayFormatter(), Outputs()
-    monkeypatch.setattr(rich_display, "get_ipython", lambda: SimpleNamespace(display_formatter=formatter))
+    monkeypatch.setattr(
+        rich_display, "get_ipython", lambda: SimpleNamespace(display_formatter=formatter)
+    )
     monkeypatch.setattr(rich_display, "display", lambda data, **_: outputs.append(data))
     monkeypatch.setattr(cell_outputs, "has_kernel", lambda: True)
     rich_display.register_pictures()
@@ -38,8 +40,12 @@ def test_the_picture_has_the_servers_and_the_ends_of_their_logs(shown: Any):
     cluster.crash("S2")
     for last in (cluster, cluster.recording, cluster.view):
         sentence, picture = shown(last)
-        assert sentence == {"text/plain": picture["text/plain"]}, "a collapsed output shows the first one"
-        assert sentence["text/plain"].startswith(f"{cluster.now_ms:,.0f} ms: {cluster.leader} leads term 1")
+        assert sentence == {"text/plain": picture["text/plain"]}, (
+            "a collapsed output shows the first one"
+        )
+        assert sentence["text/plain"].startswith(
+            f"{cluster.now_ms:,.0f} ms: {cluster.leader} leads term 1"
+        )
         words = list(ET.fromstring(picture["image/svg+xml"]).itertext())
         assert {"S1", "S2", "S3", "crashed", "x=g"} <= set(words)
         assert "x=a" not in words

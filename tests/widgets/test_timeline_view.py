@@ -11,9 +11,17 @@ from widgets.play.frame import Frame, LabState
 from widgets.timeline_view import FRAMES_PER_DRAWING
 
 
-def frame_of(cluster: Cluster, number: int, at_ms: float | None = None, playing: bool = False) -> Frame:
+def frame_of(
+    cluster: Cluster, number: int, at_ms: float | None = None, playing: bool = False
+) -> Frame:
     view = cluster.view if at_ms is None else cluster.trace.view_at(at_ms)
-    return Frame(view=view, trace=cluster.trace, end_ms=cluster.now_ms, number=number, lab=LabState(playing=playing))
+    return Frame(
+        view=view,
+        trace=cluster.trace,
+        end_ms=cluster.now_ms,
+        number=number,
+        lab=LabState(playing=playing),
+    )
 
 
 def test_shapes_are_sent_when_something_changed_and_the_moment_with_each_frame():

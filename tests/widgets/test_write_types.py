@@ -4,4 +4,6 @@ from widgets.js.write_types import TYPES, types_text
 
 
 def test_the_committed_types_are_current():
-    assert TYPES.read_text(encoding="utf-8") == types_text(), "run: python -m widgets.js.write_types"
+    assert TYPES.read_text(encoding="utf-8") == types_text(), (
+        "run: python -m widgets.js.write_types"
+    )

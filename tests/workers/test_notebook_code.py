@@ -65,10 +65,15 @@ def notebook(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("notebook")
 @pytest.mark.parametrize("cell", CELLS.values(), ids=CELLS)
 def test_function_of_a_cell_works_in_a_worker(cell: str) -> None:
-    assert list(map_seeds(work_of(cell), range(8), cores=2)) == [(seed, 3 * seed) for seed in range(8)]  # type: ignore[arg-type]
+    assert list(map_seeds(work_of(cell), range(8), cores=2)) == [
+        (seed, 3 * seed) for seed in range(8)
+    ]  # type: ignore[arg-type]
 
 
-@pytest.mark.parametrize("held", ["__import__('threading').Lock()", "type('Stays', (), {'__reduce__': lambda it: it.gone})()"])
+@pytest.mark.parametrize(
+    "held",
+    ["__import__('threading').Lock()", "type('Stays', (), {'__reduce__': lambda it: it.gone})()"],
+)
 def test_function_that_cannot_be_pickled_is_detected(held: str) -> None:
     assert pack(work_of(f"held = {held}\ndef work(seed): return held")) is None
     assert pack(work_of("def work(seed): return seed"))
@@ -85,4 +90,6 @@ def test_function_that_cannot_be_unpickled_is_named(monkeypatch: pytest.MonkeyPa
 @pytest.mark.usefixtures("notebook")
 def test_workers_start_after_a_reset_of_the_notebook(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delattr(sys.modules["__main__"], "__spec__", raising=False)
-    assert list(map_seeds(work_of("def work(seed): return 3 * seed"), range(8), cores=2)) == [(seed, 3 * seed) for seed in range(8)]  # type: ignore[arg-type]
+    assert list(map_seeds(work_of("def work(seed): return 3 * seed"), range(8), cores=2)) == [
+        (seed, 3 * seed) for seed in range(8)
+    ]  # type: ignore[arg-type]

@@ -84,20 +84,42 @@ CELLS = {
     "a value": "settings.LOSS = 3\ndef work(seed): return settings.LOSS",
     "a new value": "settings.NEW = 3\ndef work(seed): return settings.NEW",
     "an item": "settings.TABLE['loss'] = 3\ndef work(seed): return settings.TABLE['loss']",
-    "an attribute of a class": "settings.Limits.most = 3\ndef work(seed): return settings.Limits().most",
+    "an attribute of a class": (
+        "settings.Limits.most = 3\ndef work(seed): return settings.Limits().most"
+    ),
     "a function": "settings.fixed = lambda: 3\ndef work(seed): return settings.fixed()",
-    "a config": "settings.CONFIG = settings.Config(snapshot_every=3)\ndef work(seed): return settings.CONFIG.snapshot_every",
+    "a config": (
+        "settings.CONFIG = settings.Config(snapshot_every=3)\ndef work(seed): "
+        "return settings.CONFIG.snapshot_every"
+    ),
     "a rule": "settings.RULES = settings.Rules(answer_request_vote=lambda me, ask: 3)\n"
     "def work(seed): return settings.RULES.answer_request_vote(0, 0)",
-    "an item that an object holds": "settings.TABLE['loss'] = 3\ndef work(seed): return settings.HOLDER.held['loss']",
-    "a list in a tuple": "settings.FIRST[0] = 3\ndef work(seed): return settings.PAIR[0] is settings.FIRST and settings.FIRST[0]",
+    "an item that an object holds": (
+        "settings.TABLE['loss'] = 3\ndef work(seed): return settings.HOLDER.held['loss']"
+    ),
+    "a list in a tuple": (
+        "settings.FIRST[0] = 3\ndef work(seed): return settings.PAIR[0] is settings.FIRST and "
+        "settings.FIRST[0]"
+    ),
     "a counter": "settings.CALLS['a'] += 2\ndef work(seed): return settings.CALLS['a']",
-    "a defaultdict": "settings.VOTES['a'].append(3)\ndef work(seed): return sum(settings.VOTES['a'] + settings.VOTES['b'])",
-    "an array": "import numpy\nsettings.DATA = numpy.full(50_000, 3)\ndef work(seed): return settings.DATA[-1]",
-    "a module of a package": "import mine\nsettings.LOSS = 3\ndef work(seed): return mine.settings.LOSS",
+    "a defaultdict": (
+        "settings.VOTES['a'].append(3)\ndef work(seed): return sum(settings.VOTES['a'] + "
+        "settings.VOTES['b'])"
+    ),
+    "an array": (
+        "import numpy\nsettings.DATA = numpy.full(50_000, 3)\ndef work(seed): "
+        "return settings.DATA[-1]"
+    ),
+    "a module of a package": (
+        "import mine\nsettings.LOSS = 3\ndef work(seed): return mine.settings.LOSS"
+    ),
     "a deque": "settings.LATEST.extend([3, 4])\ndef work(seed): return settings.LATEST[0]",
-    "what a function reads": "settings.LOSS = 3\nloss = settings.loss\ndef work(seed): return loss()",
-    "what an object reads": "settings.LOSS = 3\nlimits = settings.Limits()\ndef work(seed): return limits.loss",
+    "what a function reads": (
+        "settings.LOSS = 3\nloss = settings.loss\ndef work(seed): return loss()"
+    ),
+    "what an object reads": (
+        "settings.LOSS = 3\nlimits = settings.Limits()\ndef work(seed): return limits.loss"
+    ),
     "what another module reads": "settings.LOSS = 3\ndef work(seed): return model.loss()",
 }
 
@@ -196,4 +218,8 @@ def test_imported_functions_of_a_generator_follow_its_seed() -> None:
 
 def test_what_an_import_adds_to_another_module_is_there_once(file: Path) -> None:
     file.with_name("model.py").write_text("from . import settings\nsettings.TABLE['loss'] += 2")
-    assert list(map_seeds(notebook("def work(seed): return model.settings.TABLE['loss']")["work"], [0], cores=2)) == [(0, 3)]
+    assert list(
+        map_seeds(
+            notebook("def work(seed): return model.settings.TABLE['loss']")["work"], [0], cores=2
+        )
+    ) == [(0, 3)]

@@ -1,6 +1,8 @@
-"""python -m tools.bench [--check] [NAME …]: run benchmarks, print a table, and save it as build/bench.json.
+"""python -m tools.bench [--check] [NAME …]: run benchmarks, print a table, and save it as
+build/bench.json.
 
-A missed target is reported, and is no failure. With --check, the program fails if a ratio is 30 % worse than in tools/bench/baseline.json.
+A missed target is reported, and is no failure. With --check, the program fails if a ratio is 30 %
+worse than in tools/bench/baseline.json.
 """
 
 import sys
@@ -10,7 +12,17 @@ from multiprocessing import get_context
 from pathlib import Path
 
 from tools.bench.measurement import measurements_of
-from tools.bench.results import BASELINE, LATEST, Result, Results, Row, read, slower_rows, summarize, write
+from tools.bench.results import (
+    BASELINE,
+    LATEST,
+    Result,
+    Results,
+    Row,
+    read,
+    slower_rows,
+    summarize,
+    write,
+)
 
 VERDICTS = {True: "met", False: "MISSED", None: ""}
 RUNS = 3
@@ -18,17 +30,36 @@ LONG_S = 60.0
 """A benchmark that has taken so long is not repeated."""
 
 NAMES = (
-    "messages", "commands", "live", "checks", "growth", "scaling", "time_travel", "live_lab", "failover", "memory", "recording",
-    "linearizability", "explore", "studies", "search",
-)  # fmt: skip
+    "messages",
+    "commands",
+    "live",
+    "checks",
+    "growth",
+    "scaling",
+    "time_travel",
+    "live_lab",
+    "failover",
+    "memory",
+    "recording",
+    "linearizability",
+    "explore",
+    "studies",
+    "search",
+)
 
 
 def line(row: Row) -> str:
-    return f"{row.name:36} {row.ours:>22} {row.theirs:>24} {row.spread:>20}  {row.target:>9} {VERDICTS[row.met]}"
+    return (
+        f"{row.name:36} {row.ours:>22} {row.theirs:>24} {row.spread:>20}  {row.target:>9} "
+        f"{VERDICTS[row.met]}"
+    )
 
 
 def measure(name: str) -> Result:
-    """Run a benchmark up to three times. Each run gets its own process, so that none is affected by the memory of another."""
+    """Run a benchmark up to three times.
+
+    Each run gets its own process, so that none is affected by the memory of another.
+    """
     runs, began_s = [], time.monotonic()
     with ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=1) as fresh:
         while len(runs) < RUNS and time.monotonic() - began_s < LONG_S:
@@ -39,10 +70,16 @@ def measure(name: str) -> Result:
 def main(wanted: list[str], check: bool) -> None:
     unknown = [name for name in wanted if name not in NAMES]
     if unknown:
-        sys.exit(f"no benchmark {unknown[0]!r} in {Path(__file__).parent.name}; there are: {', '.join(NAMES)}")
+        sys.exit(
+            f"no benchmark {unknown[0]!r} in {Path(__file__).parent.name}; there are: "
+            f"{', '.join(NAMES)}"
+        )
     if check and not BASELINE.exists():
         sys.exit("there is no baseline yet; make bench and make bench-publish create it")
-    print(f"{'figure':36} {'ours':>22} {'compared with':>24} {'ratio (from–to)':>20}  {'target':>9}", flush=True)
+    print(
+        f"{'figure':36} {'ours':>22} {'compared with':>24} {'ratio (from–to)':>20}  {'target':>9}",
+        flush=True,
+    )
     results: Results = {}
     for name in wanted or NAMES:
         results[name] = measure(name)

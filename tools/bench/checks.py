@@ -21,10 +21,16 @@ def idle(checks: bool) -> float:
 
 
 def busy(checks: bool) -> float:
-    """Simulated milliseconds per second, for five servers and thirty clients that read and write, with snapshots."""
+    """Simulated milliseconds per second, for five servers and thirty clients that read and write,
+    with snapshots.
+    """
     cluster = led_cluster(5, checks)
     for number in range(3_000):
-        command = Get(f"k{number % 20}", ReadMode.READ_INDEX) if number % 4 == 0 else Set(f"k{number % 20}", f"{number}")
+        command = (
+            Get(f"k{number % 20}", ReadMode.READ_INDEX)
+            if number % 4 == 0
+            else Set(f"k{number % 20}", f"{number}")
+        )
         cluster.submit(f"C{number % CLIENTS + 1}", command)
 
     def run() -> int:
@@ -43,8 +49,17 @@ def led_cluster(size: int, checks: bool) -> Cluster:
 def measurements() -> list[Measurement]:
     lines = []
     for name, load in (("idle", idle), ("busy", busy)):
-        without, checked = best_of(ROUNDS, lambda load=load: load(False), lambda load=load: load(True))
+        without, checked = best_of(
+            ROUNDS, lambda load=load: load(False), lambda load=load: load(True)
+        )
         cost = without / checked
-        measurement = Measurement(f"{name}, with checks", f"{checked:,.0f} ms/s", f"without {without:,.0f}", cost, "< 1.25", cost < 1.25)
+        measurement = Measurement(
+            f"{name}, with checks",
+            f"{checked:,.0f} ms/s",
+            f"without {without:,.0f}",
+            cost,
+            "< 1.25",
+            cost < 1.25,
+        )
         lines.append(measurement)
     return lines

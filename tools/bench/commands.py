@@ -1,4 +1,6 @@
-"""Committed commands per second with three servers in one process, compared with PySyncObj in the same run."""
+"""Committed commands per second with three servers in one process, compared with PySyncObj in the
+same run.
+"""
 
 import socket
 import time
@@ -23,15 +25,17 @@ LIMIT_S = 40.0
 class Driver:
     """Keeps 100 requests in flight at the leader of three servers.
 
-    It passes requests directly to the leader, and receives replies from the network. Write-ahead logs, syncs and network delays are those
-    of a normal cluster.
+    It passes requests directly to the leader, and receives replies from the network. Write-ahead
+    logs, syncs and network delays are those of a normal cluster.
     """
 
     def __init__(self, delay_ms: tuple[float, float]) -> None:
         self.world = SimWorld(Scenario(size=3, seed=3, config=Config(delay_ms=delay_ms)))
         self.world.network.join("C1", self.absorb)
         self.world.clock.run(1_000, limit=100_000)
-        self.leader = next(server for server in self.world.servers.values() if server.node.state.role is LEADER)
+        self.leader = next(
+            server for server in self.world.servers.values() if server.node.state.role is LEADER
+        )
         self.sent = self.answered = 0
 
     def absorb(self, reply: Message) -> None:
@@ -57,7 +61,9 @@ class Driver:
 
 
 def constant_delay() -> float:
-    """With a constant delay, messages that are sent together arrive together, as on the loopback device that PySyncObj uses."""
+    """With a constant delay, messages that are sent together arrive together, as on the loopback
+    device that PySyncObj uses.
+    """
     return rate(Driver((10.0, 10.0)).commit)
 
 
@@ -67,14 +73,19 @@ def random_delay() -> float:
 
 
 def through_clients() -> float:
-    """With 100 real clients that have one command in flight each, find the leader, and wait for its reply over the network."""
+    """With 100 real clients that have one command in flight each, find the leader, and wait for its
+    reply over the network.
+    """
     cluster = Cluster(size=3, seed=3, trace=False)
     cluster.run_for(1_000)
     names = [f"C{number}" for number in range(1, IN_FLIGHT + 1)]
     each = COMMANDS // IN_FLIGHT
 
     def commit() -> int:
-        last = [[cluster.submit(name, Set(f"k{number}", "value")) for number in range(each)][-1] for name in names]
+        last = [
+            [cluster.submit(name, Set(f"k{number}", "value")) for number in range(each)][-1]
+            for name in names
+        ]
         while any(operation.answer is None for operation in last):
             cluster.run_for(20)
         return each * IN_FLIGHT
@@ -99,11 +110,16 @@ class Replicas:
 
     def __init__(self) -> None:
         addresses = [f"127.0.0.1:{port}" for port in free_ports(3)]
-        self.nodes = [Store(own, [other for other in addresses if other != own]) for own in addresses]
+        self.nodes = [
+            Store(own, [other for other in addresses if other != own]) for own in addresses
+        ]
         self.done = 0
-        self.tick_until(lambda: all(node.isReady() and node._getLeader() for node in self.nodes))  # noqa: SLF001  it has no public name
+        # it has no public name
+        self.tick_until(lambda: all(node.isReady() and node._getLeader() for node in self.nodes))  # noqa: SLF001
         leader = self.nodes[0]._getLeader().address  # noqa: SLF001
-        self.leader = next(node for node, own in zip(self.nodes, addresses, strict=True) if own == leader)
+        self.leader = next(
+            node for node, own in zip(self.nodes, addresses, strict=True) if own == leader
+        )
 
     def tick_until(self, holds) -> None:
         limit = time.monotonic() + LIMIT_S
@@ -124,7 +140,9 @@ class Replicas:
         while self.done < THEIR_COMMANDS:
             while sent < THEIR_COMMANDS and sent - self.done < THEIR_IN_FLIGHT:
                 sent += 1
-                self.leader.set("last" if sent == THEIR_COMMANDS else f"k{sent % 100}", mark, callback=count)
+                self.leader.set(
+                    "last" if sent == THEIR_COMMANDS else f"k{sent % 100}", mark, callback=count
+                )
             self.tick_until(lambda before=self.done: self.done > before)
         self.tick_until(lambda: all(node.data.get("last") == mark for node in self.nodes))
         return THEIR_COMMANDS
@@ -140,12 +158,30 @@ def free_ports(count: int) -> list[int]:
 
 def measurements() -> list[Measurement]:
     replicas = Replicas()
-    theirs, own, with_jitter, clients = best_of(ROUNDS, lambda: rate(replicas.commit), constant_delay, random_delay, through_clients)
+    theirs, own, with_jitter, clients = best_of(
+        ROUNDS, lambda: rate(replicas.commit), constant_delay, random_delay, through_clients
+    )
     for node in replicas.nodes:
         node.destroy()
     compared = f"PySyncObj {theirs:,.0f}"
     return [
-        Measurement("commands/s, 100 in flight", f"{own:,.0f}", compared, own / theirs, "≥ 8", own / theirs >= 8),
-        Measurement("  with random delays", f"{with_jitter:,.0f}", compared, with_jitter / theirs, "", None),
-        Measurement("  through 100 clients", f"{clients:,.0f}", compared, clients / theirs, "≥ 3", clients / theirs >= 3),
+        Measurement(
+            "commands/s, 100 in flight",
+            f"{own:,.0f}",
+            compared,
+            own / theirs,
+            "≥ 8",
+            own / theirs >= 8,
+        ),
+        Measurement(
+            "  with random delays", f"{with_jitter:,.0f}", compared, with_jitter / theirs, "", None
+        ),
+        Measurement(
+            "  through 100 clients",
+            f"{clients:,.0f}",
+            compared,
+            clients / theirs,
+            "≥ 3",
+            clients / theirs >= 3,
+        ),
     ]

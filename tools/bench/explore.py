@@ -18,4 +18,6 @@ def measurements() -> list[Measurement]:
 
 def measurement(name: str, bounds: Bounds) -> Measurement:
     (states,) = best_of(ROUNDS, lambda: rate(lambda: explore(bounds, LIMIT).states_generated))
-    return Measurement(name, f"{states:,.0f}", f"a target of {TARGET:,}", states / TARGET, "≥ 1", states >= TARGET)
+    return Measurement(
+        name, f"{states:,.0f}", f"a target of {TARGET:,}", states / TARGET, "≥ 1", states >= TARGET
+    )

@@ -1,7 +1,9 @@
-"""Time from a leader's crash to the next leader, in ticks, compared with published figures of etcd-io/raft for the same parameters.
+"""Time from a leader's crash to the next leader, in ticks, compared with published figures of
+etcd-io/raft for the same parameters.
 
-Election timeout 10 ticks, heartbeat 1 tick, one tick per hop, five servers with pre-vote and check-quorum. As in etcd, timeouts are whole
-ticks from 10 to 19. The leader crashes at a random tick.
+Election timeout 10 ticks, heartbeat 1 tick, one tick per hop, five servers with pre-vote and
+check-quorum. As in etcd, timeouts are whole ticks from 10 to 19. The leader crashes at a random
+tick.
 """
 
 from collections.abc import Callable
@@ -15,7 +17,12 @@ from tools.bench.measurement import Measurement
 
 TRIALS = 2_000
 TICK_MS = 10.0
-CONFIG = Config(election_timeout_ms=(10 * TICK_MS, 20 * TICK_MS), heartbeat_ms=TICK_MS, delay_ms=(TICK_MS, TICK_MS), sync_ms=0.0)
+CONFIG = Config(
+    election_timeout_ms=(10 * TICK_MS, 20 * TICK_MS),
+    heartbeat_ms=TICK_MS,
+    delay_ms=(TICK_MS, TICK_MS),
+    sync_ms=0.0,
+)
 
 MEDIAN, P95 = 16, 21
 
@@ -27,7 +34,14 @@ def whole_ticks(draw: Callable[[], float]) -> Callable[[], float]:
 
 def leader_of(world: SimWorld, crashed: ServerId = "") -> ServerId:
     """The leader, except the crashed one; "" if there is none."""
-    return next((name for name, server in world.servers.items() if name != crashed and server.node.state.role is LEADER), "")
+    return next(
+        (
+            name
+            for name, server in world.servers.items()
+            if name != crashed and server.node.state.role is LEADER
+        ),
+        "",
+    )
 
 
 def failover_ticks(seed: int) -> int:
@@ -50,6 +64,20 @@ def measurements() -> list[Measurement]:
     ticks = sorted(failover_ticks(seed) for seed in range(TRIALS))
     median, p95 = ticks[TRIALS // 2], ticks[TRIALS * 95 // 100]
     return [
-        Measurement("failover in ticks, median", f"{median}", f"etcd-io/raft {MEDIAN}", median / MEDIAN, "≤ 1", median <= MEDIAN),
-        Measurement("failover in ticks, 95 % within", f"{p95}", f"etcd-io/raft {P95}", p95 / P95, "≤ 1", p95 <= P95),
+        Measurement(
+            "failover in ticks, median",
+            f"{median}",
+            f"etcd-io/raft {MEDIAN}",
+            median / MEDIAN,
+            "≤ 1",
+            median <= MEDIAN,
+        ),
+        Measurement(
+            "failover in ticks, 95 % within",
+            f"{p95}",
+            f"etcd-io/raft {P95}",
+            p95 / P95,
+            "≤ 1",
+            p95 <= P95,
+        ),
     ]

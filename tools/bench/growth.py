@@ -1,4 +1,6 @@
-"""Growth curves beside their expected order: the cost of a step by the length of the run, by that of the log, and by the servers."""
+"""Growth curves beside their expected order: the cost of a step by the length of the run, by that
+of the log, and by the servers.
+"""
 
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -32,7 +34,9 @@ def with_events(count: int) -> Cluster:
 
 
 def with_entries(count: int) -> Cluster:
-    """Three servers without snapshots whose logs have this many entries, all of which are in the trace."""
+    """Three servers without snapshots whose logs have this many entries, all of which are in the
+    trace.
+    """
     cluster = Cluster(size=3, seed=5, config=Config(snapshot_every=0))
     cluster.run_until(lambda view: view.leader is not None)
     clients = range(1, 101)
@@ -45,12 +49,36 @@ def with_entries(count: int) -> Cluster:
 
 
 def idle_servers(count: int) -> VirtualClock:
-    """The clock of this many servers with a leader, without a trace. A Cluster has at most nine, so they are put together here."""
-    config, clock, names = Config(), VirtualClock(), tuple(f"S{number}" for number in range(1, count + 1))
-    network, members, servers = SimNetwork(clock, 5, config.healthy_link, None), Configuration(tuple(sorted(names))), []
+    """The clock of this many servers with a leader, without a trace.
+
+    A Cluster has at most nine, so they are put together here.
+    """
+    config, clock, names = (
+        Config(),
+        VirtualClock(),
+        tuple(f"S{number}" for number in range(1, count + 1)),
+    )
+    network, members, servers = (
+        SimNetwork(clock, 5, config.healthy_link, None),
+        Configuration(tuple(sorted(names))),
+        [],
+    )
     for name in names:
-        disk = SimDisk(lambda delay_ms, act: clock.call_after(delay_ms, call, act), DiskState(config.sync_ms))
-        server = Server(name, members, config, Random(name).random, Rules(), disk, clock, network.send, None, print)
+        disk = SimDisk(
+            lambda delay_ms, act: clock.call_after(delay_ms, call, act), DiskState(config.sync_ms)
+        )
+        server = Server(
+            name,
+            members,
+            config,
+            Random(name).random,
+            Rules(),
+            disk,
+            clock,
+            network.send,
+            None,
+            print,
+        )
         network.join(name, server.receive)
         server.start()
         servers.append(server)
@@ -67,11 +95,21 @@ def run_for(clock: VirtualClock, duration_ms: float) -> None:
 
 def cost_us(act: Callable[[], object], times: int) -> float:
     """The lowest cost of one call, in microseconds."""
-    return min(processor_s(lambda: [act() for _ in range(times)]) for _ in range(ROUNDS)) / times * 1e6
+    return (
+        min(processor_s(lambda: [act() for _ in range(times)]) for _ in range(ROUNDS)) / times * 1e6
+    )
 
 
-def curve(name: str, sizes: Sequence[int], prepare: Callable[[int], Callable[[], object]], order: Callable[[int], float]) -> Measurement:
-    """The cost of what `prepare(size)` returns. It is expected to be proportional to `order(size)`."""
+def curve(
+    name: str,
+    sizes: Sequence[int],
+    prepare: Callable[[int], Callable[[], object]],
+    order: Callable[[int], float],
+) -> Measurement:
+    """The cost of what `prepare(size)` returns.
+
+    It is expected to be proportional to `order(size)`.
+    """
     costs = [cost_us(prepare(size), 20) for size in sizes]
     expected = [costs[0] * order(size) / order(sizes[0]) for size in sizes]
     ratio, points = costs[-1] / expected[-1], tuple(map(Point, sizes, costs, expected))
@@ -81,9 +119,22 @@ def curve(name: str, sizes: Sequence[int], prepare: Callable[[int], Callable[[],
 
 def measurements() -> list[Measurement]:
     return [
-        curve("1 s without commands, by events so far", EVENTS, lambda size: partial(with_events(size).run_for, 1_000), lambda _: 1),
         curve(
-            "a command, by entries in the log", ENTRIES, lambda size: partial(with_entries(size).client("C1").set, "k", "v"), lambda _: 1
+            "1 s without commands, by events so far",
+            EVENTS,
+            lambda size: partial(with_events(size).run_for, 1_000),
+            lambda _: 1,
         ),
-        curve("1 s without commands, by servers", SERVERS, lambda size: partial(run_for, idle_servers(size), 1_000), lambda size: size - 1),
+        curve(
+            "a command, by entries in the log",
+            ENTRIES,
+            lambda size: partial(with_entries(size).client("C1").set, "k", "v"),
+            lambda _: 1,
+        ),
+        curve(
+            "1 s without commands, by servers",
+            SERVERS,
+            lambda size: partial(run_for, idle_servers(size), 1_000),
+            lambda size: size - 1,
+        ),
     ]

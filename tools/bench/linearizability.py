@@ -13,7 +13,10 @@ from typing import NamedTuple
 from raftcore.checks.linearizability import KEY_VALUE, REGISTER, check, read_jepsen, read_kv
 from tools.bench.measurement import Measurement, at_most
 
-FOLDER = Path(os.environ.get("RAFT_LAB_DATA", Path(__file__).parents[2] / "../shared/data")) / "porcupine"
+FOLDER = (
+    Path(os.environ.get("RAFT_LAB_DATA", Path(__file__).parents[2] / "../shared/data"))
+    / "porcupine"
+)
 ROUNDS = 3
 SLOWEST = 3
 TOTAL_S, MEMORY_MB, TIMES_GO = 5.0, 1_000, 4.0
@@ -30,7 +33,11 @@ class Timing(NamedTuple):
 
 def measure(row: dict[str, str]) -> Timing:
     path = FOLDER / row["file"]
-    history, model = (read_jepsen(path, failed_cas_is_evidence=True), REGISTER) if path.suffix == ".log" else (read_kv(path), KEY_VALUE)
+    history, model = (
+        (read_jepsen(path, failed_cas_is_evidence=True), REGISTER)
+        if path.suffix == ".log"
+        else (read_kv(path), KEY_VALUE)
+    )
     steps = check(history, model).steps
     times = []
     for _ in range(ROUNDS):
@@ -42,7 +49,10 @@ def measure(row: dict[str, str]) -> Timing:
 
 def measurements() -> list[Measurement]:
     if not FOLDER.is_dir():
-        print(f"linearizability is not measured: there is no folder {FOLDER}; RAFT_LAB_DATA names the one above it")
+        print(
+            f"linearizability is not measured: there is no folder {FOLDER}; "
+            "RAFT_LAB_DATA names the one above it"
+        )
         return []
     rows = csv.DictReader((FOLDER / "verdicts.csv").read_text(encoding="utf-8").splitlines())
     timings = sorted((measure(row) for row in rows), key=lambda it: it.theirs_s, reverse=True)
@@ -61,8 +71,12 @@ def measurements() -> list[Measurement]:
             for it in timings[:SLOWEST]
         ),
         Measurement(
-            f"linearizability: all {len(timings)} histories", f"{total_s:.2f} s", f"porcupine {theirs_s:.2f} s", total_s / theirs_s,
-            f"< {TOTAL_S:g} s", total_s < TOTAL_S,
+            f"linearizability: all {len(timings)} histories",
+            f"{total_s:.2f} s",
+            f"porcupine {theirs_s:.2f} s",
+            total_s / theirs_s,
+            f"< {TOTAL_S:g} s",
+            total_s < TOTAL_S,
         ),
         at_most("linearizability: memory", peak_mb, MEMORY_MB, "{:,.0f} MB"),
-    ]  # fmt: skip
+    ]

@@ -1,9 +1,10 @@
-"""Live servers beside PySyncObj: three processes each, on this machine, with the same number of commands in flight. They run in
-turns, since even idle servers take time from the others.
+"""Live servers beside PySyncObj: three processes each, on this machine, with the same number of
+commands in flight. They run in turns, since even idle servers take time from the others.
 
-Our commands arrive over a socket from this process, and the answers return over it. Those of PySyncObj begin and end within its leader's
-process, which saves it that way. Ours also write a log, to memory; a last figure is that of a real disk. PySyncObj has one setting for many
-commands and one for single ones, and gets the better one for each figure.
+Our commands arrive over a socket from this process, and the answers return over it. Those of
+PySyncObj begin and end within its leader's process, which saves it that way. Ours also write a log,
+to memory; a last figure is that of a real disk. PySyncObj has one setting for many commands and one
+for single ones, and gets the better one for each figure.
 """
 
 import asyncio
@@ -38,14 +39,19 @@ FAILOVERS = 5
 FOR_MANY = {"appendEntriesPeriod": 0.01}
 FOR_SINGLE = {"appendEntriesUseBatch": False}
 PATIENT = replace(DEFAULTS, election_timeout_ms=(400.0, 1_400.0))
-"""With the election timeouts of PySyncObj, other programs on the machine seldom replace the leader during a measurement."""
+"""With the election timeouts of PySyncObj, other programs on the machine seldom replace the leader
+during a measurement.
+"""
 FSYNCS = 50
 MEMORY = Path("/dev/shm")
 """A file system in memory, on Linux."""
 
 
 def commands_per_second(cluster: LiveCluster) -> float:
-    """Keep many commands in flight at the leader. AssertionError if it is replaced, as on a machine that does other work."""
+    """Keep many commands in flight at the leader.
+
+    AssertionError if it is replaced, as on a machine that does other work.
+    """
     data, leader = open_cluster(cluster.data), asyncio.run(leader_of(cluster))
     with data.address(leader).open(LIMIT_S) as connection:
         reader, answered, sent = FrameReader(), 0, 0
@@ -54,8 +60,15 @@ def commands_per_second(cluster: LiveCluster) -> float:
         while answered < COMMANDS:
             wanted = range(sent + 1, min(answered + IN_FLIGHT, COMMANDS) + 1)
             sent = max(sent, wanted.stop - 1)
-            requests = (ClientRequest("C-bench", number, Set(f"k{number % 100}", "value")) for number in wanted)
-            connection.sendall(b"".join(encode_frame(Parcel(request.sequence_num, request)) for request in requests))
+            requests = (
+                ClientRequest("C-bench", number, Set(f"k{number % 100}", "value"))
+                for number in wanted
+            )
+            connection.sendall(
+                b"".join(
+                    encode_frame(Parcel(request.sequence_num, request)) for request in requests
+                )
+            )
             for body in reader.feed(connection.recv(1 << 20)):
                 reply = decode(TO_CLIENT, body).message
                 assert isinstance(reply, ClientReply)
@@ -68,7 +81,11 @@ async def leader_of(cluster: LiveCluster) -> ServerId:
     """The leader, once there is one."""
     async with Client(cluster.data) as client:
         await client.set("x", "1")
-        found = [status for status in (await client.status()).values() if status and status.role is Role.LEADER]
+        found = [
+            status
+            for status in (await client.status()).values()
+            if status and status.role is Role.LEADER
+        ]
         return max(found, key=lambda status: status.term).server
 
 
@@ -117,7 +134,14 @@ def with_a_disk() -> Measurement:
     per_sync = f"{COMMANDS / synced:,.0f} for each fsync"
     alone = fsyncs_per_second()
     used = per_second * synced / COMMANDS / alone
-    return Measurement("  with a real disk", f"{per_second:,.0f}, {per_sync}", f"{alone:,.0f} fsyncs/s alone", used, "", None)
+    return Measurement(
+        "  with a real disk",
+        f"{per_second:,.0f}, {per_sync}",
+        f"{alone:,.0f} fsyncs/s alone",
+        used,
+        "",
+        None,
+    )
 
 
 def fsyncs_per_second() -> float:
@@ -136,7 +160,11 @@ def fsyncs_per_second() -> float:
 def run_node(own: str, others: list[str], options: dict[str, float], owner: Connection) -> None:
     """One node as a process. It answers whether it leads, and measures when it is asked to."""
     node = Store(own, others, **options)
-    measures: dict[str, Callable[[Store], float]] = {"leads": lead, "many": commit_many, "single": commit_singly}
+    measures: dict[str, Callable[[Store], float]] = {
+        "leads": lead,
+        "many": commit_many,
+        "single": commit_singly,
+    }
     while True:
         node.doTick(0.01)
         if owner.poll():
@@ -170,7 +198,9 @@ def commit_singly(node: Store) -> float:
     for _ in range(SINGLE_COMMANDS):
         answers: list[object] = []
         began_s = time.monotonic()
-        node.set("x", "value", callback=lambda result, _error, answers=answers: answers.append(result))
+        node.set(
+            "x", "value", callback=lambda result, _error, answers=answers: answers.append(result)
+        )
         while not answers:
             node.doTick(0.001)
         waits_ms.append((time.monotonic() - began_s) * 1_000)
@@ -187,7 +217,9 @@ class Nodes:
         for own in addresses:
             ours, theirs = spawn.Pipe()
             others = [other for other in addresses if other != own]
-            self._processes.append(spawn.Process(target=run_node, args=(own, others, options, theirs), daemon=True))
+            self._processes.append(
+                spawn.Process(target=run_node, args=(own, others, options, theirs), daemon=True)
+            )
             self._pipes.append(ours)
             self._processes[-1].start()
 
@@ -218,12 +250,28 @@ def ask_theirs(what: str, options: dict[str, float]) -> float:
 def measurements() -> list[Measurement]:
     ours, theirs = best_of(ROUNDS, in_memory, lambda: ask_theirs("many", FOR_MANY))
     with started(DEFAULTS) as cluster:
-        ours_ms, longest_ms = asyncio.run(single_command_ms(cluster)), asyncio.run(failover_ms(cluster))
+        ours_ms, longest_ms = (
+            asyncio.run(single_command_ms(cluster)),
+            asyncio.run(failover_ms(cluster)),
+        )
     theirs_ms = ask_theirs("single", FOR_SINGLE)
-    is_fast, many, single = ours >= 1.5 * theirs, f"PySyncObj {theirs:,.0f}", f"PySyncObj {theirs_ms:.2f} ms"
+    is_fast, many, single = (
+        ours >= 1.5 * theirs,
+        f"PySyncObj {theirs:,.0f}",
+        f"PySyncObj {theirs_ms:.2f} ms",
+    )
     return [
-        Measurement("live commands/s, many in flight", f"{ours:,.0f}", many, ours / theirs, "≥ 1.5", is_fast),
+        Measurement(
+            "live commands/s, many in flight", f"{ours:,.0f}", many, ours / theirs, "≥ 1.5", is_fast
+        ),
         with_a_disk(),
-        Measurement("  one at a time, median", f"{ours_ms:.2f} ms", single, ours_ms / theirs_ms, "≤ 1 ms", ours_ms <= 1),
+        Measurement(
+            "  one at a time, median",
+            f"{ours_ms:.2f} ms",
+            single,
+            ours_ms / theirs_ms,
+            "≤ 1 ms",
+            ours_ms <= 1,
+        ),
         at_most("  longest wait in 5 failovers", longest_ms, 1_000, "{:,.0f} ms"),
     ]

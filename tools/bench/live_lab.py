@@ -1,10 +1,13 @@
-"""A lab in a real JupyterLab: how soon it appears, how smoothly it moves, how fast it reacts, and what it costs.
+"""A lab in a real JupyterLab: how soon it appears, how smoothly it moves, how fast it reacts, and
+what it costs.
 
-Two labs are measured in the browser of the tests: five servers with 5 commands per second, and nine servers over bad links, with about
-130 messages in flight. The first is also measured beside a LivePlot. The frame rate is compared with that of the notebook without a lab,
-and the growth of the browser's heap with that of a cell that shows one slider.
+Two labs are measured in the browser of the tests: five servers with 5 commands per second, and nine
+servers over bad links, with about 130 messages in flight. The first is also measured beside a
+LivePlot. The frame rate is compared with that of the notebook without a lab, and the growth of the
+browser's heap with that of a cell that shows one slider.
 
-python -m tools.bench.live_lab MINUTES: play for so long, and print how much memory the browser and the kernel use.
+python -m tools.bench.live_lab MINUTES: play for so long, and print how much memory the browser and
+the kernel use.
 """
 
 import sys
@@ -105,7 +108,9 @@ def notebook() -> Iterator[Page]:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         jupyter = stack.enter_context(run_jupyter(home))
         playwright = stack.enter_context(sync_playwright())
-        browser = playwright.chromium.launch(executable_path=find_browser(), args=FLAGS, headless=True)
+        browser = playwright.chromium.launch(
+            executable_path=find_browser(), args=FLAGS, headless=True
+        )
         stack.callback(browser.close)
         page = browser.new_context(base_url=jupyter.url, viewport=WINDOW).new_page()
         open_notebook(page, write_notebook(jupyter.folder, "bench.ipynb", IMPORTS))
@@ -126,7 +131,9 @@ def processor_time_s(page: Page) -> float:
 
 
 def clicks_ms(page: Page) -> list[float]:
-    """Crash and restart one server in turn, and measure the time from each click to the frame that shows its effect."""
+    """Crash and restart one server in turn, and measure the time from each click to the frame that
+    shows its effect.
+    """
     taken = []
     for number in range(CLICKS):
         control, word = ("crash", "crashed") if number % 2 == 0 else ("restart", "follower")
@@ -140,7 +147,10 @@ def heap_mb(page: Page) -> float:
     session = page.context.new_cdp_session(page)
     session.send("HeapProfiler.collectGarbage")
     session.send("Performance.enable")
-    metrics = {metric["name"]: metric["value"] for metric in session.send("Performance.getMetrics")["metrics"]}
+    metrics = {
+        metric["name"]: metric["value"]
+        for metric in session.send("Performance.getMetrics")["metrics"]
+    }
     session.detach()
     return float(metrics["JSHeapUsedSize"]) / 1e6
 
@@ -156,12 +166,25 @@ def reruns_growth(page: Page, cell: str) -> float:
 
 
 def frame_rate(name: str, frames: float, empty: float, least: int) -> Measurement:
-    return Measurement(name, f"{frames:.1f} frames/s", f"{empty:.1f} without a lab", frames / empty, f"{least} frames/s", frames >= least)
+    return Measurement(
+        name,
+        f"{frames:.1f} frames/s",
+        f"{empty:.1f} without a lab",
+        frames / empty,
+        f"{least} frames/s",
+        frames >= least,
+    )
 
 
 def quiet_measurements(page: Page, empty: float) -> list[Measurement]:
     """Five servers: from the first picture on. empty: frames a second without a lab."""
-    page.evaluate("""(source) => window.jupyterapp.shell.currentWidget.content.model.sharedModel.cells[0].setSource(source)""", LAB)
+    page.evaluate(
+        (
+            "(source) => "
+            "window.jupyterapp.shell.currentWidget.content.model.sharedModel.cells[0].setSource(source)"
+        ),
+        LAB,
+    )
     picture, leader = page.evaluate(FIRST_PICTURE)
     page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")
     time.sleep(SETTLE_S)
@@ -181,12 +204,17 @@ def quiet_measurements(page: Page, empty: float) -> list[Measurement]:
 def plot_measurements(page: Page, empty: float) -> list[Measurement]:
     """Five servers in a docked lab, beside a LivePlot."""
     put(page, f"{LAB}.dock()", "LivePlot(cluster)")
-    page.locator(".rl-live-plot .scatterlayer .trace").first.wait_for(state="attached", timeout=LIMIT_MS)
+    page.locator(".rl-live-plot .scatterlayer .trace").first.wait_for(
+        state="attached", timeout=LIMIT_MS
+    )
     page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")
     time.sleep(SETTLE_S)
     frames, playing = page.evaluate(FRAMES, 5_000), kernel_share(page)
     page.evaluate(EVALUATE, "globals().update(loading=False)")
-    return [frame_rate("5 servers and a LivePlot", frames, empty, 45), at_most("kernel with a LivePlot", playing, 0.15, "{:.1%} of a core")]
+    return [
+        frame_rate("5 servers and a LivePlot", frames, empty, 45),
+        at_most("kernel with a LivePlot", playing, 0.15, "{:.1%} of a core"),
+    ]
 
 
 def chaos_measurements(page: Page, empty: float) -> list[Measurement]:
@@ -207,9 +235,15 @@ def measurements() -> list[Measurement]:
         empty = page.evaluate(FRAMES, 3_000)
         figures = [*quiet_measurements(page, empty), *chaos_measurements(page, empty)]
         slider, growth = reruns_growth(page, SLIDER), reruns_growth(page, LAB)
-        figures += plot_measurements(page, empty)  # last, since plotly.js stays in the browser's heap
+        # last, since plotly.js stays in the browser's heap
+        figures += plot_measurements(page, empty)
     name, theirs = f"browser's heap, {RERUNS} re-runs", f"{slider:+.0%} with one slider"
-    return [*figures, Measurement(name, f"{growth:+.0%}", theirs, (1 + growth) / (1 + slider), "< 10 %", growth < 0.1)]
+    return [
+        *figures,
+        Measurement(
+            name, f"{growth:+.0%}", theirs, (1 + growth) / (1 + slider), "< 10 %", growth < 0.1
+        ),
+    ]
 
 
 def play(minutes: float) -> None:
@@ -222,7 +256,13 @@ def play(minutes: float) -> None:
         for tenth in range(11):
             kernel_mb = int(page.evaluate(EVALUATE, PEAK_MEMORY_KB)) / 1000
             events = page.evaluate(EVALUATE, "len(cluster.trace)")
-            print(f"{minutes * tenth / 10:7.2f} {heap_mb(page):12.1f} MB {kernel_mb:13.1f} MB {events:>7}", flush=True)
+            print(
+                (
+                    f"{minutes * tenth / 10:7.2f} {heap_mb(page):12.1f} MB "
+                    f"{kernel_mb:13.1f} MB {events:>7}"
+                ),
+                flush=True,
+            )
             if tenth < 10:
                 time.sleep(minutes * 6)
 

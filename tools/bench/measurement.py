@@ -8,7 +8,9 @@ from typing import NamedTuple
 
 
 class Point(NamedTuple):
-    """A point of a growth curve: the cost at a size, and what its expected order predicts from the first point."""
+    """A point of a growth curve: the cost at a size, and what its expected order predicts from the
+    first point.
+    """
 
     size: int
     cost: float
@@ -16,7 +18,10 @@ class Point(NamedTuple):
 
 
 class Measurement(NamedTuple):
-    """One row of the table. `met` is None without a target. Where the target is an upper limit, it begins with < or ≤."""
+    """One row of the table.
+
+    `met` is None without a target. Where the target is an upper limit, it begins with < or ≤.
+    """
 
     name: str
     ours: str
@@ -28,14 +33,42 @@ class Measurement(NamedTuple):
 
 
 def at_most(name: str, value: float, limit: float, form: str) -> Measurement:
-    """A figure that is compared with its limit. form: shows a value with its unit, such as "{:.0f} MB"."""
-    return Measurement(name, form.format(value), f"a limit of {form.format(limit)}", value / limit, "≤ 1", value <= limit)
+    """A figure that is compared with its limit.
+
+    form: shows a value with its unit, such as "{:.0f} MB".
+    """
+    return Measurement(
+        name,
+        form.format(value),
+        f"a limit of {form.format(limit)}",
+        value / limit,
+        "≤ 1",
+        value <= limit,
+    )
 
 
 def timed(name: str, seconds: float, limit_s: float) -> Measurement:
-    """A processor time that has no counterpart in another program. It is compared with a fixed loop, which shows the machine's speed."""
-    loop_s = min(timeit.repeat("for number in range(1_000_000): table[number % 100] = str(number)", "table = {}", time.process_time, 3, 1))
-    return Measurement(name, f"{seconds:.2f} s", f"a fixed loop {loop_s:.3f} s", seconds / loop_s, f"≤ {limit_s:g} s", seconds <= limit_s)
+    """A processor time that has no counterpart in another program.
+
+    It is compared with a fixed loop, which shows the machine's speed.
+    """
+    loop_s = min(
+        timeit.repeat(
+            "for number in range(1_000_000): table[number % 100] = str(number)",
+            "table = {}",
+            time.process_time,
+            3,
+            1,
+        )
+    )
+    return Measurement(
+        name,
+        f"{seconds:.2f} s",
+        f"a fixed loop {loop_s:.3f} s",
+        seconds / loop_s,
+        f"≤ {limit_s:g} s",
+        seconds <= limit_s,
+    )
 
 
 def measurements_of(name: str) -> list[Measurement]:
@@ -59,7 +92,10 @@ def processor_s(work: Callable[[], object]) -> float:
 
 
 def best_of(rounds: int, *works: Callable[[], float]) -> list[float]:
-    """The best result of each function. They take turns, so that other load on the machine affects all of them."""
+    """The best result of each function.
+
+    They take turns, so that other load on the machine affects all of them.
+    """
     best = [0.0] * len(works)
     for _ in range(rounds):
         best = [max(old, work()) for old, work in zip(best, works, strict=True)]

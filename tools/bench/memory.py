@@ -26,7 +26,11 @@ SAMPLE = 50_000
 
 def commit(entries: int, size: int = 9, snapshot_every: int = Config().snapshot_every) -> SimWorld:
     """Commit and apply this many entries on all servers, without a trace."""
-    world = SimWorld(Scenario(size=size, seed=3, config=Config(delay_ms=(10.0, 10.0), snapshot_every=snapshot_every)))
+    world = SimWorld(
+        Scenario(
+            size=size, seed=3, config=Config(delay_ms=(10.0, 10.0), snapshot_every=snapshot_every)
+        )
+    )
     answered = 0
 
     def absorb(reply: Message) -> None:
@@ -50,7 +54,8 @@ def commit(entries: int, size: int = 9, snapshot_every: int = Config().snapshot_
 
 
 def save(path: Path) -> None:
-    from tools.bench.recording import idle_and_busy  # noqa: PLC0415  # imports pandas, whose memory does not belong to the other figures
+    # imports pandas, whose memory does not belong to the other figures
+    from tools.bench.recording import idle_and_busy  # noqa: PLC0415
 
     idle_and_busy(EVENTS).recording.save(path)
 
@@ -76,7 +81,11 @@ def peak_mb(work: Callable[[], object]) -> float:
 
 def own_peak_mb(work: Callable[[], object]) -> float:
     work()
-    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024) / 1e6
+    return (
+        resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+        * (1 if sys.platform == "darwin" else 1024)
+        / 1e6
+    )
 
 
 def bytes_each(make: Callable[[int], object], count: int) -> float:
@@ -91,16 +100,26 @@ def bytes_each(make: Callable[[int], object], count: int) -> float:
 
 
 def measurements() -> list[Measurement]:
-    from tools.bench.growth import idle_servers, with_events  # noqa: PLC0415  # imports the checks, which `commit` does not use
+    # imports the checks, which `commit` does not use
+    from tools.bench.growth import idle_servers, with_events  # noqa: PLC0415
 
     with TemporaryDirectory() as folder:
-        saved, loaded, with_trace = (peak_mb(partial(work, Path(folder, "run.parquet"))) for work in (save, load, load_trace))
+        saved, loaded, with_trace = (
+            peak_mb(partial(work, Path(folder, "run.parquet"))) for work in (save, load, load_trace)
+        )
     return [
-        at_most("9 servers, 1,000,000 entries", peak_mb(partial(commit, ENTRIES)), 500, "{:,.0f} MB"),
+        at_most(
+            "9 servers, 1,000,000 entries", peak_mb(partial(commit, ENTRIES)), 500, "{:,.0f} MB"
+        ),
         at_most("5,000,000 events, run and saved", saved, 1_000, "{:,.0f} MB"),
         at_most("5,000,000 events, loaded", loaded, 1_000, "{:,.0f} MB"),
         at_most("5,000,000 events, loaded as a trace", with_trace, 1_000, "{:,.0f} MB"),
         at_most("an idle server, of 5", bytes_each(idle_servers, 5) / 1_000, 50, "{:.0f} kB"),
-        at_most("an entry on 3 servers and disks", bytes_each(partial(commit, size=3, snapshot_every=0), SAMPLE), 600, "{:.0f} bytes"),
+        at_most(
+            "an entry on 3 servers and disks",
+            bytes_each(partial(commit, size=3, snapshot_every=0), SAMPLE),
+            600,
+            "{:.0f} bytes",
+        ),
         at_most("an event of an idle run", bytes_each(with_events, SAMPLE), 200, "{:.0f} bytes"),
     ]

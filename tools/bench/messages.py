@@ -1,4 +1,6 @@
-"""Delivered messages per second: five idle servers that run all of Raft, compared with two bare simpy processes."""
+"""Delivered messages per second: five idle servers that run all of Raft, compared with two bare
+simpy processes.
+"""
 
 import simpy
 
@@ -59,8 +61,24 @@ def heartbeats(trace: bool, delivered: int) -> float:
 
 def measurements() -> list[Measurement]:
     delivered = delivered_in_span()
-    theirs, off, on = best_of(ROUNDS, ping_pong, lambda: heartbeats(False, delivered), lambda: heartbeats(True, delivered))
+    theirs, off, on = best_of(
+        ROUNDS, ping_pong, lambda: heartbeats(False, delivered), lambda: heartbeats(True, delivered)
+    )
     return [
-        Measurement("messages/s, trace off", f"{off:,.0f}", f"simpy {theirs:,.0f}", off / theirs, "≥ 2.5", off / theirs >= 2.5),
-        Measurement("messages/s, trace on", f"{on:,.0f}", f"simpy {theirs:,.0f}", on / theirs, "≥ 1.5", on / theirs >= 1.5),
+        Measurement(
+            "messages/s, trace off",
+            f"{off:,.0f}",
+            f"simpy {theirs:,.0f}",
+            off / theirs,
+            "≥ 2.5",
+            off / theirs >= 2.5,
+        ),
+        Measurement(
+            "messages/s, trace on",
+            f"{on:,.0f}",
+            f"simpy {theirs:,.0f}",
+            on / theirs,
+            "≥ 1.5",
+            on / theirs >= 1.5,
+        ),
     ]

@@ -1,4 +1,6 @@
-"""python -m tools.bench.publish: make the latest results the baseline, and write docs/benchmarks.md and the table in README.md."""
+"""python -m tools.bench.publish: make the latest results the baseline, and write docs/benchmarks.md
+and the table in README.md.
+"""
 
 import re
 from collections.abc import Iterable
@@ -9,9 +11,14 @@ from tools.bench.results import BASELINE, LATEST, Result, Results, Row, read, wr
 PAGE = Path(__file__).parents[2] / "docs" / "benchmarks.md"
 README = Path(__file__).parents[2] / "README.md"
 IN_README = (
-    "messages/s, trace on", "commands/s, 100 in flight", "live commands/s, many in flight", "failover in ticks, median",
-    "1,000 elections on one core", "1,000,000 events to tables", "5,000,000 events, loaded as a trace",
-)  # fmt: skip
+    "messages/s, trace on",
+    "commands/s, 100 in flight",
+    "live commands/s, many in flight",
+    "failover in ticks, median",
+    "1,000 elections on one core",
+    "1,000,000 events to tables",
+    "5,000,000 events, loaded as a trace",
+)
 INTRODUCTION = """# Benchmarks
 
 Each ratio compares two measurements of the same run, so it depends little on the machine. It is the median of up to three runs, with the
@@ -28,17 +35,27 @@ the log, and O(n) for the followers. The sizes below the bars about double or tr
 
 def table(title: str, rows: Iterable[Row], result: Result) -> str:
     """These rows, and below them where the result was measured."""
-    lines = [f"| {title} | here | compared with | ratio | target |", "| --- | --- | --- | --- | --- |"]
+    lines = [
+        f"| {title} | here | compared with | ratio | target |",
+        "| --- | --- | --- | --- | --- |",
+    ]
     for row in rows:
         target = f"{row.target}, missed" if row.met is False else row.target
-        lines.append(f"| {row.name.strip()} | {row.ours} | {row.theirs} | {row.spread} | {target} |")
-    return "\n".join([*lines, "", f"{result.date}; {result.machine}; Python {result.versions['python']}", ""])
+        lines.append(
+            f"| {row.name.strip()} | {row.ours} | {row.theirs} | {row.spread} | {target} |"
+        )
+    return "\n".join(
+        [*lines, "", f"{result.date}; {result.machine}; Python {result.versions['python']}", ""]
+    )
 
 
 def chart(row: Row) -> str:
     """A growth curve in Mermaid, which GitHub and JupyterLab draw."""
     sizes = ", ".join(f'"{point.size:,}"' for point in row.curve)
-    costs, expected = [round(point.cost) for point in row.curve], [round(point.expected) for point in row.curve]
+    costs, expected = (
+        [round(point.cost) for point in row.curve],
+        [round(point.expected) for point in row.curve],
+    )
     return f"""```mermaid
 %%{{init: {{"xyChart": {{"height": 340}}, "themeVariables": {{"xyChart": {{"plotColorPalette": "#4c9be8, #e8710a"}}}}}}}}%%
 xychart-beta
@@ -54,16 +71,26 @@ xychart-beta
 def page(results: Results) -> str:
     parts = [INTRODUCTION]
     for name, result in results.items():
-        parts += [table(name.replace("_", " "), result.rows, result), *(chart(row) for row in result.rows if row.curve)]
+        parts += [
+            table(name.replace("_", " "), result.rows, result),
+            *(chart(row) for row in result.rows if row.curve),
+        ]
     return "\n".join(parts)
 
 
 def with_summary(readme: str, results: Results) -> str:
     """The README with the present figures in its table. The date is that of the oldest of them."""
-    found = {row.name: (row, result) for result in results.values() for row in result.rows if row.name in IN_README}
+    found = {
+        row.name: (row, result)
+        for result in results.values()
+        for row in result.rows
+        if row.name in IN_README
+    }
     oldest = min((result for _, result in found.values()), key=lambda result: result.date)
     summary = table("benchmark", (found[name][0] for name in IN_README), oldest)
-    return re.sub(r"^\| benchmark \|.*?\n\n.*?\n", lambda _: summary, readme, flags=re.MULTILINE | re.DOTALL)
+    return re.sub(
+        r"^\| benchmark \|.*?\n\n.*?\n", lambda _: summary, readme, flags=re.MULTILINE | re.DOTALL
+    )
 
 
 def main() -> None:

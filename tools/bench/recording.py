@@ -1,4 +1,6 @@
-"""A recording of a million events: file size, and the time to save it, to load it, and to create its tables."""
+"""A recording of a million events: file size, and the time to save it, to load it, and to create
+its tables.
+"""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -29,7 +31,9 @@ def idle_and_busy(events: int = EVENTS) -> Cluster:
             for _ in range(COMMANDS):
                 number += 1
                 key = f"k{number % 50}"
-                cluster.submit(f"C{client}", Set(key, f"value {number}") if number % 3 else Get(key))
+                cluster.submit(
+                    f"C{client}", Set(key, f"value {number}") if number % 3 else Get(key)
+                )
         cluster.run_for(SPAN_MS)
     return cluster
 
@@ -70,8 +74,36 @@ def measurements() -> list[Measurement]:
     bare = f"bare loop {loop:.2f} s"
     return [
         at_most("bytes an event, idle and busy", size, MOST_BYTES, "{:.1f}"),
-        Measurement("1,000,000 events saved", f"{save:.2f} s", f"to_parquet {written:.2f} s", save / written, "< 3 s", save < 3),
-        Measurement("1,000,000 events loaded", f"{load:.2f} s", f"read_parquet {pandas:.2f} s", load / pandas, "< 1 s", load < 1),
-        Measurement("1,000,000 events to tables", f"{converted:.2f} s", bare, converted / loop, "< 1 s", converted < 1),
-        Measurement("the same, loaded from a file", f"{from_file:.2f} s", bare, from_file / loop, "< 1 s", from_file < 1),
+        Measurement(
+            "1,000,000 events saved",
+            f"{save:.2f} s",
+            f"to_parquet {written:.2f} s",
+            save / written,
+            "< 3 s",
+            save < 3,
+        ),
+        Measurement(
+            "1,000,000 events loaded",
+            f"{load:.2f} s",
+            f"read_parquet {pandas:.2f} s",
+            load / pandas,
+            "< 1 s",
+            load < 1,
+        ),
+        Measurement(
+            "1,000,000 events to tables",
+            f"{converted:.2f} s",
+            bare,
+            converted / loop,
+            "< 1 s",
+            converted < 1,
+        ),
+        Measurement(
+            "the same, loaded from a file",
+            f"{from_file:.2f} s",
+            bare,
+            from_file / loop,
+            "< 1 s",
+            from_file < 1,
+        ),
     ]

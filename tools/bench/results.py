@@ -1,4 +1,6 @@
-"""The results of benchmarks as JSON: the latest ones, and the baseline that they are compared with."""
+"""The results of benchmarks as JSON: the latest ones, and the baseline that they are
+compared with.
+"""
 
 import os
 import platform
@@ -19,7 +21,10 @@ TOLERANCE = 1.3
 
 
 class Row(Struct, frozen=True, omit_defaults=True):
-    """One figure, measured several times. All fields are those of the median ratio, except `lowest` and `highest`: the other ratios."""
+    """One figure, measured several times.
+
+    All fields are those of the median ratio, except `lowest` and `highest`: the other ratios.
+    """
 
     name: str
     ours: str
@@ -37,7 +42,10 @@ class Row(Struct, frozen=True, omit_defaults=True):
         return f"{self.ratio:.2f} ({self.lowest:.2f}–{self.highest:.2f})"
 
     def is_slower(self, before: "Row") -> bool:
-        """Whether the ratio is clearly worse than before. Where the target is an upper limit, a lower ratio is better."""
+        """Whether the ratio is clearly worse than before.
+
+        Where the target is an upper limit, a lower ratio is better.
+        """
         if not self.ratio or not before.ratio:
             return False
         change = self.ratio / before.ratio
@@ -64,8 +72,14 @@ def summarize(runs: Sequence[Sequence[Measurement]]) -> Result:
         ordered = sorted(row, key=lambda one: one.ratio)
         middle = ordered[len(ordered) // 2]
         rows.append(Row(**middle._asdict(), lowest=ordered[0].ratio, highest=ordered[-1].ratio))
-    versions = {"python": platform.python_version(), **{name: version(name) for name in ("msgspec", "pandas", "pyarrow")}}
-    machine = f"{platform.system()}, {platform.machine()}, {os.cpu_count()} cores, load average {os.getloadavg()[0]:.0f}"
+    versions = {
+        "python": platform.python_version(),
+        **{name: version(name) for name in ("msgspec", "pandas", "pyarrow")},
+    }
+    machine = (
+        f"{platform.system()}, {platform.machine()}, {os.cpu_count()} cores, "
+        f"load average {os.getloadavg()[0]:.0f}"
+    )
     return Result(datetime.now(UTC).date().isoformat(), machine, versions, rows)
 
 
@@ -86,4 +100,7 @@ def slower_rows(results: Results, baseline: Results) -> Iterator[str]:
         before = {row.name: row for row in baseline[name].rows} if name in baseline else {}
         for row in result.rows:
             if row.name in before and row.is_slower(before[row.name]):
-                yield f"{name}, {row.name.strip()}: the ratio was {before[row.name].spread}, and is {row.spread}"
+                yield (
+                    f"{name}, {row.name.strip()}: the ratio was {before[row.name].spread}, "
+                    f"and is {row.spread}"
+                )

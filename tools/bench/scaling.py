@@ -18,9 +18,18 @@ SHORT, LONG = 1_000, 100_000
 NAMES = ("S1", "S2", "S3", "S4", "S5")
 
 
-def compared(name: str, short: Callable[[], object], long: Callable[[], object], times: int) -> Measurement:
+def compared(
+    name: str, short: Callable[[], object], long: Callable[[], object], times: int
+) -> Measurement:
     little, much = cost_us(short, times), cost_us(long, times)
-    return Measurement(name, f"{much:.2f} µs at {LONG:,}", f"{little:.2f} µs at {SHORT:,}", much / little, "≤ 1.3", much / little <= 1.3)
+    return Measurement(
+        name,
+        f"{much:.2f} µs at {LONG:,}",
+        f"{little:.2f} µs at {SHORT:,}",
+        much / little,
+        "≤ 1.3",
+        much / little <= 1.3,
+    )
 
 
 def log_of(entries: int) -> LogView:
@@ -28,19 +37,30 @@ def log_of(entries: int) -> LogView:
 
 
 def changing_table(keys: int) -> Callable[[], object]:
-    """Render the table of five stores with this many keys, where each frame changes a value and adds or removes a key."""
+    """Render the table of five stores with this many keys, where each frame changes a value and
+    adds or removes a key.
+    """
     table, numbers = KvTable(), count()
     base = Map({f"k{number:06}": "v" for number in range(keys)})
     stores = [base.set("k000500", "w"), base.set("k000500", "w").delete("k000700")]
     frames = [
-        Frame(view=ClusterView(at_ms=0.0, servers={name: ServerView(id=name, kv_store=store) for name in NAMES}, links={}, pending={}))
+        Frame(
+            view=ClusterView(
+                at_ms=0.0,
+                servers={name: ServerView(id=name, kv_store=store) for name in NAMES},
+                links={},
+                pending={},
+            )
+        )
         for store in stores
     ]
 
     def draw() -> object:
         number = next(numbers)
         changed = frozenset({"k000500", "k000700"})
-        return table.view_state(replace(frames[number % 2], number=number, changed_keys=changed if number else None))
+        return table.view_state(
+            replace(frames[number % 2], number=number, changed_keys=changed if number else None)
+        )
 
     draw()
     return draw
@@ -51,7 +71,22 @@ def measurements() -> list[Measurement]:
     few, many = log_of(SHORT), log_of(LONG)
     return [
         compared("the latest view", lambda: short.view, lambda: long.view, 1_000),
-        compared("60 entries of a log", lambda: few.window(SHORT - 59, SHORT), lambda: many.window(LONG - 59, LONG), 200),
-        compared("a changed frame of the key-value table", changing_table(SHORT), changing_table(LONG), 20),
-        compared("a truncation of a log", lambda: few.truncate(SHORT - 3), lambda: many.truncate(LONG - 3), 1_000),
+        compared(
+            "60 entries of a log",
+            lambda: few.window(SHORT - 59, SHORT),
+            lambda: many.window(LONG - 59, LONG),
+            200,
+        ),
+        compared(
+            "a changed frame of the key-value table",
+            changing_table(SHORT),
+            changing_table(LONG),
+            20,
+        ),
+        compared(
+            "a truncation of a log",
+            lambda: few.truncate(SHORT - 3),
+            lambda: many.truncate(LONG - 3),
+            1_000,
+        ),
     ]

@@ -1,4 +1,6 @@
-"""How long it takes on one core to find and shrink each planted bug by random testing, and to grade a submission."""
+"""How long it takes on one core to find and shrink each planted bug by random testing, and to grade
+a submission.
+"""
 
 import sys
 from pathlib import Path

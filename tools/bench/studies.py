@@ -1,4 +1,6 @@
-"""The time of elections as a campaign measures them, how well campaigns use all cores, and the time of their table."""
+"""The time of elections as a campaign measures them, how well campaigns use all cores, and the time
+of their table.
+"""
 
 import os
 
@@ -45,13 +47,29 @@ def elections_table() -> tuple[float, float]:
 
 
 def measurements() -> list[Measurement]:
-    first_s, failovers_s = (min(processor_s(work) for _ in range(ROUNDS)) for work in (first_elections, failovers))
+    first_s, failovers_s = (
+        min(processor_s(work) for _ in range(ROUNDS)) for work in (first_elections, failovers)
+    )
     cores = os.cpu_count() or 1
     share = efficiency(cores)
     run_s, table_s = elections_table()
     return [
         timed(f"{ELECTIONS:,} elections on one core", first_s, 1),
         timed("  with a crash, as in Figure 16", failovers_s, 1),
-        Measurement(f"a campaign on {cores} cores", f"{share:.0%} of them used", "one core", share, "≥ 0.9", share >= 0.9),
-        Measurement("a table of elections", f"{table_s:.2f} s", f"the run {run_s:.2f} s", table_s / run_s, "≤ 1", table_s <= run_s),
+        Measurement(
+            f"a campaign on {cores} cores",
+            f"{share:.0%} of them used",
+            "one core",
+            share,
+            "≥ 0.9",
+            share >= 0.9,
+        ),
+        Measurement(
+            "a table of elections",
+            f"{table_s:.2f} s",
+            f"the run {run_s:.2f} s",
+            table_s / run_s,
+            "≤ 1",
+            table_s <= run_s,
+        ),
     ]

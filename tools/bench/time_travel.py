@@ -1,4 +1,6 @@
-"""The cost of showing a run, at any moment and while it plays, for 1,000,000 and for 10,000 events."""
+"""The cost of showing a run, at any moment and while it plays, for 1,000,000 and for
+10,000 events.
+"""
 
 import time
 from collections.abc import Callable
@@ -24,7 +26,17 @@ from widgets.views.transport.transport_bar import TransportBar
 
 SHORT, LONG = 10_000, 1_000_000
 MOMENTS = 400
-VIEWS = (TransportBar, ForkTree, NarrationLine, Ring, LogGrid, KvTable, StatusLine, Sessions, EventFeed)
+VIEWS = (
+    TransportBar,
+    ForkTree,
+    NarrationLine,
+    Ring,
+    LogGrid,
+    KvTable,
+    StatusLine,
+    Sessions,
+    EventFeed,
+)
 FRAME_MS = 3.3
 """Simulated time between two frames at the usual speed."""
 
@@ -76,15 +88,37 @@ def play(run: Cluster) -> Callable[[float], object]:
 
 def measurement(name: str, most_ms: float, short: float, long: float) -> Measurement:
     return Measurement(
-        name, f"{long:.2f} ms at {LONG:,}", f"{short:.2f} ms at {SHORT:,}", long / short, f"< {most_ms:g} ms", long < most_ms
+        name,
+        f"{long:.2f} ms at {LONG:,}",
+        f"{short:.2f} ms at {SHORT:,}",
+        long / short,
+        f"< {most_ms:g} ms",
+        long < most_ms,
     )
 
 
 def measurements() -> list[Measurement]:
     short, long = run_of(SHORT), run_of(LONG)
     return [
-        measurement("view_at, 95 % within", 20, p95_ms(short, short.trace.view_at), p95_ms(long, long.trace.view_at)),
-        measurement("a scrubbed lab's frame, 95 %", 50, p95_ms(short, scrub(short, *VIEWS)), p95_ms(long, scrub(long, *VIEWS))),
-        measurement("a scrubbed timeline, 95 %", 50, p95_ms(short, scrub(short, Timeline)), p95_ms(long, scrub(long, Timeline))),
-        measurement("a playing lab's frame, 95 %", 10, p95_ms(short, play(short)), p95_ms(long, play(long))),
+        measurement(
+            "view_at, 95 % within",
+            20,
+            p95_ms(short, short.trace.view_at),
+            p95_ms(long, long.trace.view_at),
+        ),
+        measurement(
+            "a scrubbed lab's frame, 95 %",
+            50,
+            p95_ms(short, scrub(short, *VIEWS)),
+            p95_ms(long, scrub(long, *VIEWS)),
+        ),
+        measurement(
+            "a scrubbed timeline, 95 %",
+            50,
+            p95_ms(short, scrub(short, Timeline)),
+            p95_ms(long, scrub(long, Timeline)),
+        ),
+        measurement(
+            "a playing lab's frame, 95 %", 10, p95_ms(short, play(short)), p95_ms(long, play(long))
+        ),
     ]

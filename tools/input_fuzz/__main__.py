@@ -1,4 +1,6 @@
-"""python -m tools.input_fuzz [--cases 100000] [--seconds 0] [--from 0] [kind …]: run cases of each kind, and print the failures."""
+"""python -m tools.input_fuzz [--cases 100000] [--seconds 0] [--from 0] [kind …]: run cases of each
+kind, and print the failures.
+"""
 
 import argparse
 import sys
@@ -22,14 +24,20 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tools.input_fuzz")
     parser.add_argument("kinds", nargs="*", metavar="kind", help=f"one of {', '.join(INPUT_KINDS)}")
     parser.add_argument("--cases", type=int, default=100_000)
-    parser.add_argument("--seconds", type=float, default=0.0, help="time limit for each kind (0: none)")
-    parser.add_argument("--from", type=int, default=0, dest="first", help="number of the first call")
+    parser.add_argument(
+        "--seconds", type=float, default=0.0, help="time limit for each kind (0: none)"
+    )
+    parser.add_argument(
+        "--from", type=int, default=0, dest="first", help="number of the first call"
+    )
     given = parser.parse_args()
     with suppress(ImportError):  # Windows has no such limit
         import resource  # noqa: PLC0415
 
         resource.setrlimit(resource.RLIMIT_AS, (MOST_MEMORY_BYTES, MOST_MEMORY_BYTES))
-    found = [_run(kind, given.first, given.cases, given.seconds) for kind in given.kinds or INPUT_KINDS]
+    found = [
+        _run(kind, given.first, given.cases, given.seconds) for kind in given.kinds or INPUT_KINDS
+    ]
     return int(any(found))
 
 
@@ -47,14 +55,22 @@ def _run(kind: str, first: int, cases: int, seconds: float) -> bool:
             if found[where] == 1:
                 print(f"{kind} {number}: {where}: {str(error)[:200]}", flush=True)
         done += per_call
-    print(f"{kind}: {done:,} cases in {time.monotonic() - began:.0f} s, {found.total():,} failures in {len(found)} places", flush=True)
+    print(
+        (
+            f"{kind}: {done:,} cases in {time.monotonic() - began:.0f} s, "
+            f"{found.total():,} failures in {len(found)} places"
+        ),
+        flush=True,
+    )
     return bool(found)
 
 
 def _place(error: Exception) -> str:
     """The last line of raftcore or widgets in the traceback."""
     frames = traceback.extract_tb(error.__traceback__)
-    ours = [frame for frame in frames if "raftcore" in frame.filename or "widgets" in frame.filename] or frames
+    ours = [
+        frame for frame in frames if "raftcore" in frame.filename or "widgets" in frame.filename
+    ] or frames
     return f"{'/'.join(ours[-1].filename.split('/')[-2:])}:{ours[-1].lineno}"
 
 

@@ -1,4 +1,7 @@
-"""Public functions and methods with random arguments. A refused call must not change the run, which must stay repeatable."""
+"""Public functions and methods with random arguments.
+
+A refused call must not change the run, which must stay repeatable.
+"""
 
 from collections.abc import Callable
 from functools import cache
@@ -48,33 +51,78 @@ def valid_cluster() -> Cluster:
 
 
 METHODS: dict[str, int] = {
-    "run_for": 1, "run_to": 1, "run_until": 2, "fork": 1, "submit": 3, "client": 1, "crash": 1, "restart": 1, "pause": 1,
-    "resume": 1, "time_out": 1, "isolate": 1, "partition": 3, "heal": 0, "cut": 2, "mend": 2, "create_server": 1, "change_membership": 2,
-    "add_server": 1, "remove_server": 1, "transfer_leadership": 1, "take_snapshot": 1, "set_clock_rate": 2, "flip_bit": 1, "swap_rules": 2,
-    "drop_message": 1, "duplicate_message": 1, "hold_message": 1, "release_message": 1, "delay_message": 2, "set_timers": 1, "reseed": 1,
+    "run_for": 1,
+    "run_to": 1,
+    "run_until": 2,
+    "fork": 1,
+    "submit": 3,
+    "client": 1,
+    "crash": 1,
+    "restart": 1,
+    "pause": 1,
+    "resume": 1,
+    "time_out": 1,
+    "isolate": 1,
+    "partition": 3,
+    "heal": 0,
+    "cut": 2,
+    "mend": 2,
+    "create_server": 1,
+    "change_membership": 2,
+    "add_server": 1,
+    "remove_server": 1,
+    "transfer_leadership": 1,
+    "take_snapshot": 1,
+    "set_clock_rate": 2,
+    "flip_bit": 1,
+    "swap_rules": 2,
+    "drop_message": 1,
+    "duplicate_message": 1,
+    "hold_message": 1,
+    "release_message": 1,
+    "delay_message": 2,
+    "set_timers": 1,
+    "reseed": 1,
     "act": 1,
-}  # fmt: skip
-CONFIG = ("election_timeout_ms", "heartbeat_ms", "delay_ms", "reply_delays_ms", "late_replies_ms", "loss", "los")
+}
+CONFIG = (
+    "election_timeout_ms",
+    "heartbeat_ms",
+    "delay_ms",
+    "reply_delays_ms",
+    "late_replies_ms",
+    "loss",
+    "los",
+)
 LINK = ("up", "delay_ms", "loss", "duplication", "reordering", "los")
 DISK = ("sync_ms", "sync_fails", "capacity_bytes", "loses_writes", "sync")
 CLIENT = {"run": 1, "set": 2, "get": 2, "delete": 1, "append": 2, "cas": 3}
 
 
 def is_accepted(call: Callable[[], object], cluster: Cluster | None = None) -> bool:
-    """Whether the call succeeds. A documented error must have a message and leave the run unchanged."""
+    """Whether the call succeeds.
+
+    A documented error must have a message and leave the run unchanged.
+    """
     before = _state(cluster) if cluster is not None else None
     try:
         call()
     except (RaftLabError, OSError) as error:
         assert 0 < len(str(error)) < 5_000, f"the error has {len(str(error)):,} characters"
-        if cluster is not None and not isinstance(error, TimeoutError):  # some time has passed by then
+        # some time has passed by then
+        if cluster is not None and not isinstance(error, TimeoutError):
             assert _state(cluster) == before, f"a refused call changed the run: {error}"
         return False
     return True
 
 
 def _state(cluster: Cluster) -> tuple[Any, ...]:
-    return cluster.now_ms, len(cluster.trace), cluster.scenario.actions, len(cluster._simulation.scheduled)
+    return (
+        cluster.now_ms,
+        len(cluster.trace),
+        cluster.scenario.actions,
+        len(cluster._simulation.scheduled),
+    )
 
 
 def calls(random: Random) -> None:
@@ -99,7 +147,9 @@ def _call(random: Random, cluster: Cluster) -> Callable[[], object]:
         values = [junk(random) for _ in range(arguments)]
         return lambda: _ask(cluster, name, values)
     if kind == 2:
-        method, names = random.choice(((cluster.set_link, LINK), (cluster.set_disk, DISK), (cluster.set_config, CONFIG)))
+        method, names = random.choice(
+            ((cluster.set_link, LINK), (cluster.set_disk, DISK), (cluster.set_config, CONFIG))
+        )
         ends = [junk(random) for _ in range({LINK: 2, DISK: 1, CONFIG: 0}[names])]
         return lambda: method(*ends, **{random.choice(names): junk(random)})
     name, arguments = random.choice(list(METHODS.items()))
@@ -138,15 +188,24 @@ def _view(random: Random) -> Any:
 
 
 def _invalid_path(random: Random) -> Any:
-    """A value that is no path, or a path that cannot be written. Never /dev/null itself: root could replace it."""
+    """A value that is no path, or a path that cannot be written.
+
+    Never /dev/null itself: root could replace it.
+    """
     value = junk(random)
-    return Path("/dev/null", "file", value) if isinstance(value, str | Path) and "\0" not in str(value) else value
+    return (
+        Path("/dev/null", "file", value)
+        if isinstance(value, str | Path) and "\0" not in str(value)
+        else value
+    )
 
 
 def _named(make: Callable[..., Any]) -> Callable[[Random], object]:
     """Create a value with some random fields by keyword, and sometimes with an unknown one."""
     names = (*make.__struct_fields__, "nonsense")  # type: ignore[attr-defined]  # it is a Struct
-    return lambda random: make(**{random.choice(names): junk(random) for _ in range(random.choice((1, 1, 2, 4)))})
+    return lambda random: make(
+        **{random.choice(names): junk(random) for _ in range(random.choice((1, 1, 2, 4)))}
+    )
 
 
 def _link(random: Random) -> object:
@@ -158,9 +217,13 @@ MAKES: tuple[Callable[[Random], object], ...] = (
     _named(FaultMix),
     _named(Rules),
     _link,
-    lambda random: Cluster(junk(random), junk(random), *(junk(random) for _ in range(random.randrange(3)))),
+    lambda random: Cluster(
+        junk(random), junk(random), *(junk(random) for _ in range(random.randrange(3)))
+    ),
     lambda random: Cluster(size=3, rules=junk(random)),
-    lambda random: Scenario(size=junk(random), seed=junk(random), actions=junk(random), rules=junk(random)),
+    lambda random: Scenario(
+        size=junk(random), seed=junk(random), actions=junk(random), rules=junk(random)
+    ),
     lambda random: Scenario(size=3, seed=1, actions=(_action(random),)).to_json(),
     lambda random: Scenario.from_json(junk(random)),
     lambda random: Scenario.load(junk(random)),
@@ -174,7 +237,11 @@ MAKES: tuple[Callable[[Random], object], ...] = (
     lambda random: ModelPath(Bounds(), junk(random)),
     lambda random: ModelPath(Bounds()).choose(junk(random)),
     lambda random: explore(junk(random)),
-    lambda random: explore(Bounds(), limit=random.choice((junk(random), 0, -1))) if random.random() < 0.1 else None,
+    lambda random: (
+        explore(Bounds(), limit=random.choice((junk(random), 0, -1)))
+        if random.random() < 0.1
+        else None
+    ),
     lambda random: check_seeds(junk(random)),
     lambda random: hunt(faults=junk(random), seeds=0),
     lambda random: hunt(rules=junk(random), seeds=0),
@@ -190,9 +257,15 @@ MAKES: tuple[Callable[[Random], object], ...] = (
     # predictions
     lambda random: Prediction(junk(random)),
     lambda random: Prediction("Which servers become candidates in the next term?", junk(random)),
-    lambda random: Prediction("Which servers become candidates in the next term?", seed=junk(random)),
-    lambda random: Prediction("Which servers become candidates in the next term?", student=junk(random)),
-    lambda random: Prediction(random.choice(list(QUESTIONS)), seed=1).commit(random.choice((junk(random), [junk(random)]))),
+    lambda random: Prediction(
+        "Which servers become candidates in the next term?", seed=junk(random)
+    ),
+    lambda random: Prediction(
+        "Which servers become candidates in the next term?", student=junk(random)
+    ),
+    lambda random: Prediction(random.choice(list(QUESTIONS)), seed=1).commit(
+        random.choice((junk(random), [junk(random)]))
+    ),
     lambda random: score(_invalid_path(random)),
     # paths
     lambda random: random.choice((read_edn, read_kv, read_jepsen))(_invalid_path(random)),
@@ -204,7 +277,9 @@ MAKES: tuple[Callable[[Random], object], ...] = (
     lambda random: _recording().to_csv(_invalid_path(random)),
     lambda random: _recording().save_tables(_invalid_path(random)),
     # explanations
-    lambda random: why_not_committed(_view(random), junk(random), random.choice((None, junk(random)))),
+    lambda random: why_not_committed(
+        _view(random), junk(random), random.choice((None, junk(random)))
+    ),
     lambda random: why_not_committed(_view(random), 1, junk(random)),
     lambda random: why_no_leader(junk(random)),
     lambda random: why_pending(_view(random), junk(random)),

@@ -1,4 +1,8 @@
-"""The kinds of inputs. Each is a function that creates one case from a random number generator, and raises AssertionError for a failure."""
+"""The kinds of inputs.
+
+Each is a function that creates one case from a random number generator, and raises AssertionError
+for a failure.
+"""
 
 import json
 from collections.abc import Callable, Iterator
@@ -73,7 +77,9 @@ _WORDS = (
 
 def command(random: Random) -> None:
     """A text for the command bar."""
-    text = "".join(random.choice(_WORDS) + random.choice((" ", "")) for _ in range(random.randrange(9)))
+    text = "".join(
+        random.choice(_WORDS) + random.choice((" ", "")) for _ in range(random.randrange(9))
+    )
     with allow_errors(CommandError):
         made = parse_command(text)
         assert parse_command(format_command(made)) == made
@@ -127,12 +133,23 @@ def _scenario() -> bytes:
 
 
 _HISTORIES = {
-    read_kv: b'{:process 0, :type :invoke, :f :put, :key "x", :value "1"}\n{:process 0, :type :ok, :f :put, :key "x", :value "1"}\n'
-    b'{:process 1, :type :invoke, :f :get, :key "x", :value nil}\n{:process 1, :type :ok, :f :get, :key "x", :value "1"}\n',
-    read_edn: b"{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :info, :f :write, :value 1, :time 3}\n"
-    b"{:process 1, :type :invoke, :f :cas, :value [1 2]}\n{:process 1, :type :fail, :f :cas, :value [1 2]}\n",
-    read_jepsen: b"INFO  jepsen.util - 0\t:invoke\t:write\t1\nINFO  jepsen.util - 0\t:ok\t:write\t1\n"
-    b"INFO  jepsen.util - 1\t:invoke\t:read\tnil\nINFO  jepsen.util - 1\t:ok\t:read\t1\n",
+    read_kv: (
+        b'{:process 0, :type :invoke, :f :put, :key "x", :value "1"}\n{:process 0, :type :ok, '
+        b':f :put, :key "x", :value "1"}\n'
+        b'{:process 1, :type :invoke, :f :get, :key "x", :value nil}\n{:process 1, :type :ok, '
+        b":f :get, "
+        b':key "x", :value "1"}\n'
+    ),
+    read_edn: (
+        b"{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :info, :f :write, "
+        b":value 1, :time 3}\n"
+        b"{:process 1, :type :invoke, :f :cas, :value [1 2]}\n{:process 1, :type :fail, :f :cas, "
+        b":value [1 2]}\n"
+    ),
+    read_jepsen: (
+        b"INFO  jepsen.util - 0\t:invoke\t:write\t1\nINFO  jepsen.util - 0\t:ok\t:write\t1\n"
+        b"INFO  jepsen.util - 1\t:invoke\t:read\tnil\nINFO  jepsen.util - 1\t:ok\t:read\t1\n"
+    ),
 }
 
 
@@ -140,7 +157,11 @@ def history(random: Random) -> None:
     """A broken file with a client history."""
     read = random.choice(list(_HISTORIES))
     _FILE.write_bytes(
-        broken_bytes(random, _HISTORIES[read] * random.choice((1, 3)), (*_TOKENS, b"#", b"\t", b"\n", b"nil", b":info", b":cas"))
+        broken_bytes(
+            random,
+            _HISTORIES[read] * random.choice((1, 3)),
+            (*_TOKENS, b"#", b"\t", b"\n", b"nil", b":info", b":cas"),
+        )
     )
     with allow_errors(FileError):
         check(read(_FILE), KEY_VALUE, budget=2_000)
@@ -151,7 +172,11 @@ def history(random: Random) -> None:
 
 @cache
 def _recordings() -> tuple[bytes, ...]:
-    """Sound files. No error is allowed here: a loaded recording reports our own mistakes as damage, which the cases would accept."""
+    """Sound files.
+
+    No error is allowed here: a loaded recording reports our own mistakes as damage, which the cases
+    would accept.
+    """
     lone, run = Cluster(size=1, seed=1, config=Config(snapshot_every=3)), RandomRun(3)
     lone.client("C1").set("x", SCRIPT)
     lone.run_for(100)
@@ -161,7 +186,11 @@ def _recordings() -> tuple[bytes, ...]:
         cluster.recording.save(_FILE)
         found.append(_FILE.read_bytes())
         table, header = _parsed(found[-1])
-        for loaded in (_load(found[-1]), _load(_file(table, json.loads(msgspec.json.encode(header)))), _without_file(table, header)):
+        for loaded in (
+            _load(found[-1]),
+            _load(_file(table, json.loads(msgspec.json.encode(header)))),
+            _without_file(table, header),
+        ):
             for look in _looks(loaded):
                 look()
             to_html(loaded, _FILE)
@@ -169,11 +198,18 @@ def _recordings() -> tuple[bytes, ...]:
 
 
 def recording(random: Random) -> None:
-    """A broken or forged recording. If it loads, each of its methods must work or raise FileError."""
+    """A broken or forged recording.
+
+    If it loads, each of its methods must work or raise FileError.
+    """
     data = random.choice(_recordings())
     with allow_errors(FileError):
         tokens = (b"PAR1", b"RAFTLAB>", b"\x00" * 9)
-        loaded = _load(broken_bytes(random, data, tokens)) if random.random() < 0.3 else _forged(random, data)
+        loaded = (
+            _load(broken_bytes(random, data, tokens))
+            if random.random() < 0.3
+            else _forged(random, data)
+        )
         for look in random.sample(_looks(loaded), 4):
             with allow_errors(FileError):
                 look()
@@ -211,7 +247,10 @@ def _parsed(data: bytes) -> tuple[pa.Table, Header]:
 
 
 def _forged(random: Random, data: bytes) -> Recording:
-    """A recording with a right checksum, and changes in its header, its columns or both. Raises FileError."""
+    """A recording with a right checksum, and changes in its header, its columns or both.
+
+    Raises FileError.
+    """
     table, header = _parsed(data)
     forges_header = random.random() < 0.4
     for _ in range(random.choice((0, 1, 1, 2) if forges_header else (1, 1, 2))):
@@ -222,23 +261,41 @@ def _forged(random: Random, data: bytes) -> Recording:
 
 
 def _without_file(table: pa.Table, header: Header) -> Recording:
-    """What `Recording.load` makes of these columns. Parquet would return the same ones, and take most of the time."""
+    """What `Recording.load` makes of these columns.
+
+    Parquet would return the same ones, and take most of the time.
+    """
     check_columns(table, header.now_ms, "forged")
     return Recording(FileSource(table, header, "forged"), table, lambda: header.violations or ())
 
 
 def _file(table: pa.Table, header: Any) -> bytes:
     file = BytesIO()
-    with pq.ParquetWriter(file, table.schema, compression="none", use_dictionary=list(STRING_COLUMNS), write_statistics=False) as writer:
+    with pq.ParquetWriter(
+        file,
+        table.schema,
+        compression="none",
+        use_dictionary=list(STRING_COLUMNS),
+        write_statistics=False,
+    ) as writer:
         writer.write_table(table)
-        writer.add_key_value_metadata({b"raftlab": json.dumps(header).encode(), b"raftlab_checksum": b"0" * 8})
+        writer.add_key_value_metadata(
+            {b"raftlab": json.dumps(header).encode(), b"raftlab_checksum": b"0" * 8}
+        )
     return sealed(file)
 
 
 _VALUES = {
     pa.float64(): (0.0, -1.0, 1e300, float("nan"), float("inf"), 5.0),
     pa.int64(): (0, 1, 2, 3, -1, 2**62, 10**6, 60, 300),
-    pa.binary(): (b"", b"\x90", b"\xc1", b"\x91" * 2_000, b"\x91\xcf\xff\xff\xff\xff\xff\xff\xff\xff", b"\xdd\xff\xff\xff\xff"),
+    pa.binary(): (
+        b"",
+        b"\x90",
+        b"\xc1",
+        b"\x91" * 2_000,
+        b"\x91\xcf\xff\xff\xff\xff\xff\xff\xff\xff",
+        b"\xdd\xff\xff\xff\xff",
+    ),
 }
 _NAMES = (
     "S1",
@@ -262,13 +319,28 @@ def _broken_table(random: Random, table: pa.Table) -> pa.Table:
     place = random.randrange(len(SCHEMA))
     field, values = SCHEMA.field(place), table.column(place).to_pylist()
     used = [row for row, value in enumerate(values) if value is not None]
-    junk = (*_VALUES.get(field.type, _NAMES), *([None] if field.nullable else []), *random.sample(values, 3))
+    junk = (
+        *_VALUES.get(field.type, _NAMES),
+        *([None] if field.nullable else []),
+        *random.sample(values, 3),
+    )
     for _ in range(random.choice((1, 1, 3))):
-        row = random.choice(used) if used and random.random() < 0.8 else random.randrange(len(values))
+        row = (
+            random.choice(used) if used and random.random() < 0.8 else random.randrange(len(values))
+        )
         values[row] = random.choice([value for value in junk if value != values[row]])
     return table.set_column(place, field, pa.array(values, field.type))
 
 
-INPUT_KINDS: dict[str, Callable[[Random], None]] = {
-    "command": command, "scenario": scenario, "history": history, "recording": recording, "page": page,
-} | CALLS | SCREENS_AND_FIGURES | {"studies": studies}  # fmt: skip
+INPUT_KINDS: dict[str, Callable[[Random], None]] = (
+    {
+        "command": command,
+        "scenario": scenario,
+        "history": history,
+        "recording": recording,
+        "page": page,
+    }
+    | CALLS
+    | SCREENS_AND_FIGURES
+    | {"studies": studies}
+)

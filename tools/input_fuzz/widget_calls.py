@@ -14,7 +14,20 @@ from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.recording import Recording
 from tools.input_fuzz.api_calls import is_accepted, valid_cluster
 from tools.input_fuzz.junk import FOLDER, junk, plain_json
-from widgets import CommandBar, EventFeed, KvTable, Lab, LivePlot, LogGrid, ModelExplorer, Replay, Ring, StatusLine, Timeline, TransportBar
+from widgets import (
+    CommandBar,
+    EventFeed,
+    KvTable,
+    Lab,
+    LivePlot,
+    LogGrid,
+    ModelExplorer,
+    Replay,
+    Ring,
+    StatusLine,
+    Timeline,
+    TransportBar,
+)
 from widgets import figures as fig
 from widgets.play.commands import ClusterCommand, PlayerCommand
 from widgets.play.player import Player
@@ -53,12 +66,20 @@ def _any_run(random: Random) -> Any:
 
 
 FIGURES: tuple[Callable[[Random], object], ...] = (
-    *(lambda random, draw=draw: draw(junk(random)) for draw in (fig.latency, fig.message_matrix, fig.throughput, fig.timeline)),
-    lambda random: fig.log_grid(_any_run(random), junk(random), random.choice((None, junk(random)))),
+    *(
+        lambda random, draw=draw: draw(junk(random))
+        for draw in (fig.latency, fig.message_matrix, fig.throughput, fig.timeline)
+    ),
+    lambda random: fig.log_grid(
+        _any_run(random), junk(random), random.choice((None, junk(random)))
+    ),
     lambda random: fig.log_grid(_any_run(random), random.choice((None, 300)), junk(random)),
     lambda random: fig.space_time(_any_run(random), junk(random), junk(random)),
     lambda random: fig.space_time(_any_run(random), 0, 300, junk(random)),
-    lambda random: fig.history_figure(random.choice((_run(), junk(random), [junk(random)])), random.choice((KEY_VALUE, junk(random)))),
+    lambda random: fig.history_figure(
+        random.choice((_run(), junk(random), [junk(random)])),
+        random.choice((KEY_VALUE, junk(random))),
+    ),
     lambda random: fig.history_figure(_recording(), KEY_VALUE, junk(random)),
 )
 
@@ -76,7 +97,15 @@ def widgets_and_player(random: Random) -> None:
         is_accepted(lambda: make(value).close())
         return
     player = Player.of(_run())
-    ask = random.choice((player.set_speed, player.compare, player.playhead.go_to, player.playhead.go_to_event, player.playhead.select))
+    ask = random.choice(
+        (
+            player.set_speed,
+            player.compare,
+            player.playhead.go_to,
+            player.playhead.go_to_event,
+            player.playhead.select,
+        )
+    )
     is_accepted(lambda: ask(junk(random)))
 
 
@@ -91,7 +120,9 @@ VIEW_COMMANDS = {
     "ConfirmFrame": (),
     "Nonsense": (),
 }
-COMMANDS = VIEW_COMMANDS | {kind.__name__: kind.__struct_fields__ for kind in get_args(ClusterCommand | PlayerCommand)}
+COMMANDS = VIEW_COMMANDS | {
+    kind.__name__: kind.__struct_fields__ for kind in get_args(ClusterCommand | PlayerCommand)
+}
 """What a browser sends: the name of each command, and its fields."""
 
 COMMANDS_PER_CALL = 100
@@ -101,9 +132,15 @@ SERVERS = ("S1", "S2", "S3", "C1")
 TYPICAL: dict[str, tuple[Any, ...]] = {
     **dict.fromkeys(("server", "source", "target", "through", "client"), SERVERS),
     **dict.fromkeys(("servers", "voters", "learners"), (["S1"], ["S1", "S2"], [])),
-    **dict.fromkeys(("up", "power_loss", "voter", "sync_fails", "loses_writes", "reads_fail"), (True, False)),
-    **dict.fromkeys(("loss", "duplication", "reordering", "rate", "speed", "sync_ms"), (0, 0.5, 1, 5)),
-    **dict.fromkeys(("at_ms", "position", "index", "run", "from", "capacity_bytes"), (0, 1, 5, 300)),
+    **dict.fromkeys(
+        ("up", "power_loss", "voter", "sync_fails", "loses_writes", "reads_fail"), (True, False)
+    ),
+    **dict.fromkeys(
+        ("loss", "duplication", "reordering", "rate", "speed", "sync_ms"), (0, 0.5, 1, 5)
+    ),
+    **dict.fromkeys(
+        ("at_ms", "position", "index", "run", "from", "capacity_bytes"), (0, 1, 5, 300)
+    ),
     "groups": ([["S1"], ["S2", "S3"]],),
     "delay_ms": ([1, 5],),
     "command": (["set", "x", "1"], ["get", "x", None], ["cas", "x", "1", "2"]),
@@ -118,7 +155,9 @@ def _ui_command(random: Random) -> dict[str, Any]:
     """A command of which some fields are missing or junk."""
     name = random.choice(list(COMMANDS))
     values = {
-        field: random.choice(TYPICAL[field]) if field in TYPICAL and random.random() < 0.9 else plain_json(random)
+        field: random.choice(TYPICAL[field])
+        if field in TYPICAL and random.random() < 0.9
+        else plain_json(random)
         for field in COMMANDS[name]
         if field != "at_ms" or name == "GoToTime" or random.random() < 0.1
         if random.random() < 0.95
@@ -127,16 +166,20 @@ def _ui_command(random: Random) -> dict[str, Any]:
 
 
 def ui_commands(random: Random) -> None:
-    """Send what a browser may send to a lab, its views and a ModelExplorer: it is done or refused, and the run can be repeated."""
+    """Send what a browser may send to a lab, its views and a ModelExplorer: it is done or refused,
+    and the run can be repeated.
+    """
     cluster, explorer = valid_cluster(), ModelExplorer(ModelPath(Bounds(terms=1)))
     player, others = Player.of(cluster), (LogGrid(), KvTable())
     ring, logs, choices = explorer._views
-    with TemporaryDirectory(dir=FOLDER.name) as folder, chdir(folder), _mistakes() as mistakes:  # labs save their runs there
+    # labs save their runs there
+    with TemporaryDirectory(dir=FOLDER.name) as folder, chdir(folder), _mistakes() as mistakes:
         for _ in range(COMMANDS_PER_CALL):
             command = _ui_command(random)
             if isinstance(command["type"], str):  # views drop all other messages
                 is_accepted(lambda command=command: _dispatch(player, command, compared=False))
-            for view in (random.choice((ring, choices)), logs, *others):  # ring and choices share their handler
+            # ring and choices share their handler
+            for view in (random.choice((ring, choices)), logs, *others):
                 view._on_message(view, command, [])
         player.close()
         for widget in (explorer, *others):
@@ -161,4 +204,8 @@ def _mistakes() -> Iterator[list[str]]:
         error_text.LOG.removeHandler(handler)
 
 
-SCREENS_AND_FIGURES: dict[str, Callable[[Random], None]] = {"figures": figures, "screens": widgets_and_player, "ui_commands": ui_commands}
+SCREENS_AND_FIGURES: dict[str, Callable[[Random], None]] = {
+    "figures": figures,
+    "screens": widgets_and_player,
+    "ui_commands": ui_commands,
+}

@@ -1,7 +1,9 @@
-"""python -m tools.mutation [--sample 200] [--again] [package …]: change the code in small ways, and report those that no test notices.
+"""python -m tools.mutation [--sample 200] [--again] [package …]: change the code in small ways, and
+report those that no test notices.
 
-mutmut generates the mutants; pyproject.toml selects the tests. This module chooses the mutants, counts them by package and prints the
-survivors. docs/mutation_testing.md explains the figures and lists equivalent mutants.
+mutmut generates the mutants; pyproject.toml selects the tests. This module chooses the mutants,
+counts them by package and prints the survivors. docs/mutation_testing.md explains the figures and
+lists equivalent mutants.
 """
 
 import argparse
@@ -17,7 +19,12 @@ from mutmut.__main__ import CatchOutput, create_mutants
 from mutmut.mutation.data import SourceFileMutationData
 from mutmut.mutation.diff_apply import get_diff_for_mutant
 from mutmut.stats import status_by_exit_code
-from mutmut.utils.file_utils import copy_also_copy_files, copy_src_dir, setup_source_paths, walk_mutatable_files
+from mutmut.utils.file_utils import (
+    copy_also_copy_files,
+    copy_src_dir,
+    setup_source_paths,
+    walk_mutatable_files,
+)
 
 from tools.mutation import mutant_activation, mutant_generation, mutant_tests, type_check
 
@@ -41,17 +48,36 @@ MOST_CPU_S, MOST_CPU_AGAIN_S = 3.0, 15.0
 def main() -> int:
     """Test the chosen mutants. Returns 0, whatever the result."""
     parser = argparse.ArgumentParser(prog="python -m tools.mutation")
-    parser.add_argument("packages", nargs="*", metavar="package", default=PACKAGES, help=f"or file, of {', '.join(PACKAGES)}")
-    parser.add_argument("--sample", type=int, default=0, help="number of viable mutants per package (0: all)")
-    parser.add_argument("--again", action="store_true", help="test only the survivors of earlier runs, with more tests")
+    parser.add_argument(
+        "packages",
+        nargs="*",
+        metavar="package",
+        default=PACKAGES,
+        help=f"or file, of {', '.join(PACKAGES)}",
+    )
+    parser.add_argument(
+        "--sample", type=int, default=0, help="number of viable mutants per package (0: all)"
+    )
+    parser.add_argument(
+        "--again",
+        action="store_true",
+        help="test only the survivors of earlier runs, with more tests",
+    )
     given = parser.parse_args()
     resource.setrlimit(resource.RLIMIT_AS, (MOST_MEMORY_BYTES, MOST_MEMORY_BYTES))
-    os.environ["PATH"] = os.pathsep.join((str(Path(sys.executable).parent), os.environ["PATH"]))  # for mypy
+    # for mypy
+    os.environ["PATH"] = os.pathsep.join((str(Path(sys.executable).parent), os.environ["PATH"]))
     _generate()
     results = Results()
     chosen = {package: results.sample(package, given.sample) for package in given.packages}
-    to_test, most_cpu_s = (ALIVE, MOST_CPU_AGAIN_S) if given.again else (("not checked",), MOST_CPU_S)
-    mutant_tests.run([name for names in chosen.values() for name in names if results.status(name) in to_test], most_cpu_s, results.save)
+    to_test, most_cpu_s = (
+        (ALIVE, MOST_CPU_AGAIN_S) if given.again else (("not checked",), MOST_CPU_S)
+    )
+    mutant_tests.run(
+        [name for names in chosen.values() for name in names if results.status(name) in to_test],
+        most_cpu_s,
+        results.save,
+    )
     for package, names in chosen.items():
         _report(package, names, results)
     return 0
@@ -86,7 +112,9 @@ class Results:
             data = SourceFileMutationData(path=path)
             data.load()
             data.meta_path = data.meta_path.absolute()  # the tests run in another folder
-            data.exit_code_by_key |= dict.fromkeys(rejected & data.exit_code_by_key.keys(), REJECTED)
+            data.exit_code_by_key |= dict.fromkeys(
+                rejected & data.exit_code_by_key.keys(), REJECTED
+            )
             self.files |= dict.fromkeys(data.exit_code_by_key, data)
 
     def status(self, mutant: str) -> str:
@@ -98,10 +126,14 @@ class Results:
 
     def of(self, package: str) -> list[str]:
         """The mutants of a package or file."""
-        return [name for name, data in self.files.items() if Path(data.path).is_relative_to(package)]
+        return [
+            name for name, data in self.files.items() if Path(data.path).is_relative_to(package)
+        ]
 
     def sample(self, package: str, size: int) -> list[str]:
-        """Viable mutants, in a random order that is always the same: a larger sample contains the smaller ones."""
+        """Viable mutants, in a random order that is always the same: a larger sample contains the
+        smaller ones.
+        """
         viable = [name for name in self.of(package) if self.status(name) != "caught by type check"]
         viable.sort(key=lambda name: sha256(name.encode()).digest())
         return viable[:size] if size else viable
@@ -111,11 +143,23 @@ def _report(package: str, names: list[str], results: Results) -> None:
     counts = Counter(map(results.status, names))
     alive = sorted(name for name in names if results.status(name) in ALIVE)
     for name in alive:
-        print(f"\n# {name}: {results.status(name)}\n{get_diff_for_mutant(name, path=results.files[name].path)}")
+        print(
+            f"\n# {name}: {results.status(name)}\n"
+            f"{get_diff_for_mutant(name, path=results.files[name].path)}"
+        )
     low, high = _interval(len(alive), len(names))
-    print(f"\n{package}: {len(results.of(package)):,} mutants, {len(results.sample(package, 0)):,} of them viable.")
-    print(f"Of {len(names):,} viable mutants: {', '.join(f'{n:,} {what}' for what, n in counts.most_common())}.")
-    print(f"{len(alive) / max(len(names), 1):.1%} survived (95% interval {low:.1%} to {high:.1%})", flush=True)
+    print(
+        f"\n{package}: {len(results.of(package)):,} mutants, "
+        f"{len(results.sample(package, 0)):,} of them viable."
+    )
+    print(
+        f"Of {len(names):,} viable mutants: "
+        f"{', '.join(f'{n:,} {what}' for what, n in counts.most_common())}."
+    )
+    print(
+        f"{len(alive) / max(len(names), 1):.1%} survived (95% interval {low:.1%} to {high:.1%})",
+        flush=True,
+    )
 
 
 def _interval(hits: int, tries: int) -> tuple[float, float]:
@@ -123,7 +167,10 @@ def _interval(hits: int, tries: int) -> tuple[float, float]:
     if not tries:
         return 0.0, 1.0
     z, share = 1.96, hits / tries
-    middle, half = share + z * z / (2 * tries), z * sqrt(share * (1 - share) / tries + z * z / (4 * tries * tries))
+    middle, half = (
+        share + z * z / (2 * tries),
+        z * sqrt(share * (1 - share) / tries + z * z / (4 * tries * tries)),
+    )
     scale = 1 + z * z / tries
     return max(0.0, (middle - half) / scale), min(1.0, (middle + half) / scale)
 

@@ -1,7 +1,7 @@
 """Replaces a function by its mutant.
 
-mutmut looks up the mutant in every call, which makes simulation tests five times slower. Here each mutant has its own process, so the
-function's code is replaced once, when that process starts.
+mutmut looks up the mutant in every call, which makes simulation tests five times slower. Here each
+mutant has its own process, so the function's code is replaced once, when that process starts.
 """
 
 import sys
@@ -13,7 +13,9 @@ from mutmut.mutation import trampoline
 from mutmut.utils.format_utils import mangled_name_from_mutant_name
 
 _MUTANTS: dict[str, tuple[FunctionType, dict[str, Any]]] = {}
-"""By the function's name in mutmut's notation (raftcore.consensus.log.xǁLogǁhas): the function and its mutants."""
+"""By the function's name in mutmut's notation (raftcore.consensus.log.xǁLogǁhas): the function and
+its mutants.
+"""
 _NAMES: dict[CodeType, str] = {}
 
 
@@ -43,7 +45,9 @@ def called_functions(run: Callable[[], object]) -> set[str]:
     return called
 
 
-def _register(mutants: dict[str, Any], is_classmethod: bool = False) -> Callable[[FunctionType], FunctionType]:
+def _register(
+    mutants: dict[str, Any], is_classmethod: bool = False
+) -> Callable[[FunctionType], FunctionType]:
     def register(function: FunctionType) -> FunctionType:
         mangled, owner = function.__name__, function.__qualname__.rpartition(".")[0]
         name = f"{function.__module__}.{f'xǁ{owner}ǁ{mangled}' if owner else f'x_{mangled}'}"
@@ -67,4 +71,8 @@ def activate(name: str) -> None:
     function, mutants = _MUTANTS[mangled_name_from_mutant_name(name)]
     mutant = mutants[name.rpartition(".")[2]]
     mutant = getattr(mutant, "__func__", mutant)
-    function.__code__, function.__defaults__, function.__kwdefaults__ = mutant.__code__, mutant.__defaults__, mutant.__kwdefaults__
+    function.__code__, function.__defaults__, function.__kwdefaults__ = (
+        mutant.__code__,
+        mutant.__defaults__,
+        mutant.__kwdefaults__,
+    )

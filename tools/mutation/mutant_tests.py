@@ -1,8 +1,9 @@
 """Runs the tests against each mutant, in a pytest session that collects them once.
 
-Each mutant has a forked process. It runs tests that call the changed function, and ends at the first failure. Some functions are called by
-nearly all tests. Then only the most specific ones run, which are those that call the fewest functions. Tests that detected other mutants of
-the same function come first, then the fastest.
+Each mutant has a forked process. It runs tests that call the changed function, and ends at the
+first failure. Some functions are called by nearly all tests. Then only the most specific ones run,
+which are those that call the fewest functions. Tests that detected other mutants of the same
+function come first, then the fastest.
 """
 
 import gc
@@ -30,10 +31,22 @@ RECORDED_CALLS = Path("recorded_calls.json")
 
 
 def run(mutants: Iterable[str], most_cpu_s: float, report: Callable[[str, int], None]) -> None:
-    """Test each mutant with tests that take at most this time together, and report its name and exit code."""
-    options = ["--rootdir=.", "--tb=native", "--assert=plain", "-q", "-s", *config().pytest_add_cli_args]
+    """Test each mutant with tests that take at most this time together, and report its name and
+    exit code.
+    """
+    options = [
+        "--rootdir=.",
+        "--tb=native",
+        "--assert=plain",
+        "-q",
+        "-s",
+        *config().pytest_add_cli_args,
+    ]
     with change_cwd("mutants"):
-        result = pytest.main([*options, *config().pytest_add_cli_args_test_selection], plugins=[_MutantTests(mutants, most_cpu_s, report)])
+        result = pytest.main(
+            [*options, *config().pytest_add_cli_args_test_selection],
+            plugins=[_MutantTests(mutants, most_cpu_s, report)],
+        )
     if result != pytest.ExitCode.OK:
         raise SystemExit("the tests must pass before mutants are tested")
 
@@ -41,7 +54,9 @@ def run(mutants: Iterable[str], most_cpu_s: float, report: Callable[[str, int], 
 class _MutantTests:
     """A pytest plugin that replaces pytest's loop over the tests."""
 
-    def __init__(self, mutants: Iterable[str], most_cpu_s: float, report: Callable[[str, int], None]) -> None:
+    def __init__(
+        self, mutants: Iterable[str], most_cpu_s: float, report: Callable[[str, int], None]
+    ) -> None:
         self.mutants, self.most_cpu_s, self.report = mutants, most_cpu_s, report
         self.tests: dict[str, list[pytest.Item]] = {}
         """By function; those to run first are at the end."""
@@ -49,7 +64,9 @@ class _MutantTests:
 
     def pytest_runtestloop(self, session: pytest.Session) -> bool:
         callers: dict[str, list[pytest.Item]] = defaultdict(list)
-        for item, (self.cpu_s[item], functions) in sorted(_calls(session.items).items(), key=lambda found: len(found[1][1])):
+        for item, (self.cpu_s[item], functions) in sorted(
+            _calls(session.items).items(), key=lambda found: len(found[1][1])
+        ):
             for function in functions:
                 callers[function].append(item)
         self.tests = {function: self._most_specific(tests) for function, tests in callers.items()}
@@ -62,10 +79,18 @@ class _MutantTests:
         return True
 
     def _slowest_with_caches(self, tests: list[pytest.Item]) -> Iterable[pytest.Item]:
-        """The slowest test of each file with cached functions. It fills the caches, which all processes then share."""
+        """The slowest test of each file with cached functions.
+
+        It fills the caches, which all processes then share.
+        """
         slowest = {test.path: test for test in sorted(tests, key=self.cpu_s.__getitem__)}
         return [
-            test for test in slowest.values() if any(hasattr(it, "cache_clear") for it in vars(test.getparent(pytest.Module).obj).values())
+            test
+            for test in slowest.values()
+            if any(
+                hasattr(it, "cache_clear")
+                for it in vars(test.getparent(pytest.Module).obj).values()
+            )
         ]
 
     def _most_specific(self, tests: list[pytest.Item]) -> list[pytest.Item]:
@@ -101,7 +126,9 @@ class _MutantTests:
             mutant_activation.activate(mutant)
             for test in tests:
                 os.write(started, b".")
-                signal.setitimer(signal.ITIMER_VIRTUAL, max(LEAST_CPU_LIMIT_S, 5 * self.cpu_s[test]))
+                signal.setitimer(
+                    signal.ITIMER_VIRTUAL, max(LEAST_CPU_LIMIT_S, 5 * self.cpu_s[test])
+                )
                 _run_test(test)
                 if test.session.testsfailed:
                     os._exit(KILLED)
@@ -115,10 +142,16 @@ def _run_test(item: pytest.Item) -> None:
 
 
 def _calls(tests: list[pytest.Item]) -> dict[pytest.Item, tuple[float, list[str]]]:
-    """By test: its processor time in seconds, and the functions that it calls. Tests run for that only if their file changed."""
+    """By test: its processor time in seconds, and the functions that it calls.
+
+    Tests run for that only if their file changed.
+    """
     recorded = json.loads(RECORDED_CALLS.read_text()) if RECORDED_CALLS.exists() else {}
     functions = "".join(mutant_activation.functions())
-    versions = {path: sha256((functions + path.read_text()).encode()).hexdigest() for path in {test.path for test in tests}}
+    versions = {
+        path: sha256((functions + path.read_text()).encode()).hexdigest()
+        for path in {test.path for test in tests}
+    }
     found = {}
     for test in tests:
         key = f"{test.nodeid} {versions[test.path]}"

@@ -1,6 +1,7 @@
 """Finds the mutants that the type checker rejects.
 
-mutmut parses all mutated files for that, which takes minutes. It also stores the lines of each mutant, which is enough.
+mutmut parses all mutated files for that, which takes minutes. It also stores the lines of each
+mutant, which is enough.
 """
 
 from functools import cache

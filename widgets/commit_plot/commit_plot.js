@@ -1,4 +1,5 @@
-// The commit plot: a step line for each server's commit index, the end of its log dotted, and faults shaded. A click goes to that moment.
+// The commit plot: a step line for each server's commit index, the end of its log dotted, and
+// faults shaded. A click goes to that moment.
 
 import { clockText, html, reconcile, setAttributes, svg } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
@@ -36,19 +37,37 @@ class CommitPlot {
     this.later = svg("rect", { class: "rl-later", y: FAULTS_PX });
     this.cursor = svg("line", { class: "rl-cursor", y1: FAULTS_PX });
     this.labels = svg("g", { class: "rl-labels" });
-    this.plot = svg("g", {}, this.shades, this.axes, this.lines, this.later, this.cursor, this.labels);
+    this.plot = svg(
+      "g",
+      {},
+      this.shades,
+      this.axes,
+      this.lines,
+      this.later,
+      this.cursor,
+      this.labels,
+    );
     this.track = html(
       "div",
       {
         class: "rl-commit-track",
         role: "img",
         "aria-label": "commit index",
-        onclick: (/** @type {MouseEvent} */ event) => send({ type: "GoToTime", at_ms: this.momentOf(event) }),
+        onclick: (/** @type {MouseEvent} */ event) =>
+          send({ type: "GoToTime", at_ms: this.momentOf(event) }),
         onpointermove: (/** @type {MouseEvent} */ event) => this.showTitle(this.momentOf(event)),
       },
       svg("svg", {}, this.plot),
     );
-    root.append(html("div", { class: "rl-heading" }, html("b", {}, COMMIT_PLOT.title), html("small", {}, COMMIT_PLOT.legend)), this.track);
+    root.append(
+      html(
+        "div",
+        { class: "rl-heading" },
+        html("b", {}, COMMIT_PLOT.title),
+        html("small", {}, COMMIT_PLOT.legend),
+      ),
+      this.track,
+    );
     this.resizes = new ResizeObserver(([{ contentRect }]) => {
       this.size = contentRect;
       this.draw();
@@ -91,7 +110,11 @@ class CommitPlot {
     this.drawFaults(end, bottom);
     this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / unit)), y, bottom);
     this.drawLines(lines, end, y, Math.min(APART_PX, unit / (2 * lines.length)));
-    this.drawMoment(end, placeLabels(state.commits, y, FAULTS_PX + ROW_PX / 2, bottom - ROW_PX / 2), bottom);
+    this.drawMoment(
+      end,
+      placeLabels(state.commits, y, FAULTS_PX + ROW_PX / 2, bottom - ROW_PX / 2),
+      bottom,
+    );
   }
 
   /** @param {number} ms */
@@ -99,20 +122,40 @@ class CommitPlot {
     return Math.max(0, this.time.x(ms));
   }
 
-  /** A label that the one before leaves no room for is left out; the pointer shows it. @param {number} end @param {number} bottom */
+  /**
+   * A label that the one before leaves no room for is left out; the pointer shows it.
+   * @param {number} end @param {number} bottom
+   */
   drawFaults(end, bottom) {
-    const faults = this.drawing.faults.filter((fault) => fault.begin_ms <= end && (fault.end_ms ?? end) >= this.time.begin);
+    const faults = this.drawing.faults.filter(
+      (fault) => fault.begin_ms <= end && (fault.end_ms ?? end) >= this.time.begin,
+    );
     let free = 0;
     reconcile(
       this.shades,
       faults,
       (fault) => `${fault.begin_ms} ${fault.label}`,
-      () => svg("g", {}, svg("rect", { class: "rl-fault", y: 0 }), svg("text", { class: "rl-fault-label", y: 10 })),
+      () =>
+        svg(
+          "g",
+          {},
+          svg("rect", { class: "rl-fault", y: 0 }),
+          svg("text", { class: "rl-fault-label", y: 10 }),
+        ),
       ({ children: [shade, name] }, { begin_ms, end_ms, label }) => {
         const x = this.x(begin_ms);
-        setAttributes(shade, { x, width: Math.max(1.5, this.x(Math.min(end_ms ?? end, end)) - x), height: bottom });
+        setAttributes(shade, {
+          x,
+          width: Math.max(1.5, this.x(Math.min(end_ms ?? end, end)) - x),
+          height: bottom,
+        });
         const room = (this.time.width + LABELS_PX - x - 3) / LETTER_PX;
-        const text = x < free ? "" : ([label, label.replace(/^partition.*/, "partition")].find((one) => one.length <= room) ?? "");
+        const text =
+          x < free
+            ? ""
+            : ([label, label.replace(/^partition.*/, "partition")].find(
+                (one) => one.length <= room,
+              ) ?? "");
         setAttributes(name, { x: x + 3, text });
         free = Math.max(free, text ? x + text.length * LETTER_PX : 0);
       },
@@ -125,28 +168,52 @@ class CommitPlot {
     const key = `${indexes} ${y(0)} ${y(1)} ${bottom} ${time.begin} ${time.span} ${time.width}`;
     if (key === this.axesKey) return;
     this.axesKey = key;
-    const moments = roundNumbers(time.begin, time.begin + time.span, (time.span * 2 * TICK_PX) / time.width);
+    const moments = roundNumbers(
+      time.begin,
+      time.begin + time.span,
+      (time.span * 2 * TICK_PX) / time.width,
+    );
     this.axes.replaceChildren(
       ...indexes.flatMap((index) => [
         svg("line", { class: "rl-grid", x1: 0, x2: time.width, y1: y(index), y2: y(index) }),
         svg("text", { x: -5, y: y(index) + 4, "text-anchor": "end" }, index.toLocaleString("en")),
       ]),
       ...moments.flatMap((ms) => [
-        svg("line", { class: "rl-grid", x1: time.x(ms), x2: time.x(ms), y1: bottom - 3, y2: bottom + 2 }),
-        svg("text", { x: time.x(ms), y: bottom + 12, "text-anchor": "middle" }, ms.toLocaleString("en")),
+        svg("line", {
+          class: "rl-grid",
+          x1: time.x(ms),
+          x2: time.x(ms),
+          y1: bottom - 3,
+          y2: bottom + 2,
+        }),
+        svg(
+          "text",
+          { x: time.x(ms), y: bottom + 12, "text-anchor": "middle" },
+          ms.toLocaleString("en"),
+        ),
       ]),
       svg("text", { x: time.width + LABELS_PX - 4, y: bottom + 12, "text-anchor": "end" }, "ms"),
     );
   }
 
-  /** The solid line covers the dotted one where both are equal. @param {CommitLineState[]} lines @param {number} end @param {(index: number) => number} y @param {number} apart */
+  /**
+   * The solid line covers the dotted one where both are equal.
+   * @param {CommitLineState[]} lines
+   * @param {number} end
+   * @param {(index: number) => number} y
+   * @param {number} apart
+   */
   drawLines(lines, end, y, apart) {
-    const paths = () => [svg("path", { class: "rl-log-end" }), svg("path", { class: "rl-commit-line" })];
+    const paths = () => [
+      svg("path", { class: "rl-log-end" }),
+      svg("path", { class: "rl-commit-line" }),
+    ];
     reconcile(
       this.lines,
       lines,
       (line) => line.server,
-      (line) => svg("g", { class: `rl-s${lines.indexOf(line)}`, "data-line": line.server }, ...paths()),
+      (line) =>
+        svg("g", { class: `rl-s${lines.indexOf(line)}`, "data-line": line.server }, ...paths()),
       ({ children }, line) => {
         const shift = (lines.indexOf(line) - (lines.length - 1) / 2) * apart;
         const [across, up] = [this.x.bind(this), (/** @type {number} */ index) => y(index) + shift];
@@ -156,14 +223,23 @@ class CommitPlot {
     );
   }
 
-  /** The labels stand at the moment shown. @param {number} end @param {Label[]} labels @param {number} bottom */
+  /**
+   * The labels stand at the moment shown.
+   * @param {number} end @param {Label[]} labels @param {number} bottom
+   */
   drawMoment(end, labels, bottom) {
     const { at_ms, end_ms } = this.state;
     const x = this.x(at_ms);
-    setAttributes(this.later, { x, width: at_ms < end_ms ? this.x(end) - x + 1 : 0, height: bottom - 3 - FAULTS_PX });
+    setAttributes(this.later, {
+      x,
+      width: at_ms < end_ms ? this.x(end) - x + 1 : 0,
+      height: bottom - 3 - FAULTS_PX,
+    });
     setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : FAULTS_PX });
     setAttributes(this.labels, { transform: `translate(${(x + 5).toFixed(1)} 0)` });
-    const rows = labels.flatMap(({ rows, y }) => rows.map((words, row) => ({ words, y: y + 4 + row * ROW_PX })));
+    const rows = labels.flatMap(({ rows, y }) =>
+      rows.map((words, row) => ({ words, y: y + 4 + row * ROW_PX })),
+    );
     const servers = this.drawing.lines.map((line) => line.server);
     const word = (/** @type {string} */ text) =>
       svg("tspan", { class: servers.includes(text) && `rl-s${servers.indexOf(text)}` }, `${text} `);
@@ -185,9 +261,15 @@ class CommitPlot {
   /** @param {number} ms */
   showTitle(ms) {
     const { lines, faults } = this.drawing;
-    const commits = lines.flatMap(({ server, commits }) => stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? "down"]));
-    const wrong = faults.filter((fault) => fault.begin_ms <= ms && ms <= (fault.end_ms ?? ms)).map((fault) => fault.label);
-    setAttributes(this.track, { title: [clockText(ms), commitsText(commits), ...wrong, COMMIT_PLOT.click].join("\n") });
+    const commits = lines.flatMap(({ server, commits }) =>
+      stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? "down"]),
+    );
+    const wrong = faults
+      .filter((fault) => fault.begin_ms <= ms && ms <= (fault.end_ms ?? ms))
+      .map((fault) => fault.label);
+    setAttributes(this.track, {
+      title: [clockText(ms), commitsText(commits), ...wrong, COMMIT_PLOT.click].join("\n"),
+    });
   }
 
   stop() {

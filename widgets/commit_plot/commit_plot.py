@@ -15,7 +15,9 @@ from widgets.views.base import View, json_dict
 
 FRAMES_PER_UPDATE = 2
 AHEAD_MS = 1_000.0
-"""The lines reach so much further than the plot, so that they need not be sent again whenever time passes."""
+"""The lines reach so much further than the plot, so that they need not be sent again whenever time
+passes.
+"""
 
 
 class CommitPlot(View):
@@ -26,7 +28,9 @@ class CommitPlot(View):
     _css = read_assets("commit_plot/commit_plot.css")
 
     def __init__(self, run: Run | None = None) -> None:
-        """With a run, a cluster or a recording, the plot follows it; without one it shows what it is given."""
+        """With a run, a cluster or a recording, the plot follows it; without one it shows what it
+        is given.
+        """
         self._window: Window | None = None
         self._drawn: object = None
         self._drawings = 0
@@ -34,7 +38,9 @@ class CommitPlot(View):
         super().__init__(run)
 
     def show(self, frame: Frame) -> None:
-        """Send the moment, and the lines if they have changed: in every second frame while the run plays."""
+        """Send the moment, and the lines if they have changed: in every second frame while the run
+        plays.
+        """
         if self.is_due(frame, FRAMES_PER_UPDATE, turn=1):
             with self._lock, self.hold_sync():  # one message
                 self._draw(frame)
@@ -48,12 +54,21 @@ class CommitPlot(View):
         middle_ms = at_ms // AHEAD_MS * AHEAD_MS
         if self._drawn != (drawn := (self._window, self._window.series.changes, middle_ms)):
             self._drawn, self._drawings = drawn, self._drawings + 1
-            self._lines = commit_lines(self._window.series, middle_ms - SPAN_MS, middle_ms + AHEAD_MS + SPAN_MS)
+            self._lines = commit_lines(
+                self._window.series, middle_ms - SPAN_MS, middle_ms + AHEAD_MS + SPAN_MS
+            )
             self.drawing = dict(self._lines)
 
     def view_state(self, frame: Frame) -> CommitPlotState:
-        commits = {server.id: server.commit_index for server in frame.view.servers.values() if server.alive}
-        return {"at_ms": frame.view.at_ms, "end_ms": frame.end_ms, "commits": commits, "drawing": self._drawings}
+        commits = {
+            server.id: server.commit_index for server in frame.view.servers.values() if server.alive
+        }
+        return {
+            "at_ms": frame.view.at_ms,
+            "end_ms": frame.end_ms,
+            "commits": commits,
+            "drawing": self._drawings,
+        }
 
     def release_trace(self) -> None:
         super().release_trace()

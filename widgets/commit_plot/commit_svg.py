@@ -49,10 +49,21 @@ class StaticPlot:
         """The whole picture."""
         title = text(8, 18, "Commit index", size=13, bold=True, anchor="start")
         legend = text(RIGHT, 18, "dotted: end of the log", size=11, fill=SOFT, anchor="end")
-        return picture(WIDTH, HEIGHT, title, legend, *self._faults(), *self._axes(), *self._paths(), *self._labels())
+        return picture(
+            WIDTH,
+            HEIGHT,
+            title,
+            legend,
+            *self._faults(),
+            *self._axes(),
+            *self._paths(),
+            *self._labels(),
+        )
 
     def _x(self, at_ms: float) -> float:
-        return LEFT + min(max((at_ms - self._begin_ms) / (self._end_ms - self._begin_ms), 0.0), 1.0) * (RIGHT - LEFT)
+        return LEFT + min(
+            max((at_ms - self._begin_ms) / (self._end_ms - self._begin_ms), 0.0), 1.0
+        ) * (RIGHT - LEFT)
 
     def _y(self, index: float) -> float:
         return BOTTOM - 8 - (index - self._low) / (self._high - self._low) * (BOTTOM - TOP - 24)
@@ -60,7 +71,10 @@ class StaticPlot:
     def _faults(self) -> Iterator[str]:
         free = 0.0  # from where on a label has room
         for fault in self._lines["faults"]:
-            left, right = self._x(fault["begin_ms"]), self._x(self._end_ms if fault["end_ms"] is None else fault["end_ms"])
+            left, right = (
+                self._x(fault["begin_ms"]),
+                self._x(self._end_ms if fault["end_ms"] is None else fault["end_ms"]),
+            )
             if right > left:
                 yield box(left, TOP, right - left, BOTTOM - TOP, fill=BAD, fill_opacity=0.08)
             if right > left >= free:
@@ -78,14 +92,24 @@ class StaticPlot:
         lines = self._lines["lines"]
         apart = min(APART_PX, (self._y(0) - self._y(1)) / (2 * len(lines) or 1))
         for place, line in enumerate(lines):
-            paint: dict[str, object] = {"fill": "none", "stroke": server_colour(place), "stroke_width": 1.6}
+            paint: dict[str, object] = {
+                "fill": "none",
+                "stroke": server_colour(place),
+                "stroke_width": 1.6,
+            }
             shift = (place - (len(lines) - 1) / 2) * apart
-            yield f'<path d="{self._path(line["log_ends"], shift)}" stroke-dasharray="2 3"{attributes(paint)}/>'
+            yield (
+                f'<path d="{self._path(line["log_ends"], shift)}" stroke-dasharray="2 '
+                f'3"{attributes(paint)}/>'
+            )
             yield f'<path d="{self._path(line["commits"], shift)}"{attributes(paint)}/>'
 
     def _path(self, steps: Sequence[Step], shift: float) -> str:
         path, is_drawing = "", False
-        for at_ms, index in [*(step for step in steps if step[0] <= self._view.at_ms), (self._end_ms, None)]:
+        for at_ms, index in [
+            *(step for step in steps if step[0] <= self._view.at_ms),
+            (self._end_ms, None),
+        ]:
             path += f"H{self._x(at_ms):.1f}" if is_drawing else ""
             if index is not None:
                 path += f"{'V' if is_drawing else f'M{self._x(at_ms):.1f} '}{self._y(index) + shift:.1f}"
@@ -93,12 +117,18 @@ class StaticPlot:
         return path
 
     def _labels(self) -> Iterator[str]:
-        """One label for the running servers with the same commit index. From the top down, each keeps clear of the one before."""
+        """One label for the running servers with the same commit index.
+
+        From the top down, each keeps clear of the one before.
+        """
         running = [server for server in self._view.servers.values() if server.alive]
         indexes = sorted({server.commit_index for server in running}, reverse=True)
         y = 0.0
         for place, index in enumerate(indexes):
-            y = min(max(self._y(index) + 4, y + LABEL_PX), BOTTOM - LABEL_PX * (len(indexes) - 1 - place))
+            y = min(
+                max(self._y(index) + 4, y + LABEL_PX),
+                BOTTOM - LABEL_PX * (len(indexes) - 1 - place),
+            )
             names = [server.id for server in running if server.commit_index == index]
             who = "all" if len(names) == len(self._view.servers) > 1 else " ".join(names)
             yield text(RIGHT + 6, y, f"{who}: {index:,}", size=11, anchor="start")

@@ -1,13 +1,23 @@
-// The arithmetic of the commit plot: which indexes it shows, the paths of its lines, and where their labels stand.
+// The arithmetic of the commit plot: which indexes it shows, the paths of its lines, and where
+// their labels stand.
 
-/** @typedef {[at_ms: number, index: number | null]} Step From this moment on, an index; null while the server is down. */
-/** @typedef {{ index: number, rows: string[][], y: number }} Label rows: the words of each line of text. y: of the first one's middle. */
+/**
+ * @typedef {[at_ms: number, index: number | null]} Step From this moment on, an index; null while
+ *   the server is down.
+ */
+/**
+ * @typedef {{ index: number, rows: string[][], y: number }} Label rows: the words of each line of
+ *   text. y: of the first one's middle.
+ */
 
 export const ROW_PX = 12;
 const WORDS_PER_ROW = 3;
 const FEWEST_INDEXES = 3;
 
-/** The steps between two moments, and the last one before. @param {Step[]} steps @param {number} begin @param {number} end */
+/**
+ * The steps between two moments, and the last one before.
+ * @param {Step[]} steps @param {number} begin @param {number} end
+ */
 export function stepsBetween(steps, begin, end) {
   const first = steps.findLastIndex(([at]) => at <= begin);
   return steps.slice(Math.max(0, first), steps.findLastIndex(([at]) => at <= end) + 1);
@@ -20,29 +30,46 @@ export function indexRange(steps) {
   return [low, Math.max(low + FEWEST_INDEXES, ...indexes)];
 }
 
-/** A step line up to the moment `end`, with gaps. @param {Step[]} steps @param {number} end @param {(ms: number) => number} x @param {(index: number) => number} y */
+/**
+ * A step line up to the moment `end`, with gaps.
+ * @param {Step[]} steps
+ * @param {number} end
+ * @param {(ms: number) => number} x
+ * @param {(index: number) => number} y
+ */
 export function stepPath(steps, end, x, y) {
   let path = "";
   let isDrawing = false;
   for (const [at, index] of /** @type {Step[]} */ ([...steps, [end, null]])) {
     if (isDrawing) path += `H${x(at).toFixed(1)}`;
-    if (index !== null) path += `${isDrawing ? "V" : `M${x(at).toFixed(1)} `}${y(index).toFixed(1)}`;
+    if (index !== null)
+      path += `${isDrawing ? "V" : `M${x(at).toFixed(1)} `}${y(index).toFixed(1)}`;
     isDrawing = index !== null;
   }
   return path;
 }
 
 /**
- * One label for the servers with the same commit index: their names, then the index. Labels keep clear of each other between `top` and `bottom`.
- * @param {Record<string, number>} commits @param {(index: number) => number} y @param {number} top @param {number} bottom @returns {Label[]}
+ * One label for the servers with the same commit index: their names, then the index. Labels keep
+ * clear of each other between `top` and `bottom`.
+ * @param {Record<string, number>} commits
+ * @param {(index: number) => number} y
+ * @param {number} top
+ * @param {number} bottom
+ * @returns {Label[]}
  */
 export function placeLabels(commits, y, top, bottom) {
   const indexes = [...new Set(Object.values(commits))].sort((one, other) => other - one);
   const labels = indexes.map((index) => {
-    const words = [...Object.keys(commits).filter((server) => commits[server] === index), `at ${index.toLocaleString("en")}`];
+    const words = [
+      ...Object.keys(commits).filter((server) => commits[server] === index),
+      `at ${index.toLocaleString("en")}`,
+    ];
     const count = Math.ceil(words.length / WORDS_PER_ROW);
     const length = Math.ceil(words.length / count);
-    const rows = Array.from({ length: count }, (_, row) => words.slice(row * length, (row + 1) * length));
+    const rows = Array.from({ length: count }, (_, row) =>
+      words.slice(row * length, (row + 1) * length),
+    );
     return { index, rows, y: y(index) - ((count - 1) * ROW_PX) / 2 };
   });
   let free = top;

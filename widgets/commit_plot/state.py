@@ -6,7 +6,9 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 
 
 class CommitLineState(TypedDict):
-    """A server's commit index and its log's last index, as steps: (from this moment on, the index or None while it is down)."""
+    """A server's commit index and its log's last index, as steps: (from this moment on, the index
+    or None while it is down).
+    """
 
     server: ServerId
     commits: list[tuple[float, Index | None]]
@@ -22,7 +24,10 @@ class FaultState(TypedDict):
 
 
 class CommitLinesState(TypedDict):
-    """The lines and the faults of a part of the run. span_ms: the longest time that the plot shows."""
+    """The lines and the faults of a part of the run.
+
+    span_ms: the longest time that the plot shows.
+    """
 
     span_ms: float
     lines: list[CommitLineState]
@@ -30,7 +35,10 @@ class CommitLinesState(TypedDict):
 
 
 class CommitPlotState(TypedDict):
-    """The moment shown, the run's end, and the running servers' commit indexes at that moment. drawing: changes with the lines."""
+    """The moment shown, the run's end, and the running servers' commit indexes at that moment.
+
+    drawing: changes with the lines.
+    """
 
     at_ms: float
     end_ms: float

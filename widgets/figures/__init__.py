@@ -1,8 +1,8 @@
 """Plotly figures of whole runs. They need no kernel, so a saved or exported notebook shows them.
 
-`sweep` and `distributions` show the table of a campaign (raftcore.study). Each other function takes a cluster or a recording, and raises
-ConfigError if the argument is no run. A figure has a bounded size, however long the run is. Your own plotly figures look like these with
-`template=TEMPLATE`.
+`sweep` and `distributions` show the table of a campaign (raftcore.study). Each other function takes
+a cluster or a recording, and raises ConfigError if the argument is no run. A figure has a bounded
+size, however long the run is. Your own plotly figures look like these with `template=TEMPLATE`.
 """
 
 from widgets.figures.campaigns import distributions, sweep

@@ -18,7 +18,10 @@ class LeadershipPeriod(Struct, frozen=True):
 
 
 class Background(Struct, frozen=True):
-    """end_ms: the run's end; 0 without a run. lanes: periods that overlap are in different lanes, so two lanes show two leaders at once."""
+    """end_ms: the run's end; 0 without a run.
+
+    lanes: periods that overlap are in different lanes, so two lanes show two leaders at once.
+    """
 
     end_ms: float = 0.0
     faults: tuple[Fault, ...] = ()
@@ -33,17 +36,28 @@ class Background(Struct, frozen=True):
 def background_of(run: Run) -> Background:
     """The leaders and the faults of a whole run."""
     series = series_of(run)
-    return Background(run.now_ms, tuple(series.faults.bands), _lanes(leadership_periods(series)), run.trace)
+    return Background(
+        run.now_ms, tuple(series.faults.bands), _lanes(leadership_periods(series)), run.trace
+    )
 
 
 def leadership_periods(series: TimelineSeries) -> list[LeadershipPeriod]:
-    """One period for each server and term, in the order in which they began. A pause does not end a period, a crash does."""
+    """One period for each server and term, in the order in which they began.
+
+    A pause does not end a period, a crash does.
+    """
     periods: dict[tuple[ServerId, Term], LeadershipPeriod] = {}
     for server, lane in series.servers.items():
         for band in lane.bands:
             if band.role is Role.LEADER and band.condition is not Condition.CRASHED:
-                begin_ms = periods[server, band.term].begin_ms if (server, band.term) in periods else band.begin_ms
-                periods[server, band.term] = LeadershipPeriod(begin_ms, band.end_ms, server, band.term)
+                begin_ms = (
+                    periods[server, band.term].begin_ms
+                    if (server, band.term) in periods
+                    else band.begin_ms
+                )
+                periods[server, band.term] = LeadershipPeriod(
+                    begin_ms, band.end_ms, server, band.term
+                )
     return sorted(periods.values(), key=lambda period: period.begin_ms)
 
 

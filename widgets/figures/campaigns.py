@@ -15,33 +15,56 @@ from widgets.figures.canvas import BLUE, GRID, ORANGE, PINK, Figure, Numbers, ca
 
 COLOURS = (BLUE, ORANGE, PINK, "#009e73", "#d55e00", "#8a7fd1", "#b59a2b", "#5f8f3a", "#c26a8f")
 POINTS = 200
-LOGARITHMIC = {"type": "log", "tickvals": [step * 10**power for power in range(-3, 9) for step in (1, 2, 5)]}
+LOGARITHMIC = {
+    "type": "log",
+    "tickvals": [step * 10**power for power in range(-3, 9) for step in (1, 2, 5)],
+}
 ERROR = 1.96  # standard errors on each side of a 95 % interval
 
 
 def sweep(table: pd.DataFrame, x: str, y: str, by: str | None = None) -> Figure:
-    """How the measure `y` of a campaign depends on its parameter `x`, with one line for each value of `by`.
+    """How the measure `y` of a campaign depends on its parameter `x`, with one line for each value
+    of `by`.
 
-    For numbers, it shows the median and the range of 90 % of the runs. For True and False, it shows the share of True and its 95 %
-    confidence interval (Wilson). Runs without a value are left out. Raises ConfigError for columns that the table does not have, and if `y`
-    is a text.
+    For numbers, it shows the median and the range of 90 % of the runs. For True and False, it shows
+    the share of True and its 95 % confidence interval (Wilson). Runs without a value are left out.
+    Raises ConfigError for columns that the table does not have, and if `y` is a text.
     """
     check_columns(table, x, y, *([] if by is None else [by]))
     known = table.dropna(subset=[x, y])
     if known.empty:
         return empty(f"no run has a value of {y}")
     summary = _share if pd.api.types.is_bool_dtype(table[y]) else _spread
-    in_order = pd.api.types.is_numeric_dtype(table[x])  # random points are in no order, and texts in that of the campaign
+    # random points are in no order, and texts in that of the campaign
+    in_order = pd.api.types.is_numeric_dtype(table[x])
     mode = "lines+markers" if in_order else "markers"  # nothing lies between two texts
     lines = []
     groups = known.groupby(by, sort=False, dropna=False) if by else [(y, known)]
     for colour, (name, runs) in zip(COLOURS * len(table), groups, strict=False):
         rows = [(at, *summary(one[y])) for at, one in runs.groupby(x, sort=in_order)]
         at, low, middle, high = zip(*rows, strict=True)
-        bars = {"array": np.subtract(high, middle), "arrayminus": np.subtract(middle, low), "thickness": 1.2, "width": 4}
+        bars = {
+            "array": np.subtract(high, middle),
+            "arrayminus": np.subtract(middle, low),
+            "thickness": 1.2,
+            "width": 4,
+        }
         line = {"color": colour, "width": 2}
-        lines.append(go.Scatter(x=at, y=middle, name=str(name), mode=mode, line=line, error_y={"type": "data", **bars}))
-    what = f"share of {y}, with 95 % confidence" if summary is _share else f"{y}: median, and the range of 90 % of the runs"
+        lines.append(
+            go.Scatter(
+                x=at,
+                y=middle,
+                name=str(name),
+                mode=mode,
+                line=line,
+                error_y={"type": "data", **bars},
+            )
+        )
+    what = (
+        f"share of {y}, with 95 % confidence"
+        if summary is _share
+        else f"{y}: median, and the range of 90 % of the runs"
+    )
     axes = {"xaxis": {"title": x, **GRID}, "yaxis": {"title": y, "rangemode": "tozero", **GRID}}
     return canvas(lines, what, height=340, showlegend=by is not None, legend={"title": by}, **axes)
 
@@ -52,7 +75,10 @@ def _numbers(values: "pd.Series[float]") -> Numbers:
     try:
         return np.asarray(known, dtype=np.float64)
     except ValueError:
-        raise ConfigError(f"{values.name} has texts such as {short_repr(known.iloc[0])}, and this figure needs numbers") from None
+        raise ConfigError(
+            f"{values.name} has texts such as {short_repr(known.iloc[0])}, "
+            "and this figure needs numbers"
+        ) from None
 
 
 def _spread(values: "pd.Series[float]") -> tuple[float, float, float]:
@@ -64,17 +90,29 @@ def _share(values: "pd.Series[bool]") -> tuple[float, float, float]:
     """The share of True, and the limits of Wilson's interval."""
     count, share = len(values), float(values.mean())
     centre = (share + ERROR**2 / (2 * count)) / (1 + ERROR**2 / count)
-    half = ERROR / (1 + ERROR**2 / count) * np.sqrt(share * (1 - share) / count + ERROR**2 / (4 * count**2))
+    half = (
+        ERROR
+        / (1 + ERROR**2 / count)
+        * np.sqrt(share * (1 - share) / count + ERROR**2 / (4 * count**2))
+    )
     return min(centre - half, share), share, max(centre + half, share)
 
 
 def distributions(
-    table: pd.DataFrame, x: str, by: str | Sequence[str] = (), published: Lines | None = None, log: bool = False, title: str = ""
+    table: pd.DataFrame,
+    x: str,
+    by: str | Sequence[str] = (),
+    published: Lines | None = None,
+    log: bool = False,
+    title: str = "",
 ) -> Figure:
-    """The share of runs in which a measure was at most so high, with one line for each value of `by`.
+    """The share of runs in which a measure was at most so high, with one line for each value of
+    `by`.
 
-    published: points to compare with, drawn in the colours of their lines. log: whether the horizontal axis is logarithmic.
-    A line ends below 100 % if some runs have no value. Raises ConfigError for columns that the table does not have, and if `x` is a text.
+    published: points to compare with, drawn in the colours of their lines. log: whether the
+    horizontal axis is logarithmic.
+    A line ends below 100 % if some runs have no value. Raises ConfigError for columns that the
+    table does not have, and if `x` is a text.
     """
     given = as_list(by)
     names: list[Any] = [by] if given is None else given
@@ -87,15 +125,37 @@ def distributions(
         if not values.size:
             continue
         shares = np.linspace(0, 100, min(POINTS, 4 * len(values)))
-        line = {"x": np.percentile(values, shares), "y": shares * len(values) / len(runs), "line": {"color": colour, "width": 2}}
+        line = {
+            "x": np.percentile(values, shares),
+            "y": shares * len(values) / len(runs),
+            "line": {"color": colour, "width": 2},
+        }
         traces.append(go.Scatter(**line, name=label, legendgroup=label, mode="lines"))
         name = cells if len(cells) > 1 else cells[0]
         if published and name in published:
             points = published[name].within_ms
             marker = {"color": colour, "size": 7, "symbol": "circle-open", "line": {"width": 2}}
             circles = {"name": f"{label}, published", "legendgroup": label, "showlegend": False}
-            traces.append(go.Scatter(x=[*points.values()], y=[*points], mode="markers", marker=marker, **circles))
-    xaxis = {"title": x, "exponentformat": "none", "separatethousands": True, **(LOGARITHMIC if log else {}), **GRID}
+            traces.append(
+                go.Scatter(
+                    x=[*points.values()], y=[*points], mode="markers", marker=marker, **circles
+                )
+            )
+    xaxis = {
+        "title": x,
+        "exponentformat": "none",
+        "separatethousands": True,
+        **(LOGARITHMIC if log else {}),
+        **GRID,
+    }
     yaxis = {"title": "share of runs", "ticksuffix": " %", **GRID}
     title = title or ("lines: these runs; circles: published" if published else "")
-    return canvas(traces, title, height=380, showlegend=bool(names), legend={"title": ", ".join(names)}, xaxis=xaxis, yaxis=yaxis)
+    return canvas(
+        traces,
+        title,
+        height=380,
+        showlegend=bool(names),
+        legend={"title": ", ".join(names)},
+        xaxis=xaxis,
+        yaxis=yaxis,
+    )

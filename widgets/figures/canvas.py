@@ -19,7 +19,8 @@ Numbers: TypeAlias = NDArray[np.float64]
 Span: TypeAlias = tuple[float, float]
 
 GREY, RED = "#77838f", "#d0453b"  # readable on light and on dark
-BLUE, ORANGE, PINK = "#56b4e9", "#e69f00", "#cc79a7"  # Okabe and Ito's; they read on light and on dark
+# Okabe and Ito's; they read on light and on dark
+BLUE, ORANGE, PINK = "#56b4e9", "#e69f00", "#cc79a7"
 FAINT = "rgba(119, 131, 143, 0.35)"
 CLEAR = "rgba(0, 0, 0, 0)"
 MARGIN = {"l": 64, "r": 14, "t": 40, "b": 44}
@@ -35,7 +36,11 @@ LOOK: Props = {
     "showlegend": False,
     "hovermode": "closest",
     "hoverlabel": {"align": "left", "font": {"size": 12}},
-    "modebar": {"remove": ["select2d", "lasso2d", "autoScale2d", "zoomIn2d", "zoomOut2d", "toImage"], "bgcolor": CLEAR, "color": GREY},
+    "modebar": {
+        "remove": ["select2d", "lasso2d", "autoScale2d", "zoomIn2d", "zoomOut2d", "toImage"],
+        "bgcolor": CLEAR,
+        "color": GREY,
+    },
 }
 """The layout of all figures: transparent, with text that is readable on light and on dark."""
 
@@ -55,19 +60,39 @@ TEMPLATE = go.layout.Template(
 """The lab's look for a notebook's own plotly figures: px.line(…, template=TEMPLATE)."""
 
 TIME_AXIS: Props = {
-    "showgrid": False, "zeroline": False, "separatethousands": True, "exponentformat": "none", "ticksuffix": " ms", "nticks": 9,
-}  # fmt: skip
+    "showgrid": False,
+    "zeroline": False,
+    "separatethousands": True,
+    "exponentformat": "none",
+    "ticksuffix": " ms",
+    "nticks": 9,
+}
 
 
 def canvas(traces: list[Any], title: str, **layout: Any) -> Figure:
     """A figure with the common layout."""
-    said = {"text": title, "x": 0.008, "xanchor": "left", "y": 0.98, "yanchor": "top", "font": {"size": 13}}
+    said = {
+        "text": title,
+        "x": 0.008,
+        "xanchor": "left",
+        "y": 0.98,
+        "yanchor": "top",
+        "font": {"size": 13},
+    }
     return go.Figure(data=traces, layout={**LOOK, "margin": MARGIN, "title": said, **layout})
 
 
 def empty(words: str) -> Figure:
     """A figure that only says why there is nothing to show."""
-    note = {"text": words, "showarrow": False, "xref": "paper", "yref": "paper", "x": 0.5, "y": 0.5, "font": {"size": 13, "color": GREY}}
+    note = {
+        "text": words,
+        "showarrow": False,
+        "xref": "paper",
+        "yref": "paper",
+        "x": 0.5,
+        "y": 0.5,
+        "font": {"size": 13, "color": GREY},
+    }
     hidden = {"visible": False}
     return canvas([], "", height=120, xaxis=hidden, yaxis=hidden, annotations=[note])
 
@@ -82,7 +107,10 @@ def fill(figure: Figure, picture: FigureData) -> None:
 
 
 def recorded(run: Run) -> Recording:
-    """The recording of a run, which has its tables. Raises ConfigError if the argument is no run."""
+    """The recording of a run, which has its tables.
+
+    Raises ConfigError if the argument is no run.
+    """
     require_run(run)
     if isinstance(run, Recording):
         return run
@@ -93,7 +121,9 @@ def lines(spans: Iterable[tuple[float, float, float]], window: Span) -> tuple[Nu
     """Separate horizontal lines (begin, end, height) as one trace, with NaN between them."""
     begin, end, height = np.array(list(spans)).reshape(-1, 3).T
     gap = np.full(len(begin), np.nan)
-    return np.stack([begin.clip(*window), end.clip(*window), gap], axis=1).ravel(), np.stack([height, height, gap], axis=1).ravel()
+    return np.stack([begin.clip(*window), end.clip(*window), gap], axis=1).ravel(), np.stack(
+        [height, height, gap], axis=1
+    ).ravel()
 
 
 def plain(text: str) -> str:

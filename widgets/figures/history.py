@@ -1,7 +1,9 @@
-"""A client history as a figure: a row for each client, a bar for each operation, and a linearization, as far as there is one.
+"""A client history as a figure: a row for each client, a bar for each operation, and a
+linearization, as far as there is one.
 
-A filled bar is a write, a hollow one a read or a failed write. The discs are linearization points, in order. The operation that contradicts
-the others is red, and operations without a place in the order are pale.
+A filled bar is a write, a hollow one a read or a failed write. The discs are linearization points,
+in order. The operation that contradicts the others is red, and operations without a place in the
+order are pale.
 """
 
 from collections.abc import Iterable, Sequence
@@ -12,7 +14,16 @@ from typing import Any
 
 import plotly.graph_objects as go
 
-from raftcore.checks.linearizability import BUDGET, KEY_VALUE, Model, Operation, Result, Verdict, check, history
+from raftcore.checks.linearizability import (
+    BUDGET,
+    KEY_VALUE,
+    Model,
+    Operation,
+    Result,
+    Verdict,
+    check,
+    history,
+)
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.errors import ConfigError
@@ -24,11 +35,16 @@ from widgets.text.commands import command_label
 from widgets.text.format import clip
 from widgets.timeline.drawing import period
 
-SLATE, PAPER, INK = "#5b6770", "#ffffff", "#1f2a33"  # white reads on slate, and slate on light and on dark
+# white reads on slate, and slate on light and on dark
+SLATE, PAPER, INK = "#5b6770", "#ffffff", "#1f2a33"
 PALE = 0.35
 ROW, TOP, BOTTOM = 34, 64, 40
 FAULT_NAMES, BAR, OPEN_BAR, DISC = 0.7, 0.62, 0.12, 0.31
-"""Shares of a row's height. An operation without an outcome stays open while its client goes on, so its bar is thin and lies below."""
+"""Shares of a row's height.
+
+An operation without an outcome stays open while its client goes on, so its bar is thin and lies
+below.
+"""
 
 LINE, LINES = 60, 3
 """The title has at most so many lines of so many characters, which fit beside a docked lab."""
@@ -39,14 +55,21 @@ NUMBERED = 60
 """Up to so many operations have numbered discs."""
 
 LABEL = {"textposition": "inside", "insidetextanchor": "start", "textangle": 0}
-WORDS = {Verdict.LINEARIZABLE: "✓ Linearizable", Verdict.NOT_LINEARIZABLE: "✗ Not linearizable", Verdict.UNKNOWN: "? Unknown"}
+WORDS = {
+    Verdict.LINEARIZABLE: "✓ Linearizable",
+    Verdict.NOT_LINEARIZABLE: "✗ Not linearizable",
+    Verdict.UNKNOWN: "? Unknown",
+}
 
 
-def history_figure(source: Run | Iterable[Operation], model: Model = KEY_VALUE, budget: int = BUDGET) -> Figure:
+def history_figure(
+    source: Run | Iterable[Operation], model: Model = KEY_VALUE, budget: int = BUDGET
+) -> Figure:
     """Check the history of a run, or one that was read from a file, and draw it.
 
-    The axis is simulated time in milliseconds, with leaders and faults; for a file it is the line number. Bounded: of more than 2,000
-    operations, those before the contradiction are shown, or the latest. Raises what `check` raises.
+    The axis is simulated time in milliseconds, with leaders and faults; for a file it is the line
+    number. Bounded: of more than 2,000 operations, those before the contradiction are shown, or the
+    latest. Raises what `check` raises.
     """
     if isinstance(source, Iterable):
         operations, background = _operations(source), Background()
@@ -59,7 +82,10 @@ def _operations(source: Iterable[Operation]) -> tuple[Operation, ...]:
     try:
         operations = iter(source)
     except TypeError:  # an array of no dimension claims to be iterable
-        raise ConfigError(f"{short_repr(source)} is not a history; give a run, or the operations that a reader has read") from None
+        raise ConfigError(
+            f"{short_repr(source)} is not a history; give a run, "
+            "or the operations that a reader has read"
+        ) from None
     return tuple(operations)
 
 
@@ -67,7 +93,11 @@ def _part(operations: tuple[Operation, ...], result: Result) -> tuple[Operation,
     """At most MAX_OPERATIONS: those before the contradiction, or the latest."""
     if len(operations) <= MAX_OPERATIONS:
         return operations
-    last = operations.index(result.cannot_follow) + MAX_OPERATIONS // 10 if result.cannot_follow else len(operations)
+    last = (
+        operations.index(result.cannot_follow) + MAX_OPERATIONS // 10
+        if result.cannot_follow
+        else len(operations)
+    )
     end = min(max(last, MAX_OPERATIONS), len(operations))
     return operations[end - MAX_OPERATIONS : end]
 
@@ -75,11 +105,15 @@ def _part(operations: tuple[Operation, ...], result: Result) -> tuple[Operation,
 class _HistoryPlot:
     """The rows from the top: leaders, then clients in the order of their first operation."""
 
-    def __init__(self, operations: tuple[Operation, ...], result: Result, background: Background) -> None:
+    def __init__(
+        self, operations: tuple[Operation, ...], result: Result, background: Background
+    ) -> None:
         self._result, self._background = result, background
         self._operations = shown = _part(operations, result)
         last = max((at for it in shown for at in (it.began, it.ended) if isfinite(at)), default=0.0)
-        self._end = (background.end_ms or last + 1) if shown[-1:] == operations[-1:] else self._at(last)
+        self._end = (
+            (background.end_ms or last + 1) if shown[-1:] == operations[-1:] else self._at(last)
+        )
         self._begin = self._at(shown[0].began) if shown else 0.0
         self._lanes = len(background.lanes)
         clients = dict.fromkeys(it.client for it in shown)
@@ -88,25 +122,51 @@ class _HistoryPlot:
         self._placed = set(result.longest_prefix)
 
     def figure(self) -> Figure:
-        traces = [*self._fault_bars(), *self._leader_bars(), *self._operation_bars(), *self._order()]
+        traces = [
+            *self._fault_bars(),
+            *self._leader_bars(),
+            *self._operation_bars(),
+            *self._order(),
+        ]
         return go.Figure(data=traces, layout=self._layout())
 
     def _layout(self) -> dict[str, Any]:
-        names = [*["leader"] * min(self._lanes, 1), *[""] * (self._lanes - 1), *map(plain, self._row_of)]
+        names = [
+            *["leader"] * min(self._lanes, 1),
+            *[""] * (self._lanes - 1),
+            *map(plain, self._row_of),
+        ]
         unit = {} if self._background.end_ms else {"ticksuffix": "", "title": {"text": "line"}}
         font = {"size": 13, "color": RED if self._result.cannot_follow else GREY}
         height = TOP + BOTTOM + ROW * (self._rows + FAULT_NAMES)
-        title = {"text": self._title(), "font": font, "x": 0, "xref": "paper", "y": 1 - 10 / height, "yref": "container", "yanchor": "top"}
-        rows = {"tickvals": [row + 0.5 for row in range(self._rows)], "ticktext": names, "range": [self._rows, -FAULT_NAMES]}
+        title = {
+            "text": self._title(),
+            "font": font,
+            "x": 0,
+            "xref": "paper",
+            "y": 1 - 10 / height,
+            "yref": "container",
+            "yanchor": "top",
+        }
+        rows = {
+            "tickvals": [row + 0.5 for row in range(self._rows)],
+            "ticktext": names,
+            "range": [self._rows, -FAULT_NAMES],
+        }
         return {
             **LOOK,
             "height": height,
             "margin": {"l": 64, "r": 14, "t": TOP, "b": BOTTOM},
-            "uniformtext": {"minsize": 11, "mode": "hide"},  # a label that does not fit its bar is left out
+            # a label that does not fit its bar is left out
+            "uniformtext": {"minsize": 11, "mode": "hide"},
             "barmode": "overlay",
             "title": title,
             "annotations": self._contradiction(),
-            "xaxis": {**TIME_AXIS, **unit, "range": [self._begin, self._end + 0.005 * (self._end - self._begin)]},
+            "xaxis": {
+                **TIME_AXIS,
+                **unit,
+                "range": [self._begin, self._end + 0.005 * (self._end - self._begin)],
+            },
             "yaxis": {"showgrid": False, "zeroline": False, **rows, "fixedrange": True},
         }
 
@@ -118,22 +178,45 @@ class _HistoryPlot:
         begin, end = self._at(it.began), self._at(it.ended)
         is_late = begin + end > self._begin + self._end
         place = {"x": begin, "xanchor": "right"} if is_late else {"x": end, "xanchor": "left"}
-        return [{**place, "y": self._middle(it), "text": _words(it), "font": {"size": 11, "color": RED}, "showarrow": False}]
+        return [
+            {
+                **place,
+                "y": self._middle(it),
+                "text": _words(it),
+                "font": {"size": 11, "color": RED},
+                "showarrow": False,
+            }
+        ]
 
     def _title(self) -> str:
-        lines = wrap(f"{WORDS[self._result.verdict]}: {clip(self._result.sentence, LINES * LINE)}", LINE, max_lines=LINES, placeholder=" …")
+        lines = wrap(
+            f"{WORDS[self._result.verdict]}: {clip(self._result.sentence, LINES * LINE)}",
+            LINE,
+            max_lines=LINES,
+            placeholder=" …",
+        )
         return "<br>".join(map(plain, lines))
 
     # ---- behind the operations
 
     def _fault_bars(self) -> list[Any]:
         faults = self._background.faults
-        hatch = {"shape": "/", "size": 8, "solidity": 0.12, "fgcolor": GREY, "bgcolor": CLEAR, "fillmode": "overlay"}
+        hatch = {
+            "shape": "/",
+            "size": 8,
+            "solidity": 0.12,
+            "fgcolor": GREY,
+            "bgcolor": CLEAR,
+            "fillmode": "overlay",
+        }
         place = self._spans((fault.begin_ms, fault.end_ms) for fault in faults)
         middle, invisible = (self._rows - FAULT_NAMES) / 2, {"color": CLEAR, "line": {"width": 0}}
         labels = {
             "text": [plain(fault.label) for fault in faults],
-            "hovertext": [f"{plain(fault.label)}<br>{period(fault.begin_ms, fault.end_ms)}" for fault in faults],
+            "hovertext": [
+                f"{plain(fault.label)}<br>{period(fault.begin_ms, fault.end_ms)}"
+                for fault in faults
+            ],
             "insidetextfont": {"color": GREY, "size": 11},
         }
         over_all = {
@@ -157,12 +240,19 @@ class _HistoryPlot:
         ]
 
     def _leader_bars(self) -> list[Any]:
-        shown = [(lane, leadership) for lane, periods in enumerate(self._background.lanes) for leadership in periods]
+        shown = [
+            (lane, leadership)
+            for lane, periods in enumerate(self._background.lanes)
+            for leadership in periods
+        ]
         colours = [term_colours(leadership.term) for _, leadership in shown]
         texts = {
             "text": [f"{leadership.server} · term {leadership.term}" for _, leadership in shown],
             "hovertext": [
-                f"{leadership.server} led term {leadership.term}<br>{period(leadership.begin_ms, leadership.end_ms)}"
+                (
+                    f"{leadership.server} led term "
+                    f"{leadership.term}<br>{period(leadership.begin_ms, leadership.end_ms)}"
+                )
                 for _, leadership in shown
             ],
             "insidetextfont": {"color": [ink for _, ink in colours], "size": 11},
@@ -170,37 +260,73 @@ class _HistoryPlot:
         place = self._spans((leadership.begin_ms, leadership.end_ms) for _, leadership in shown)
         marker = {"color": [fill for fill, _ in colours], "line": {"width": 0}}
         y = [lane + 0.5 for lane, _ in shown]
-        return [go.Bar(name="leaders", **place, **texts, **LABEL, y=y, width=BAR, marker=marker, hoverinfo="text")]
+        return [
+            go.Bar(
+                name="leaders",
+                **place,
+                **texts,
+                **LABEL,
+                y=y,
+                width=BAR,
+                marker=marker,
+                hoverinfo="text",
+            )
+        ]
 
     # ---- operations
 
     def _operation_bars(self) -> list[Any]:
         shown = self._operations
         colours = [RED if it == self._result.cannot_follow else SLATE for it in shown]
-        hollow = [colour != RED and (isinstance(it.command, Get) or it.ok is False) for it, colour in zip(shown, colours, strict=True)]
+        hollow = [
+            colour != RED and (isinstance(it.command, Get) or it.ok is False)
+            for it, colour in zip(shown, colours, strict=True)
+        ]
         texts = {
-            "text": ["" if it.ok is None or it == self._result.cannot_follow else _words(it) for it in shown],
+            "text": [
+                "" if it.ok is None or it == self._result.cannot_follow else _words(it)
+                for it in shown
+            ],
             "hovertext": [self._hover(it) for it in shown],
             "insidetextfont": {"size": 11, "color": [GREY if empty else PAPER for empty in hollow]},
         }
         marker = {
-            "color": [CLEAR if empty else colour for empty, colour in zip(hollow, colours, strict=True)],
+            "color": [
+                CLEAR if empty else colour for empty, colour in zip(hollow, colours, strict=True)
+            ],
             "line": {"color": colours, "width": 1.5},
             "opacity": [1.0 if self._counts(it) else PALE for it in shown],
         }
         place = self._spans((self._at(it.began), self._at(it.ended)) for it in shown)
         width = [OPEN_BAR if it.ok is None else BAR for it in shown]
         y = [self._middle(it) for it in shown]
-        return [go.Bar(name="operations", **place, **texts, **LABEL, y=y, width=width, marker=marker, hoverinfo="text")]
+        return [
+            go.Bar(
+                name="operations",
+                **place,
+                **texts,
+                **LABEL,
+                y=y,
+                width=width,
+                marker=marker,
+                hoverinfo="text",
+            )
+        ]
 
     def _order(self) -> list[Any]:
         """The linearization points, and a line through them."""
         shown = set(self._operations)
-        order = [(place, it) for place, it in enumerate(self._result.longest_prefix, 1) if it in shown]
+        order = [
+            (place, it) for place, it in enumerate(self._result.longest_prefix, 1) if it in shown
+        ]
         x = moments([(self._at(it.began), self._at(it.ended)) for _, it in order])
         y = [self._middle(it) + (DISC if it.ok is not None else 0) for _, it in order]
         numbered = len(order) <= NUMBERED
-        look = {"size": 13 if numbered else 6, "color": PAPER, "line": {"width": 1.2, "color": SLATE}}
+        look = {
+            "size": 13 if numbered else 6,
+            "color": PAPER,
+            "line": {"width": 1.2, "color": SLATE},
+        }
         texts = {
             "text": [str(place) for place, _ in order],
             "textfont": {"size": 9, "color": INK},
@@ -208,16 +334,30 @@ class _HistoryPlot:
         }
         mode = "markers+text" if numbered else "markers"
         return [
-            go.Scatter(name="order", x=x, y=y, mode="lines", line={"width": 1, "color": GREY, "dash": "dot"}, hoverinfo="skip"),
+            go.Scatter(
+                name="order",
+                x=x,
+                y=y,
+                mode="lines",
+                line={"width": 1, "color": GREY, "dash": "dot"},
+                hoverinfo="skip",
+            ),
             go.Scatter(name="moments", x=x, y=y, mode=mode, marker=look, hoverinfo="text", **texts),
         ]
 
     # ---- pieces
 
     def _spans(self, spans: Iterable[tuple[float, float]]) -> dict[str, Any]:
-        """Where horizontal bars begin and how long they are. A bar without an end goes on to the end of the figure."""
+        """Where horizontal bars begin and how long they are.
+
+        A bar without an end goes on to the end of the figure.
+        """
         within = [(max(begin, self._begin), min(end, self._end)) for begin, end in spans]
-        return {"orientation": "h", "base": [begin for begin, _ in within], "x": [end - begin for begin, end in within]}
+        return {
+            "orientation": "h",
+            "base": [begin for begin, _ in within],
+            "x": [end - begin for begin, end in within],
+        }
 
     def _at(self, position: float) -> float:
         """The position on the axis."""
@@ -230,7 +370,12 @@ class _HistoryPlot:
         return operation in self._placed or operation == self._result.cannot_follow
 
     def _hover(self, operation: Operation) -> str:
-        notes = [period(self._at(operation.began), self._at(operation.ended) if operation.ok is not None else inf)]
+        notes = [
+            period(
+                self._at(operation.began),
+                self._at(operation.ended) if operation.ok is not None else inf,
+            )
+        ]
         if operation.stale:
             notes.append("a stale read, which proves nothing")
         elif operation == self._result.cannot_follow:
@@ -240,16 +385,29 @@ class _HistoryPlot:
 
 def _words(operation: Operation) -> str:
     """The text of a bar: the command, and what a read returned."""
-    found = "" if operation.ok is None or not isinstance(operation.command, Get) else f" → {_found(operation)}"
-    return plain(f"{command_label(operation.command)}{found}{' ✗' if operation.ok is False else ''}{' stale' if operation.stale else ''}")
+    found = (
+        ""
+        if operation.ok is None or not isinstance(operation.command, Get)
+        else f" → {_found(operation)}"
+    )
+    return plain(
+        f"{command_label(operation.command)}{found}{' ✗' if operation.ok is False else ''}{' stale' if operation.stale else ''}"
+    )
 
 
 def _found(operation: Operation) -> str:
-    return clip(operation.value, 12) if isinstance(operation.value, str) else "–" if operation.value is None else "?"
+    return (
+        clip(operation.value, 12)
+        if isinstance(operation.value, str)
+        else "–"
+        if operation.value is None
+        else "?"
+    )
 
 
 def moments(spans: Sequence[tuple[float, float]]) -> list[float]:
-    """A point within each span, in order: halfway between the earliest and the latest that the order allows.
+    """A point within each span, in order: halfway between the earliest and the latest that the
+    order allows.
 
     >>> moments([(0, 10), (4, 8), (2, 20)])
     [4.0, 6.0, 12.0]

@@ -1,7 +1,9 @@
-"""A plotly renderer for exported notebooks: beside its data, each figure has HTML that draws it on any page.
+"""A plotly renderer for exported notebooks: beside its data, each figure has HTML that draws it on
+any page.
 
-JupyterLab draws a figure from its data (application/vnd.plotly.v1+json) and ignores the HTML. An exported page has no plotly and fetches
-nothing, so the first figure of a kernel contains plotly, compressed.
+JupyterLab draws a figure from its data (application/vnd.plotly.v1+json) and ignores the HTML. An
+exported page has no plotly and fetches nothing, so the first figure of a kernel contains plotly,
+compressed.
 """
 
 import gzip
@@ -41,9 +43,16 @@ class HtmlRenderer(MimetypeRenderer):  # type: ignore[misc]  # plotly has no typ
 
 
 def _must_carry() -> bool:
-    """Whether this output must contain plotly: the first one, and again if its cell runs again, since that removes the output."""
+    """Whether this output must contain plotly: the first one, and again if its cell runs again,
+    since that removes the output.
+    """
     cell, execution = current_execution()
-    again = bool(_carrier) and cell is not None and _carrier[0][0] == cell and _carrier[0][1] != execution
+    again = (
+        bool(_carrier)
+        and cell is not None
+        and _carrier[0][0] == cell
+        and _carrier[0][1] != execution
+    )
     if _carrier and not again:
         return False
     _carrier[:] = [(cell, execution)]
@@ -64,7 +73,9 @@ def html_of(figure: dict[str, Any], with_plotly: bool) -> str:
         id=number,
         height=figure.get("layout", {}).get("height") or 450,
         figure=in_script(pio.to_json(figure, validate=False)),
-        packed=f'<script class="rl-plotly" type="application/gzip">{packed_plotly()}</script>\n' if with_plotly else "",
+        packed=f'<script class="rl-plotly" type="application/gzip">{packed_plotly()}</script>\n'
+        if with_plotly
+        else "",
         script=SCRIPT.replace("FIGURE_ID", number),
     )
 

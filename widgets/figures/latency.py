@@ -14,10 +14,11 @@ TICKS = (0.0, 50.0, 90.0, 99.0, 99.9, 99.99, 99.999)
 
 
 def latency(run: Run) -> Figure:
-    """The latencies of all answered commands: a histogram, and the empirical distribution by percentile.
+    """The latencies of all answered commands: a histogram, and the empirical distribution by
+    percentile.
 
-    In simulated milliseconds from call to return. The percentile axis is logarithmic: 90, 99 and 99.9 are equally far apart. Bounded: 50
-    bars and 200 points, at exact percentiles.
+    In simulated milliseconds from call to return. The percentile axis is logarithmic: 90, 99 and
+    99.9 are equally far apart. Bounded: 50 bars and 200 points, at exact percentiles.
     """
     operations = recorded(run).operations
     answered = operations["outcome"].isin(["ok", "failed"])
@@ -26,8 +27,15 @@ def latency(run: Run) -> Figure:
         return empty("No command was answered in this run.")
     others = len(operations) - len(waited)
     median, p99 = np.percentile(waited, [50, 99], method="inverted_cdf")
-    title = f"{len(waited):,} commands answered · median {median:,.1f} ms · 99th percentile {p99:,.1f} ms"
-    figure = canvas([histogram(waited), distribution(waited)], title + (f" · {others:,} without an answer" if others else ""), height=300)
+    title = (
+        f"{len(waited):,} commands answered · median {median:,.1f} ms · 99th "
+        f"percentile {p99:,.1f} ms"
+    )
+    figure = canvas(
+        [histogram(waited), distribution(waited)],
+        title + (f" · {others:,} without an answer" if others else ""),
+        height=300,
+    )
     ticks = [tick for tick in TICKS if tick <= last_percentile(len(waited))]
     figure.update_layout(
         xaxis={"domain": [0, 0.47], "title": "latency, ms", "showgrid": False, "zeroline": False},
@@ -46,7 +54,9 @@ def latency(run: Run) -> Figure:
 
 
 def histogram(waited: Numbers) -> go.Bar:
-    edges = np.linspace(waited[0], max(waited[-1], waited[0] + 1e-9), min(BINS, 2 + len(waited) // 4) + 1)
+    edges = np.linspace(
+        waited[0], max(waited[-1], waited[0] + 1e-9), min(BINS, 2 + len(waited) // 4) + 1
+    )
     counts, _ = np.histogram(waited, edges)
     return go.Bar(
         name="histogram",
@@ -55,7 +65,10 @@ def histogram(waited: Numbers) -> go.Bar:
         width=np.diff(edges),
         marker={"color": BLUE, "line": {"width": 0}},
         hoverinfo="text",
-        hovertext=[f"{low:,.1f} to {high:,.1f} ms: {count:,}" for low, high, count in zip(edges[:-1], edges[1:], counts, strict=True)],
+        hovertext=[
+            f"{low:,.1f} to {high:,.1f} ms: {count:,}"
+            for low, high, count in zip(edges[:-1], edges[1:], counts, strict=True)
+        ],
     )
 
 
@@ -73,7 +86,10 @@ def distribution(waited: Numbers) -> go.Scatter:
         mode="lines",
         line={"shape": "hv", "width": 2, "color": GREY},
         hoverinfo="text",
-        hovertext=[f"{share:.6g} % took at most {value:,.1f} ms" for share, value in zip(shares, values, strict=True)],
+        hovertext=[
+            f"{share:.6g} % took at most {value:,.1f} ms"
+            for share, value in zip(shares, values, strict=True)
+        ],
     )
 
 

@@ -23,15 +23,19 @@ HIGH, WIDE = 0.64, 0.92  # of a row, and of a column
 
 
 def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = None) -> Figure:
-    """The logs at `at_ms` (simulated milliseconds), or at the end: 14 entries from `from_index` on, or the last ones.
+    """The logs at `at_ms` (simulated milliseconds), or at the end: 14 entries from `from_index` on,
+    or the last ones.
 
-    Colour: term. Dashed: not known to be committed; a crashed server is shown as it was. Bar: the commit index. Hatched:
+    Colour: term. Dashed: not known to be committed; a crashed server is shown as it was. Bar: the
+    commit index. Hatched:
     compacted into the snapshot (§7). Raises ConfigError for an invalid time or index.
     """
     require_run(run)
     first = None if from_index is None else as_int(from_index)
     if first is None and from_index is not None:
-        raise ConfigError(f"from_index={short_repr(from_index)} is not an index of a log; the first entry is 1")
+        raise ConfigError(
+            f"from_index={short_repr(from_index)} is not an index of a log; the first entry is 1"
+        )
     view = run.view if at_ms is None else run.trace.view_at(at_ms)
     picture = log_state(view, first, columns=COLUMNS)
     rows = list(enumerate(picture["servers"]))
@@ -48,12 +52,21 @@ def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = No
     still = {"showgrid": False, "zeroline": False}
     return canvas(
         traces,
-        f"Logs at {view.at_ms:,.0f} ms · colour: term · dashed: not known to be committed · bar: commit index",
+        (
+            f"Logs at {view.at_ms:,.0f} ms · colour: term · dashed: "
+            "not known to be committed · bar: commit index"
+        ),
         height=66 + 60 * len(rows),
         barmode="overlay",
         uniformtext={"minsize": 11, "mode": "hide"},
         margin={"l": 128, "r": 14, "t": 54, "b": 8},
-        xaxis={**still, "side": "top", "range": [left, picture["first"] + COLUMNS - 0.4], "dtick": 1, "tickformat": ",d"},
+        xaxis={
+            **still,
+            "side": "top",
+            "range": [left, picture["first"] + COLUMNS - 0.4],
+            "dtick": 1,
+            "tickformat": ",d",
+        },
         yaxis={
             **still,
             "range": [len(rows) - 0.4, -0.5],
@@ -95,16 +108,27 @@ def entries(shown: Sequence[dict[str, Any]]) -> Any:
         y=np.array([cell["row"] for cell in shown]),
         width=HIGH,
         marker={
-            "color": [fill if cell["solid"] else pale(fill) for cell, (fill, _) in zip(shown, colours, strict=True)],
+            "color": [
+                fill if cell["solid"] else pale(fill)
+                for cell, (fill, _) in zip(shown, colours, strict=True)
+            ],
             "line": {"width": 0},
         },
         text=[f"<b>{cell['term']}</b><br>{plain(cell['brief'])}" for cell in shown],
         textposition="inside",
         insidetextanchor="middle",
         textangle=0,
-        textfont={"color": [ink if cell["solid"] else GREY for cell, (_, ink) in zip(shown, colours, strict=True)]},
+        textfont={
+            "color": [
+                ink if cell["solid"] else GREY
+                for cell, (_, ink) in zip(shown, colours, strict=True)
+            ]
+        },
         hoverinfo="text",
-        hovertext=[f"{plain(cell['server'])} {cell['index']}: {plain(cell['full'])}<br>{commit_text(cell)}" for cell in shown],
+        hovertext=[
+            f"{plain(cell['server'])} {cell['index']}: {plain(cell['full'])}<br>{commit_text(cell)}"
+            for cell in shown
+        ],
     )
 
 
@@ -120,16 +144,45 @@ def pale(colour: str) -> str:
 def outlines(shown: Sequence[dict[str, Any]], name: str, dash: str) -> Any:
     """The borders of these cells as one trace, with NaN between them."""
     half, tall = WIDE / 2, HIGH / 2
-    middle = np.array([[cell["index"], cell["row"]] for cell in shown], dtype=float).reshape(-1, 1, 2)
-    corners = np.array([[-half, -tall], [half, -tall], [half, tall], [-half, tall], [-half, -tall], [np.nan, np.nan]])
+    middle = np.array([[cell["index"], cell["row"]] for cell in shown], dtype=float).reshape(
+        -1, 1, 2
+    )
+    corners = np.array(
+        [
+            [-half, -tall],
+            [half, -tall],
+            [half, tall],
+            [-half, tall],
+            [-half, -tall],
+            [np.nan, np.nan],
+        ]
+    )
     x, y = (middle + corners).reshape(-1, 2).T
-    return go.Scatter(name=name, x=x, y=y, mode="lines", line={"color": GREY, "width": 1.6, "dash": dash}, hoverinfo="skip")
+    return go.Scatter(
+        name=name,
+        x=x,
+        y=y,
+        mode="lines",
+        line={"color": GREY, "width": 1.6, "dash": dash},
+        hoverinfo="skip",
+    )
 
 
 def snapshots(rows: list[tuple[int, LogRowState]], first: Index) -> Any:
     """A hatched block for what a server has compacted."""
-    shown = [(row, server["snapshot"], max(first - 1, server["snapshot"]["index"])) for row, server in rows if server["snapshot"]]
-    hatch = {"shape": "/", "size": 8, "solidity": 0.2, "fgcolor": GREY, "bgcolor": CLEAR, "fillmode": "overlay"}
+    shown = [
+        (row, server["snapshot"], max(first - 1, server["snapshot"]["index"]))
+        for row, server in rows
+        if server["snapshot"]
+    ]
+    hatch = {
+        "shape": "/",
+        "size": 8,
+        "solidity": 0.2,
+        "fgcolor": GREY,
+        "bgcolor": CLEAR,
+        "fillmode": "overlay",
+    }
     return go.Bar(
         name="snapshots",
         orientation="h",
@@ -149,7 +202,11 @@ def snapshots(rows: list[tuple[int, LogRowState]], first: Index) -> Any:
 
 def commit_marks(rows: list[tuple[int, LogRowState]], picture: LogState) -> Any:
     """A bar after each running server's commit index."""
-    shown = [(row, server) for row, server in rows if server["alive"] and picture["first"] <= server["commit"] <= picture["last"]]
+    shown = [
+        (row, server)
+        for row, server in rows
+        if server["alive"] and picture["first"] <= server["commit"] <= picture["last"]
+    ]
     return go.Scatter(
         name="commit index",
         x=np.array([server["commit"] + 0.5 for _, server in shown]),
@@ -157,14 +214,20 @@ def commit_marks(rows: list[tuple[int, LogRowState]], picture: LogState) -> Any:
         mode="markers",
         marker={"symbol": "line-ns", "size": 30, "line": {"width": 4, "color": GREY}},
         hoverinfo="text",
-        hovertext=[f"{plain(server['id'])} has committed up to {server['commit']:,}" for _, server in shown],
+        hovertext=[
+            f"{plain(server['id'])} has committed up to {server['commit']:,}" for _, server in shown
+        ],
     )
 
 
 def progress(rows: list[tuple[int, LogRowState]], picture: LogState) -> Any:
     """Under a follower's row: the leader's nextIndex for it."""
     marks = [(row, server["next"]) for row, server in rows]
-    shown = [(row, index) for row, index in marks if index is not None and picture["first"] <= index <= picture["last"]]
+    shown = [
+        (row, index)
+        for row, index in marks
+        if index is not None and picture["first"] <= index <= picture["last"]
+    ]
     return go.Scatter(
         name="progress",
         x=np.array([index for _, index in shown]),

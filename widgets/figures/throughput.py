@@ -5,7 +5,20 @@ import pandas as pd
 import plotly.graph_objects as go
 
 from raftcore.trace.run import Run
-from widgets.figures.canvas import BLUE, FAINT, GRID, MARGIN, RED, TIME_AXIS, Figure, Numbers, canvas, empty, plain, recorded
+from widgets.figures.canvas import (
+    BLUE,
+    FAINT,
+    GRID,
+    MARGIN,
+    RED,
+    TIME_AXIS,
+    Figure,
+    Numbers,
+    canvas,
+    empty,
+    plain,
+    recorded,
+)
 from widgets.timeline.drawing import period
 
 BINS = 120
@@ -14,9 +27,11 @@ MAX_OUTAGES = 60
 
 
 def throughput(run: Run) -> Figure:
-    """Commands per simulated second over the run: those that were answered, and above them those that clients gave up.
+    """Commands per simulated second over the run: those that were answered, and above them those
+    that clients gave up.
 
-    Shaded: no leader could reach a majority; the hover text says since when and why. Bounded: 120 steps, and the 60 longest outages.
+    Shaded: no leader could reach a majority; the hover text says since when and why. Bounded: 120
+    steps, and the 60 longest outages.
     """
     recording = recorded(run)
     operations = recording.operations
@@ -80,5 +95,7 @@ def causes(bands: list[tuple[float, float, str]], top: float) -> go.Scatter:
         mode="markers",
         marker={"symbol": "triangle-down", "size": 8, "color": RED},
         hoverinfo="text",
-        hovertext=[f"no leader, {period(begin, end)}<br>{plain(cause)}" for begin, end, cause in bands],
+        hovertext=[
+            f"no leader, {period(begin, end)}<br>{plain(cause)}" for begin, end, cause in bands
+        ],
     )

@@ -15,31 +15,40 @@ from widgets.timeline.series import Step, series_of
 SYMBOLS = {"disc": "circle", "cross": "x-thin", "diamond": "diamond-open"}
 COMMITS_PX = 150
 STRETCH = 1.6
-"""The figure is so much higher than the lab's timeline: plotly writes no text into a bar of 13 pixels."""
+"""The figure is so much higher than the lab's timeline: plotly writes no text into a bar of 13
+pixels.
+"""
 
 NARROW = 0.2
 """Of the run: a shorter bar gets the shortest of its labels."""
 
 
 def timeline(run: Run) -> Figure:
-    """Who led in which term, what was broken, what clients asked for, and the commit index, in simulated milliseconds.
+    """Who led in which term, what was broken, what clients asked for, and the commit index, in
+    simulated milliseconds.
 
-    Bounded: at most 1,000 bands of each server, beginning with the first that is kept; 2,000 steps of each commit index; 1,000
-    operations, and of more every other one.
+    Bounded: at most 1,000 bands of each server, beginning with the first that is kept; 2,000 steps
+    of each commit index; 1,000 operations, and of more every other one.
     """
     series = series_of(run)
     drawing = draw(series)
     end_ms = run.now_ms or 1.0
     traces = [
         bar_trace(drawing.bars, end_ms),
-        *(commit_trace(name, place, list(it.commits.steps), end_ms) for place, (name, it) in enumerate(series.servers.items())),
+        *(
+            commit_trace(name, place, list(it.commits.steps), end_ms)
+            for place, (name, it) in enumerate(series.servers.items())
+        ),
         point_trace(drawing.points),
     ]
     return canvas(traces, "", barmode="overlay", **layout(drawing, end_ms))
 
 
 def layout(drawing: Drawing, end_ms: float) -> dict[str, object]:
-    """Time to the right, and pixels from the top, with the names of the lanes. Below them is the axis of the commit index."""
+    """Time to the right, and pixels from the top, with the names of the lanes.
+
+    Below them is the axis of the commit index.
+    """
     names, middles = zip(*drawing.lanes, strict=True)
     still = {"fixedrange": True, "showgrid": False, "zeroline": False, "ticks": ""}
     height = STRETCH * drawing.height + COMMITS_PX
@@ -47,17 +56,29 @@ def layout(drawing: Drawing, end_ms: float) -> dict[str, object]:
     return {
         "height": height + 32,
         "margin": {"l": 64, "r": 14, "t": 8, "b": 24},
-        "uniformtext": {"minsize": 11, "mode": "hide"},  # a label that does not fit its bar is left out
+        # a label that does not fit its bar is left out
+        "uniformtext": {"minsize": 11, "mode": "hide"},
         "xaxis": {**TIME_AXIS, "range": [0, end_ms], "anchor": "y2"},
-        "yaxis": {**still, **lanes, "tickvals": middles, "ticktext": [plain(name) for name in names]},
-        "yaxis2": {"title": {"text": "commit index"}, "domain": [0, 0.92 * COMMITS_PX / height], "rangemode": "tozero"},
+        "yaxis": {
+            **still,
+            **lanes,
+            "tickvals": middles,
+            "ticktext": [plain(name) for name in names],
+        },
+        "yaxis2": {
+            "title": {"text": "commit index"},
+            "domain": [0, 0.92 * COMMITS_PX / height],
+            "rangemode": "tozero",
+        },
     }
 
 
 def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:
     """All bars, cut to the run's end."""
     shown = list(bars)
-    widths = np.array([(end_ms if bar.end_ms is None else bar.end_ms) - bar.begin_ms for bar in shown])
+    widths = np.array(
+        [(end_ms if bar.end_ms is None else bar.end_ms) - bar.begin_ms for bar in shown]
+    )
     paints = [LOOKS[bar.look] for bar in shown]
     return go.Bar(
         name="bars",
@@ -72,15 +93,23 @@ def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:
                 for bar, (shape, _) in zip(shown, paints, strict=True)
             ],
             "line": {
-                "color": [colour(shape.get("stroke", "none"), bar.term) for bar, (shape, _) in zip(shown, paints, strict=True)],
+                "color": [
+                    colour(shape.get("stroke", "none"), bar.term)
+                    for bar, (shape, _) in zip(shown, paints, strict=True)
+                ],
                 "width": [1.5 if "stroke" in shape else 0.0 for shape, _ in paints],
             },
         },
-        text=[plain(label_of(bar, width > NARROW * end_ms)) for bar, width in zip(shown, widths, strict=True)],
+        text=[
+            plain(label_of(bar, width > NARROW * end_ms))
+            for bar, width in zip(shown, widths, strict=True)
+        ],
         textposition="inside",
         insidetextanchor="start",
         textangle=0,
-        textfont={"color": [colour(ink, bar.term) for bar, (_, ink) in zip(shown, paints, strict=True)]},
+        textfont={
+            "color": [colour(ink, bar.term) for bar, (_, ink) in zip(shown, paints, strict=True)]
+        },
         hoverinfo="text",
         hovertext=[hover_text(bar.title) for bar in shown],
     )
@@ -101,7 +130,10 @@ def point_trace(points: Iterable[Point]) -> go.Scatter:
         y=np.array([point.y for point in shown]),
         marker={
             "size": 7,
-            "symbol": ["circle-open" if point.look == "ring" else SYMBOLS.get(point.glyph, point.glyph) for point in shown],
+            "symbol": [
+                "circle-open" if point.look == "ring" else SYMBOLS.get(point.glyph, point.glyph)
+                for point in shown
+            ],
             "color": colours,
             "line": {"color": colours, "width": 1.5},
         },

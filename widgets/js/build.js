@@ -1,4 +1,5 @@
-// Bundles the browser code into js/dist: one module for each view, one script for the exported page. `--check` only compares.
+// Bundles the browser code into js/dist: one module for each view, one script for the exported
+// page. `--check` only compares.
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -14,7 +15,9 @@ function viewModules() {
   const modules = readdirSync(WIDGETS, { recursive: true, encoding: "utf-8" }).filter(
     (name) => name.endsWith(".js") && !name.startsWith(join("js", "dist")),
   );
-  return modules.map((name) => join(WIDGETS, name)).filter((path) => /^export default/m.test(readFileSync(path, "utf-8")));
+  return modules
+    .map((name) => join(WIDGETS, name))
+    .filter((path) => /^export default/m.test(readFileSync(path, "utf-8")));
 }
 
 /** @returns {[string, string]} */
@@ -36,13 +39,20 @@ function committed() {
   return new Map(readdirSync(DIST).map((name) => [name, readFileSync(join(DIST, name), "utf-8")]));
 }
 
-const bundles = new Map([...viewModules().map((path) => bundle(path, "esm")), bundle(PAGE, "iife")]);
+const bundles = new Map([
+  ...viewModules().map((path) => bundle(path, "esm")),
+  bundle(PAGE, "iife"),
+]);
 
 if (process.argv.includes("--check")) {
   const found = committed();
-  const stale = [...new Set([...bundles.keys(), ...found.keys()])].filter((name) => bundles.get(name) !== found.get(name));
+  const stale = [...new Set([...bundles.keys(), ...found.keys()])].filter(
+    (name) => bundles.get(name) !== found.get(name),
+  );
   if (stale.length) {
-    console.error(`widgets/js/dist is not what the sources give: ${stale.join(", ")}. Run: npm run build`);
+    console.error(
+      `widgets/js/dist is not what the sources give: ${stale.join(", ")}. Run: npm run build`,
+    );
     process.exit(1);
   }
 } else {

@@ -5,7 +5,11 @@
 /** What the kernel sends as JSON texts. */
 const JSON_TEXTS = ["state", "drawing", "overview"];
 
-/** The model with these texts parsed, once for each change. After a restart of the kernel it sends nothing, where JupyterLab raises an error. @param {Model} model @returns {Model} */
+/**
+ * The model with these texts parsed, once for each change. After a restart of the kernel it sends
+ * nothing, where JupyterLab raises an error.
+ * @param {Model} model @returns {Model}
+ */
 export function parseTexts(model) {
   /** @type {Map<string, { text: string, data: object }>} */
   const parsed = new Map();

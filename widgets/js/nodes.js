@@ -1,29 +1,52 @@
-// Makes and updates nodes. Text that a person typed reaches the page only as text or as an attribute, never as markup.
+// Makes and updates nodes. Text that a person typed reaches the page only as text or as an
+// attribute, never as markup.
 
 /** @typedef {Record<string, any>} Attributes */
 
 const TERM_COLOURS = 12;
 
-/** @template {HTMLElement | SVGElement} N @param {N} node @param {Attributes} attributes @param {(Node | string)[]} children */
+/**
+ * @template {HTMLElement | SVGElement} N
+ * @param {N} node
+ * @param {Attributes} attributes
+ * @param {(Node | string)[]} children
+ */
 function setUpNode(node, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (name.startsWith("on")) node.addEventListener(name.slice(2), value);
-    else if (value !== null && value !== undefined && value !== false) node.setAttribute(name, value === true ? "" : value);
+    else if (value !== null && value !== undefined && value !== false)
+      node.setAttribute(name, value === true ? "" : value);
   }
-  // JupyterLab acts on single keys (x cuts the cell) unless the focused node itself has this attribute.
-  if (node.matches("button, input, select, summary, [tabindex]")) node.setAttribute("data-lm-suppress-shortcuts", "true");
+  // JupyterLab acts on single keys (x cuts the cell) unless the focused node itself has this
+  // attribute.
+  if (node.matches("button, input, select, summary, [tabindex]"))
+    node.setAttribute("data-lm-suppress-shortcuts", "true");
   node.append(...children);
   return node;
 }
 
-/** @template {keyof HTMLElementTagNameMap} K @param {K} tag @param {Attributes} [attributes] @param {(Node | string)[]} children */
+/**
+ * @template {keyof HTMLElementTagNameMap} K
+ * @param {K} tag
+ * @param {Attributes} [attributes]
+ * @param {(Node | string)[]} children
+ */
 export function html(tag, attributes = {}, ...children) {
   return setUpNode(document.createElement(tag), attributes, children);
 }
 
-/** @template {keyof SVGElementTagNameMap} K @param {K} tag @param {Attributes} [attributes] @param {(Node | string)[]} children */
+/**
+ * @template {keyof SVGElementTagNameMap} K
+ * @param {K} tag
+ * @param {Attributes} [attributes]
+ * @param {(Node | string)[]} children
+ */
 export function svg(tag, attributes = {}, ...children) {
-  return setUpNode(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
+  return setUpNode(
+    document.createElementNS("http://www.w3.org/2000/svg", tag),
+    attributes,
+    children,
+  );
 }
 
 /**
@@ -46,7 +69,8 @@ export function setAttributes(node, attributes) {
 const childrenByKey = new WeakMap();
 
 /**
- * Gives `parent` one child for each item, in order. A child is kept from state to state, so that focus and hover stay where they are.
+ * Gives `parent` one child for each item, in order. A child is kept from state to state, so that
+ * focus and hover stay where they are.
  * @template Item
  * @template {Element} N
  * @param {Element} parent
@@ -69,7 +93,8 @@ export function reconcile(parent, items, keyOf, make, update) {
     const key = String(keyOf(item));
     const node = children.get(key) ?? make(item);
     children.set(key, node);
-    if (parent.children[position] !== node) parent.insertBefore(node, parent.children[position] ?? null);
+    if (parent.children[position] !== node)
+      parent.insertBefore(node, parent.children[position] ?? null);
     update?.(node, item);
   });
 }
@@ -83,7 +108,9 @@ const ICONS = {
   on: "M5.5 3 11 8l-5.5 5-1-1.1L8.7 8 4.5 4.1z",
   end: "M3.5 3 9 8l-5.5 5-1-1.1L6.7 8 2.5 4.1zM11 3h1.8v10H11z",
   close: "M4.2 3 8 6.8 11.8 3 13 4.2 9.2 8l3.8 3.8-1.2 1.2L8 9.2 4.2 13 3 11.8 6.8 8 3 4.2z",
-  keyboard: "M1.5 3.5h13v9h-13zM3 5v6h10V5zM4 6h1.4v1.4H4zM6.3 6h1.4v1.4H6.3zM8.6 6H10v1.4H8.6zM10.9 6h1.4v1.4h-1.4zM5 8.8h6v1.4H5z",
+  keyboard:
+    "M1.5 3.5h13v9h-13zM3 5v6h10V5zM4 6h1.4v1.4H4zM6.3 6h1.4v1.4H6.3zM8.6 6H10v1.4H8.6zM10.9 " +
+    "6h1.4v1.4h-1.4zM5 8.8h6v1.4H5z",
   warn: "M8 1.5 15 14H1zM7.2 6v4.2h1.6V6zM7.2 11.3v1.5h1.6v-1.5z",
 };
 
@@ -93,15 +120,30 @@ export function icon(name) {
   return svg("svg", { class: "rl-icon", viewBox: "0 0 16 16", "aria-hidden": "true" }, path);
 }
 
-/** @param {string} label @param {Attributes} attributes @param {(Node | string)[]} children They replace the label. */
+/**
+ * @param {string} label
+ * @param {Attributes} attributes
+ * @param {(Node | string)[]} children They replace the label.
+ */
 export function button(label, attributes, ...children) {
-  return html("button", { type: "button", ...attributes }, ...(children.length ? children : [label]));
+  return html(
+    "button",
+    { type: "button", ...attributes },
+    ...(children.length ? children : [label]),
+  );
 }
 
-/** Appends options that the select lacks. @param {HTMLSelectElement} select @param {string[]} names */
+/**
+ * Appends options that the select lacks.
+ * @param {HTMLSelectElement} select @param {string[]} names
+ */
 export function addOptions(select, names) {
   const known = new Set([...select.options].map((option) => option.value));
-  select.append(...names.filter((name) => !known.has(name)).map((name) => html("option", { value: name }, name)));
+  select.append(
+    ...names
+      .filter((name) => !known.has(name))
+      .map((name) => html("option", { value: name }, name)),
+  );
 }
 
 /** The class of runtime.css with a term's colours. Term 0 is grey. @param {number} term */
@@ -115,8 +157,9 @@ export function clockText(ms) {
 }
 
 /**
- * Whether a text may be wider than this many digits. The attribute data-long lets its cell cut it off; each cell that can is a layer for the
- * browser, and hundreds of them would take more time to paint than everything else.
+ * Whether a text may be wider than this many digits. The attribute data-long lets its cell cut it
+ * off; each cell that can is a layer for the browser, and hundreds of them would take more time to
+ * paint than everything else.
  * @param {string} text @param {number} digits
  */
 export function isLong(text, digits) {
@@ -126,7 +169,8 @@ export function isLong(text, digits) {
 // ---- focus and availability
 
 /**
- * Hides or shows a node. If it had the focus, its view gets it, so that the lab keeps receiving keys.
+ * Hides or shows a node. If it had the focus, its view gets it, so that the lab keeps receiving
+ * keys.
  * @param {HTMLElement} node @param {boolean} hidden
  */
 export function setHidden(node, hidden) {
@@ -137,7 +181,8 @@ export function setHidden(node, hidden) {
 /** @param {Element} node */
 function returnFocus(node) {
   const view = viewOf(node);
-  const target = view.hidden || view === node ? node.closest(".rl-lab")?.querySelector(".rl-transport") : view;
+  const target =
+    view.hidden || view === node ? node.closest(".rl-lab")?.querySelector(".rl-transport") : view;
   if (target instanceof HTMLElement) target.focus({ preventScroll: true });
 }
 
@@ -155,7 +200,10 @@ export function setAvailability(node, reason, title) {
   setAttributes(node, { disabled: reason !== "", title: reason || title });
 }
 
-/** Shows in the status line why a key did nothing: by default, why its button is disabled. @param {HTMLElement} node */
+/**
+ * Shows in the status line why a key did nothing: by default, why its button is disabled.
+ * @param {HTMLElement} node
+ */
 export function explainRefusal(node, reason = node.title) {
   const line = node.closest(".rl-lab")?.querySelector(".rl-status");
   line?.dispatchEvent(new CustomEvent("rl-refused", { detail: reason }));

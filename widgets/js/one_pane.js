@@ -1,4 +1,5 @@
-// The pane beside the notebook. JupyterLab has room for one, and each notebook's kernel opens its own.
+// The pane beside the notebook. JupyterLab has room for one, and each notebook's kernel opens its
+// own.
 
 /** @import { Model } from "./runtime.js" */
 
@@ -8,7 +9,8 @@ const OPENED = "raft-lab-pane-opened";
 const TITLE = "Raft lab";
 
 /**
- * Closes the panes of the notebook's earlier kernels now, and the one of this kernel once another notebook opens a lab in its own.
+ * Closes the panes of the notebook's earlier kernels now, and the one of this kernel once another
+ * notebook opens a lab in its own.
  * Returns what ends this.
  * @param {Model} model @param {HTMLElement} root
  */
@@ -35,6 +37,11 @@ export function keepOnePane(model, root) {
 async function closePanes(model, isOld) {
   const models = await Promise.allSettled(Object.values(model.widget_manager?._models ?? {}));
   for (const { value } of /** @type {any[]} */ (models)) {
-    if (value?.get("_model_name") === "SidecarModel" && value.get("title").startsWith(TITLE) && isOld(value)) value.close(true);
+    if (
+      value?.get("_model_name") === "SidecarModel" &&
+      value.get("title").startsWith(TITLE) &&
+      isOld(value)
+    )
+      value.close(true);
   }
 }

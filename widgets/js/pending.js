@@ -1,8 +1,12 @@
-// Shows at once that a click was heard: the kernel may be busy. The control is marked until the kernel has carried out the command.
+// Shows at once that a click was heard: the kernel may be busy. The control is marked until the
+// kernel has carried out the command.
 
 /** @import { Model } from "./runtime.js" */
 
-/** `noteCommand` is called before each command is sent. @param {Model} model @param {HTMLElement} root */
+/**
+ * `noteCommand` is called before each command is sent.
+ * @param {Model} model @param {HTMLElement} root
+ */
 export function showPending(model, root) {
   /** @type {Element | null} */
   let pressed = null;
@@ -19,7 +23,8 @@ export function showPending(model, root) {
   model.on("change:handled", finish);
   return {
     noteCommand: () => {
-      if (!pressed || model.get("handled") === undefined) return; // an exported page has no kernel to wait for
+      // an exported page has no kernel to wait for
+      if (!pressed || model.get("handled") === undefined) return;
       pressed.setAttribute("aria-busy", "true");
       pending.add(pressed);
     },

@@ -1,10 +1,15 @@
-// A panel that opens beside its button, above the whole page. The browser closes it on Escape and on a click elsewhere.
+// A panel that opens beside its button, above the whole page. The browser closes it on Escape and
+// on a click elsewhere.
 
 import { html, viewOf } from "./nodes.js";
 
 const GAP_PX = 5;
 
-/** Below the node, or above it if there is no room below; within its view if that is wide enough, always within the window. @param {HTMLElement} panel @param {Element} node */
+/**
+ * Below the node, or above it if there is no room below; within its view if that is wide enough,
+ * always within the window.
+ * @param {HTMLElement} panel @param {Element} node
+ */
 export function placeBeside(panel, node) {
   const { left, top, bottom } = node.getBoundingClientRect();
   const { width, height } = panel.getBoundingClientRect();
@@ -13,7 +18,10 @@ export function placeBeside(panel, node) {
   panel.style.translate = `${Math.max(GAP_PX, x)}px ${Math.max(GAP_PX, y)}px`;
 }
 
-/** The panel, which belongs somewhere in the view of its button. @param {HTMLButtonElement} opener @param {(Node | string)[]} children */
+/**
+ * The panel, which belongs somewhere in the view of its button.
+ * @param {HTMLButtonElement} opener @param {(Node | string)[]} children
+ */
 export function makePopover(opener, ...children) {
   const panel = html("div", { class: "rl-popover", popover: "auto" }, ...children);
   const place = () => {

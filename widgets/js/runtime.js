@@ -9,27 +9,41 @@ import { answerQuestions } from "./why.js";
 
 /**
  * Commands that the kernel's side of a view handles itself.
- * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number } | { type: "ScrollLog", from: number | null } | { type: "FilterKeys", text: string } | { type: "OpenFigure" } | { type: "ZoomPlot", span: number[] | null }} ViewCommand
+ * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number } | { type:
+ *   "ScrollLog", from: number | null } | { type: "FilterKeys", text: string } | { type:
+ *   "OpenFigure" } | { type: "ZoomPlot", span: number[] | null }} ViewCommand
  */
-/** @typedef {{ type: "CommitAnswer", given: string | number | string[] } | { type: "ShowContinuation" } | { type: "AskAgain" }} PredictionCommand */
-/** @typedef {KernelCommand | ViewCommand | PredictionCommand | { type: "ChooseNext", index: number }} Command */
+/**
+ * @typedef {{ type: "CommitAnswer", given: string | number | string[] } | { type:
+ *   "ShowContinuation" } | { type: "AskAgain" }} PredictionCommand
+ */
+/**
+ * @typedef {KernelCommand | ViewCommand | PredictionCommand | { type: "ChooseNext", index: number
+ *   }} Command
+ */
 /** @typedef {(command: Command) => void} Send Sends a command to the kernel. */
 /**
  * @typedef {{
- *   get(name: string): any, on(event: string, listener: () => void): void, off(event: string, listener: () => void): void, send: Send,
+ *   get(name: string): any, on(event: string, listener: () => void): void, off(event: string,
+ *   listener: () => void): void, send: Send,
  *   widget_manager?: { _models?: Record<string, Promise<any>> },
  * }} Model
  */
 /**
  * @template State
- * @typedef {{ update(state: State): void, key?(name: string): boolean, stop?(): void }} View `key` says whether it handled the key.
+ * @typedef {{ update(state: State): void, key?(name: string): boolean, stop?(): void }} View `key`
+ *   says whether it handled the key.
  */
 
 const MAX_MISSED_HEARTBEATS = 6;
 
 // ---- keys
 
-/** Leaves the focus on the view when a button is clicked, so that Space plays and does not press it again. Tab still reaches it. @param {HTMLElement} root */
+/**
+ * Leaves the focus on the view when a button is clicked, so that Space plays and does not press it
+ * again. Tab still reaches it.
+ * @param {HTMLElement} root
+ */
 function keepFocusOnClick(root) {
   root.addEventListener("mousedown", (/** @type {any} */ event) => {
     if (!event.target.closest("button, summary, [role=button]")) return;
@@ -38,7 +52,10 @@ function keepFocusOnClick(root) {
   });
 }
 
-/** Calls `activate` on Enter and on Space. @param {HTMLElement | SVGElement} node @param {(event: KeyboardEvent) => void} activate */
+/**
+ * Calls `activate` on Enter and on Space.
+ * @param {HTMLElement | SVGElement} node @param {(event: KeyboardEvent) => void} activate
+ */
 export function onActivate(node, activate) {
   node.addEventListener("keydown", (/** @type {any} */ event) => {
     if (event.key !== "Enter" && event.key !== " ") return;
@@ -47,19 +64,29 @@ export function onActivate(node, activate) {
   });
 }
 
-/** Offers each shortcut to the views of the lab in turn, until one handles it. @param {HTMLElement} root */
+/**
+ * Offers each shortcut to the views of the lab in turn, until one handles it.
+ * @param {HTMLElement} root
+ */
 function dispatchKeys(root) {
   root.addEventListener("keydown", (event) => {
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
     if (!LAB_KEYS.has(event.key) || handlesKeysItself(event.target, event.key)) return;
     const lab = root.closest(".rl-lab") ?? root;
     const views = [root, ...lab.querySelectorAll(".rl-view")];
-    const isHandled = views.some((view) => !view.dispatchEvent(new CustomEvent("rl-key", { detail: event.key, cancelable: true })));
+    const isHandled = views.some(
+      (view) =>
+        !view.dispatchEvent(new CustomEvent("rl-key", { detail: event.key, cancelable: true })),
+    );
     if (isHandled) event.preventDefault();
   });
 }
 
-/** JupyterLab cancels Enter in the inputs of a cell, and then they never say that they have changed. This hides the event from it. @param {HTMLElement} root */
+/**
+ * JupyterLab cancels Enter in the inputs of a cell, and then they never say that they have changed.
+ * This hides the event from it.
+ * @param {HTMLElement} root
+ */
 function letEnterChangeInputs(root) {
   const hide = (/** @type {InputEvent} */ event) => {
     if (event.inputType === "insertLineBreak") event.stopPropagation();
@@ -75,35 +102,54 @@ export function handlesKeysItself(node, key) {
   return key === " " && node.matches("button, summary, input, [role=button]");
 }
 
-/** Tells all views of the lab something that the kernel need not know, such as which message is selected. @param {Element} node @param {string} name @param {unknown} detail */
+/**
+ * Tells all views of the lab something that the kernel need not know, such as which message is
+ * selected.
+ * @param {Element} node @param {string} name @param {unknown} detail
+ */
 export function shareInLab(node, name, detail) {
   const lab = node.closest(".rl-lab") ?? viewOf(node);
-  for (const view of [lab, ...lab.querySelectorAll(".rl-view")]) view.dispatchEvent(new CustomEvent(name, { detail }));
+  for (const view of [lab, ...lab.querySelectorAll(".rl-view")])
+    view.dispatchEvent(new CustomEvent(name, { detail }));
 }
 
 // ---- views
 
-/** Whether a person sees this sentence of an overlay: it is neither hidden nor scrolled away. @param {Element} text */
+/**
+ * Whether a person sees this sentence of an overlay: it is neither hidden nor scrolled away.
+ * @param {Element} text
+ */
 function isInSight(text) {
   const { x, y, width, height } = text.getBoundingClientRect();
-  return width > 0 && document.elementFromPoint(x + width / 2, y + height / 2)?.closest(".rl-overlay") === text.parentElement;
-}
-
-/** Whether a later view in sight says the same, as all do when their kernel has stopped. @param {Element} text */
-function isRepeated(text) {
-  if (!isInSight(text)) return false;
-  const all = [...document.querySelectorAll(".rl-stopped > .rl-overlay span")];
-  return all.slice(all.indexOf(text) + 1).some((other) => other.textContent === text.textContent && isInSight(other));
+  return (
+    width > 0 &&
+    document.elementFromPoint(x + width / 2, y + height / 2)?.closest(".rl-overlay") ===
+      text.parentElement
+  );
 }
 
 /**
- * Covers a view when its lab has ended, with the reason, or when the kernel has stopped, which only its missing heartbeat shows.
+ * Whether a later view in sight says the same, as all do when their kernel has stopped.
+ * @param {Element} text
+ */
+function isRepeated(text) {
+  if (!isInSight(text)) return false;
+  const all = [...document.querySelectorAll(".rl-stopped > .rl-overlay span")];
+  return all
+    .slice(all.indexOf(text) + 1)
+    .some((other) => other.textContent === text.textContent && isInSight(other));
+}
+
+/**
+ * Covers a view when its lab has ended, with the reason, or when the kernel has stopped, which only
+ * its missing heartbeat shows.
  * @param {Model} model @param {Model} heartbeat @param {HTMLElement} root
  */
 function watchKernel(model, heartbeat, root) {
   const text = html("span");
   root.append(html("div", { class: "rl-overlay", role: "status" }, text));
-  let missed = 0; // checks without a heartbeat; not the time, since a busy browser handles both late
+  // checks without a heartbeat; not the time, since a busy browser handles both late
+  let missed = 0;
   let isDisconnected = false;
   const show = () => {
     const silence = missed > MAX_MISSED_HEARTBEATS ? LAB.kernelSilent : "";
@@ -137,13 +183,20 @@ function watchKernel(model, heartbeat, root) {
   };
 }
 
-/** A panel in the drawer is open while it is visible. JupyterLab removes a closed pane from the page, but does not end its views. @param {HTMLElement} root */
+/**
+ * A panel in the drawer is open while it is visible. JupyterLab removes a closed pane from the
+ * page, but does not end its views.
+ * @param {HTMLElement} root
+ */
 export function isOpenInPage(root) {
   if (root.closest(".rl-panel")) return root.offsetParent !== null;
   return root.isConnected || !root.closest(".jupyterlab-sidecar");
 }
 
-/** Tells the kernel when the view is opened and closed, so that a closed one costs nothing. @param {Model} model @param {HTMLElement} root */
+/**
+ * Tells the kernel when the view is opened and closed, so that a closed one costs nothing.
+ * @param {Model} model @param {HTMLElement} root
+ */
 function countOpen(model, root) {
   let isOpen = false;
   const set = (/** @type {boolean} */ open) => {
@@ -159,13 +212,17 @@ function countOpen(model, root) {
 }
 
 /**
- * The default export of a view's module, as anywidget needs it. `start` makes the nodes once; `update` gets each state.
+ * The default export of a view's module, as anywidget needs it. `start` makes the nodes once;
+ * `update` gets each state.
  * @template State
  * @param {string} name
  * @param {(root: HTMLElement, send: Send, model: Model) => View<State>} start
  */
 export function defineView(name, start) {
-  /** An exported page has no kernel, and no heartbeat. @param {{ model: Model, el: Element, heartbeat?: Model }} context */
+  /**
+   * An exported page has no kernel, and no heartbeat.
+   * @param {{ model: Model, el: Element, heartbeat?: Model }} context
+   */
   function render({ model, el, heartbeat }) {
     const root = html("div", { class: `rl-view rl-${name}`, tabindex: "-1" });
     el.append(root);
@@ -201,7 +258,10 @@ export function defineView(name, start) {
       root.remove(); // JupyterLab keeps the element of a closed widget
     };
   }
-  /** For view_loader.js, which gets what `initialize` returns. @param {{ model: Model, el: Element, heartbeat: Model }} context */
+  /**
+   * For view_loader.js, which gets what `initialize` returns.
+   * @param {{ model: Model, el: Element, heartbeat: Model }} context
+   */
   const renderLive = ({ model, ...context }) => render({ model: parseTexts(model), ...context });
   return { render, initialize: () => ({ render: renderLive }) };
 }

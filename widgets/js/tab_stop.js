@@ -31,7 +31,10 @@ function middleOf(node) {
 export function shareTabStop(group, selector) {
   /** @type {Element | null} */
   let stop = null;
-  const controls = () => [...group.querySelectorAll(selector)].filter((node) => !node.matches(":disabled") && !node.closest("[hidden]"));
+  const controls = () =>
+    [...group.querySelectorAll(selector)].filter(
+      (node) => !node.matches(":disabled") && !node.closest("[hidden]"),
+    );
 
   function refresh() {
     const all = controls();

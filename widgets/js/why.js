@@ -1,11 +1,15 @@
-// The answer to a person's question "Why?", beside the element that was asked about. The browser closes it on Escape and on a click elsewhere.
+// The answer to a person's question "Why?", beside the element that was asked about. The browser
+// closes it on Escape and on a click elsewhere.
 
 import { button, html, icon, setAttributes } from "./nodes.js";
 import { placeBeside } from "./popover.js";
 
 /** @import { Command, Model } from "./runtime.js" */
 
-/** The popover of a view. It belongs to the element that was clicked last, or where a key was pressed. */
+/**
+ * The popover of a view. It belongs to the element that was clicked last, or where a key was
+ * pressed.
+ */
 class AnswerPopover {
   /** @param {Model} model @param {HTMLElement} root */
   constructor(model, root) {
@@ -22,9 +26,12 @@ class AnswerPopover {
       html("p", { role: "status" }, this.question, " ", this.answer),
       close,
     );
-    this.node.addEventListener("beforetoggle", (/** @type {any} */ { newState }) => this.toggle(newState === "open"));
+    this.node.addEventListener("beforetoggle", (/** @type {any} */ { newState }) =>
+      this.toggle(newState === "open"),
+    );
     root.append(this.node);
-    for (const name of ["click", "keydown"]) root.addEventListener(name, ({ target }) => this.noteAnchor(target), true);
+    for (const name of ["click", "keydown"])
+      root.addEventListener(name, ({ target }) => this.noteAnchor(target), true);
     this.follow = () => this.anchor.isConnected && placeBeside(this.node, this.anchor);
     this.update = () => this.show(model.get("answer"));
     model.on("change:answer", this.update);
@@ -32,7 +39,8 @@ class AnswerPopover {
 
   /** @param {EventTarget | null} target */
   noteAnchor(target) {
-    if (target instanceof Element && !this.node.contains(target)) this.anchor = target.closest("button, [role=button]") ?? target;
+    if (target instanceof Element && !this.node.contains(target))
+      this.anchor = target.closest("button, [role=button]") ?? target;
   }
 
   /** @param {boolean} open */
@@ -66,11 +74,13 @@ class AnswerPopover {
 }
 
 /**
- * Shows the answers to the questions of a view. `noteCommand` is told each command before it is sent.
+ * Shows the answers to the questions of a view. `noteCommand` is told each command before it is
+ * sent.
  * @param {Model} model @param {HTMLElement} root
  */
 export function answerQuestions(model, root) {
-  const popover = model.get("answer") === undefined ? null : new AnswerPopover(model, root); // an exported page has nobody to ask
+  // an exported page has nobody to ask
+  const popover = model.get("answer") === undefined ? null : new AnswerPopover(model, root);
   return {
     noteCommand: (/** @type {Command} */ { type }) => type.startsWith("AskAbout") && popover?.ask(),
     stop: () => popover?.stop(),

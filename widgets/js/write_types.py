@@ -1,10 +1,21 @@
-"""Writes the types of the views' states and of the browser's commands as TypeScript, so that the JavaScript is checked against them."""
+"""Writes the types of the views' states and of the browser's commands as TypeScript, so that the
+JavaScript is checked against them.
+"""
 
 import inspect
 from importlib import import_module
 from pathlib import Path
 from types import NoneType, UnionType
-from typing import Any, Literal, NotRequired, Union, get_args, get_origin, get_type_hints, is_typeddict
+from typing import (
+    Any,
+    Literal,
+    NotRequired,
+    Union,
+    get_args,
+    get_origin,
+    get_type_hints,
+    is_typeddict,
+)
 
 from msgspec import Struct, UnsetType
 from msgspec.structs import fields
@@ -12,8 +23,18 @@ from msgspec.structs import fields
 from widgets.play.commands import ACTION_TYPES, ClusterCommand, PlayerCommand
 
 TYPES = Path(__file__).with_name("types.d.ts")
-HEADER = "// Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. Do not edit.\n"
-SIMPLE: dict[Any, str] = {str: "string", int: "number", float: "number", bool: "boolean", NoneType: "null", Any: "any"}
+HEADER = (
+    "// Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. "
+    "Do not edit.\n"
+)
+SIMPLE: dict[Any, str] = {
+    str: "string",
+    int: "number",
+    float: "number",
+    bool: "boolean",
+    NoneType: "null",
+    Any: "any",
+}
 
 
 def type_text(hint: Any) -> str:
@@ -46,7 +67,10 @@ def interface_text(kind: type) -> str:
     lines = [f"/** {inspect.getdoc(kind)} */", f"interface {kind.__name__} {{"]
     for name, hint in get_type_hints(kind, include_extras=True).items():
         optional = get_origin(hint) is NotRequired
-        lines.append(f"  {name}{'?' if optional else ''}: {type_text(get_args(hint)[0] if optional else hint)};")
+        lines.append(
+            f"  {name}{'?' if optional else ''}: "
+            f"{type_text(get_args(hint)[0] if optional else hint)};"
+        )
     return "\n".join([*lines, "}", ""])
 
 
@@ -58,8 +82,15 @@ def command_text(kind: type[Struct]) -> str:
     '{ type: "Crash"; server: string; power_loss?: boolean }'
     """
     hints = get_type_hints(kind)
-    sent = [field for field in fields(kind) if field.name != "at_ms" or kind.__name__ not in ACTION_TYPES]
-    texts = [f"{field.name}{'' if field.required else '?'}: {type_text(hints[field.name])}" for field in sent]
+    sent = [
+        field
+        for field in fields(kind)
+        if field.name != "at_ms" or kind.__name__ not in ACTION_TYPES
+    ]
+    texts = [
+        f"{field.name}{'' if field.required else '?'}: {type_text(hints[field.name])}"
+        for field in sent
+    ]
     texts.insert(0, f'type: "{kind.__name__}"')
     return f"{{ {'; '.join(texts)} }}"
 
@@ -68,11 +99,24 @@ def types_text() -> str:
     """The whole file."""
     root = Path(__file__).parents[2]
     files = sorted(root.glob("widgets/**/state.py"))
-    modules = [import_module(".".join(file.relative_to(root).with_suffix("").parts)) for file in files]
-    kinds = [kind for module in modules for kind in vars(module).values() if is_typeddict(kind) and kind.__module__ == module.__name__]
-    aliases = [f"type {name} = {type_text(vars(module)[name])};" for module in modules for name in inspect.get_annotations(module)]
+    modules = [
+        import_module(".".join(file.relative_to(root).with_suffix("").parts)) for file in files
+    ]
+    kinds = [
+        kind
+        for module in modules
+        for kind in vars(module).values()
+        if is_typeddict(kind) and kind.__module__ == module.__name__
+    ]
+    aliases = [
+        f"type {name} = {type_text(vars(module)[name])};"
+        for module in modules
+        for name in inspect.get_annotations(module)
+    ]
     commands = [f"  | {command_text(kind)}" for kind in get_args(ClusterCommand | PlayerCommand)]
-    return "\n".join([HEADER, *aliases, "", "type KernelCommand =", *commands, "", *map(interface_text, kinds)])
+    return "\n".join(
+        [HEADER, *aliases, "", "type KernelCommand =", *commands, "", *map(interface_text, kinds)]
+    )
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """Boxes that only style sheets arrange.
 
-A box of ipywidgets also has a model for its layout, with 80 properties. JupyterLab 4.6 keeps closed models as long as the kernel runs.
+A box of ipywidgets also has a model for its layout, with 80 properties. JupyterLab 4.6 keeps closed
+models as long as the kernel runs.
 """
 
 from collections.abc import Iterable
@@ -38,7 +39,10 @@ def close_widgets(widgets: Iterable[ipywidgets.DOMWidget]) -> None:
 
 
 def close_children(box: ipywidgets.Box) -> None:
-    """Close all that is in this box. In the browser, a closed box would keep its children, and the children before its last change."""
+    """Close all that is in this box.
+
+    In the browser, a closed box would keep its children, and the children before its last change.
+    """
     children, box.children = box.children, ()
     box.send_state("children")
     close_widgets(children)

@@ -54,7 +54,9 @@ def has_kernel() -> bool:
 
 
 def current_execution() -> tuple[str | None, str | None]:
-    """The ids of the cell that runs and of this execution; None if the front end does not send them."""
+    """The ids of the cell that runs and of this execution; None if the front end does not send
+    them.
+    """
     message = _current_message()
     return message.get("metadata", {}).get("cellId"), message.get("header", {}).get("msg_id")
 
@@ -66,7 +68,10 @@ def is_cell_running() -> bool:
 
 
 def current_page() -> str | None:
-    """The id of the page that the execution comes from. Each notebook has another one, and each gets a new one when it is loaded again."""
+    """The id of the page that the execution comes from.
+
+    Each notebook has another one, and each gets a new one when it is loaded again.
+    """
     page: str | None = _current_message().get("header", {}).get("session")
     return page
 

@@ -27,7 +27,9 @@ class DockPane:
             self._open()
         assert self._sidecar is not None
         self._shown, self._is_open = widget, True
-        self._sidecar.outputs = ({"output_type": "display_data", "data": widget._repr_mimebundle_(), "metadata": {}},)
+        self._sidecar.outputs = (
+            {"output_type": "display_data", "data": widget._repr_mimebundle_(), "metadata": {}},
+        )
 
     @property
     def shown(self) -> DOMWidget | None:
@@ -35,7 +37,10 @@ class DockPane:
         return self._shown if self._is_open else None
 
     def watch(self, widget: DOMWidget, is_open: bool) -> None:
-        """Learn whether this widget is open in a browser. If it is not, a person has closed the pane."""
+        """Learn whether this widget is open in a browser.
+
+        If it is not, a person has closed the pane.
+        """
         if widget is self._shown:
             self._is_open = is_open
 
@@ -57,7 +62,9 @@ class DockPane:
             shell.events.register("post_run_cell", self._close_after_widget)
 
     def _close_after_widget(self, _result: object) -> None:
-        """A cell that runs again ends its old lab first, and mostly shows a new one in the same pane."""
+        """A cell that runs again ends its old lab first, and mostly shows a new one in the same
+        pane.
+        """
         if self._shown is not None and self._shown.comm is None:
             self.close()
 

@@ -3,24 +3,42 @@
 import { html, setAttributes } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
 
-const CONFIG = { displaylogo: false, doubleClick: "autosize", showTips: false, showSendToCloud: false };
+const CONFIG = {
+  displaylogo: false,
+  doubleClick: "autosize",
+  showTips: false,
+  showSendToCloud: false,
+};
 
-/** After each drawing the plot rests so many times as long as that took, which leaves most of the browser's time to the lab. */
+/**
+ * After each drawing the plot rests so many times as long as that took, which leaves most of the
+ * browser's time to the lab.
+ */
 const REST_FACTOR = 6;
 
 const page = /** @type {any} */ (window);
 /** @type {Promise<unknown> | undefined} */
 let loading;
 
-/** The kernel puts plotly.js before this script, packed: as code, it may take longer than the two seconds that anywidget waits for a script. */
+/**
+ * The kernel puts plotly.js before this script, packed: as code, it may take longer than the two
+ * seconds that anywidget waits for a script.
+ */
 async function loadPlotly() {
-  const packed = await fetch(`data:application/gzip;base64,${page.rlPackedPlotly}`).then((answer) => answer.blob());
+  const packed = await fetch(`data:application/gzip;base64,${page.rlPackedPlotly}`).then((answer) =>
+    answer.blob(),
+  );
   const unpacked = packed.stream().pipeThrough(new DecompressionStream("gzip"));
-  const script = await new Response(unpacked, { headers: { "Content-Type": "text/javascript" } }).blob();
+  const script = await new Response(unpacked, {
+    headers: { "Content-Type": "text/javascript" },
+  }).blob();
   await import(URL.createObjectURL(script));
 }
 
-/** Tells the kernel which time the person has zoomed in on, so that it sends more moments of it. @param {any} plot @param {import("../js/runtime.js").Send} send */
+/**
+ * Tells the kernel which time the person has zoomed in on, so that it sends more moments of it.
+ * @param {any} plot @param {import("../js/runtime.js").Send} send
+ */
 function reportZoom(plot, send) {
   plot.on("plotly_relayout", () => {
     const axis = plot.layout.xaxis;
@@ -29,7 +47,8 @@ function reportZoom(plot, send) {
 }
 
 /**
- * Calls `draw` once after its rest, however often `request` is called: but not out of sight, and not while the person drags.
+ * Calls `draw` once after its rest, however often `request` is called: but not out of sight, and
+ * not while the person drags.
  * @param {HTMLElement} plot @param {() => void} draw
  */
 function scheduleDrawing(plot, draw) {
@@ -41,7 +60,8 @@ function scheduleDrawing(plot, draw) {
   };
   const request = () => {
     clearTimeout(timer);
-    if (isVisible && !isDragged) timer = window.setTimeout(drawAndRest, restedAt - performance.now());
+    if (isVisible && !isDragged)
+      timer = window.setTimeout(drawAndRest, restedAt - performance.now());
   };
   const noteDrag = (/** @type {Event} */ event) => {
     isDragged = event.type === "pointerdown";
@@ -56,7 +76,8 @@ function scheduleDrawing(plot, draw) {
   sight.observe(plot);
   size.observe(plot);
   plot.addEventListener("pointerdown", noteDrag);
-  for (const name of ["pointerup", "pointercancel"]) window.addEventListener(name, noteDrag, { signal: listening.signal });
+  for (const name of ["pointerup", "pointercancel"])
+    window.addEventListener(name, noteDrag, { signal: listening.signal });
   const stop = () => {
     isVisible = false;
     clearTimeout(timer);

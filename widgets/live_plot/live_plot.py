@@ -1,7 +1,8 @@
 """A plotly figure that follows a run.
 
-It is a view like the others, and no FigureWidget: each of those brings its own 5 MB of plotly.js, which the browser never releases, and
-queues the updates that it can't draw in time. Here all plots share one plotly.js, and the browser draws only the latest update.
+It is a view like the others, and no FigureWidget: each of those brings its own 5 MB of plotly.js,
+which the browser never releases, and queues the updates that it can't draw in time. Here all plots
+share one plotly.js, and the browser draws only the latest update.
 
 A plot has a pacer of its own, so neither plotly nor the user's function delays the lab.
 """
@@ -37,15 +38,17 @@ INTERVAL_S = 0.3
 
 
 class LivePlot(View):
-    """A plotly figure that follows a cluster or a recording, and the moment and the run that a lab on it shows. It lets no time pass.
+    """A plotly figure that follows a cluster or a recording, and the moment and the run that a lab
+    on it shows. It lets no time pass.
 
     LivePlot(cluster)  # logs, key-value stores and commit indexes
     LivePlot(cluster, "commit_index")  # one of them; or "logs", or "kv_store"
     LivePlot(cluster, lambda view: {"in flight": len(view.messages)})  # your own numbers over time
 
-    Your function gets a ClusterView, and returns a dict of names and numbers; None leaves a gap. It is called for up to 500 evenly spaced
-    moments of the run, also past ones, so it should depend only on its view. What lies between them appears when you zoom in. If it
-    raises an error, the plot shows that, and the run goes on. Raises ConfigError for other arguments.
+    Your function gets a ClusterView, and returns a dict of names and numbers; None leaves a gap. It
+    is called for up to 500 evenly spaced moments of the run, also past ones, so it should depend
+    only on its view. What lies between them appears when you zoom in. If it raises an error, the
+    plot shows that, and the run goes on. Raises ConfigError for other arguments.
     """
 
     _css = read_assets("live_plot/live_plot.css")
@@ -59,7 +62,10 @@ class LivePlot(View):
         from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
 
         if "_esm" not in vars(LivePlot):
-            LivePlot._esm = f"window.rlPackedPlotly = '{packed_plotly()}';\n{read_assets('js/dist/live_plot.js')}"
+            LivePlot._esm = (
+                f"window.rlPackedPlotly = '{packed_plotly()}';\n"
+                f"{read_assets('js/dist/live_plot.js')}"
+            )
         self._live = LiveFigure(what)
         self._drawing = RLock()  # held while the figure changes; the player never waits for it
         self._zoom: Span | None = None
@@ -70,7 +76,9 @@ class LivePlot(View):
 
     @property
     def figure(self) -> "Figure":
-        """The plotly figure, with the data of this moment. Style it or add to it, and the live plot follows within a second.
+        """The plotly figure, with the data of this moment.
+
+        Style it or add to it, and the live plot follows within a second.
 
         plot.figure.update_layout(height=400).add_hline(y=3)
         """
@@ -79,11 +87,13 @@ class LivePlot(View):
 
     @property
     def data(self) -> "pd.DataFrame":
-        """What the plot shows at this moment, as a new table. Its first column is at_ms, in simulated milliseconds.
+        """What the plot shows at this moment, as a new table.
 
-        A function: a column for each name. "commit_index": server, commit_index. "logs": server, index, term, command, committed.
-        "kv_store": server, key, value. All three: their rows below each other, after a column `part`. What a crashed server does not
-        have is missing.
+        Its first column is at_ms, in simulated milliseconds.
+
+        A function: a column for each name. "commit_index": server, commit_index. "logs": server,
+        index, term, command, committed. "kv_store": server, key, value. All three: their rows below
+        each other, after a column `part`. What a crashed server does not have is missing.
         """
         self._catch_up()
         with self._drawing:
@@ -101,7 +111,10 @@ class LivePlot(View):
     # ---- frames
 
     def player_of(self, run: Run) -> Player:
-        """That of a lab that shows this run, also as a fork. Without one, a recording is shown at its end."""
+        """That of a lab that shows this run, also as a fork.
+
+        Without one, a recording is shown at its end.
+        """
         player = next(iter(players_showing([run])), None) or Player.of(run)
         if not player.playhead.observers:
             player.playhead.go_to_end()
@@ -123,7 +136,10 @@ class LivePlot(View):
         self._live.forget()
 
     def end(self, _reason: str) -> None:
-        """Its lab has closed. The run may go on, in code or in another lab, so `_rejoin` finds its next player."""
+        """Its lab has closed.
+
+        The run may go on, in code or in another lab, so `_rejoin` finds its next player.
+        """
         self._player = None
 
     def _rejoin(self) -> None:
@@ -148,7 +164,10 @@ class LivePlot(View):
 
     def handle_locally(self, command: UiCommand) -> bool:
         match command:
-            case {"type": "ZoomPlot", "span": [int(from_ms) | float(from_ms), int(to_ms) | float(to_ms)]}:
+            case {
+                "type": "ZoomPlot",
+                "span": [int(from_ms) | float(from_ms), int(to_ms) | float(to_ms)],
+            }:
                 self._zoom = from_ms, to_ms
             case _:
                 self._zoom = None
@@ -168,7 +187,8 @@ class LivePlot(View):
             try:
                 problem = self._live.update(frame, self._zoom)
                 figure = self._live.to_json()
-            except Exception as error:  # noqa: BLE001  a cell may change the figure in any way, and at any time
+            except Exception as error:  # noqa: BLE001
+                # a cell may change the figure in any way, and at any time
                 figure, problem = self.state.get("figure", ""), error_text(error)
         return {"figure": figure, "moment": _moment_text(frame), "problem": problem}
 
@@ -181,13 +201,20 @@ def _require_subject(what: object) -> None:
         return
     example = 'lambda view: {"in flight": len(view.messages)}'
     if not callable(what):
-        raise ConfigError(f'{short_repr(what)} can\'t be plotted; give "logs", "commit_index", "kv_store", or a function such as {example}')
+        raise ConfigError(
+            f'{short_repr(what)} can\'t be plotted; give "logs", "commit_index", "kv_store", '
+            f"or a function such as {example}"
+        )
     try:
         signature(what).bind(None)
     except (TypeError, ValueError):
-        raise ConfigError(f"the function must take one argument, the view of a moment, as in {example}") from None
+        raise ConfigError(
+            f"the function must take one argument, the view of a moment, as in {example}"
+        ) from None
 
 
 def _moment_text(frame: Frame) -> str:
     run = f"{frame.run_name}, " if len(frame.lab.branches) > 1 else ""
-    return f"{run}{frame.view.at_ms:,.0f} ms" + (f" of {frame.end_ms:,.0f} ms" if frame.past else "")
+    return f"{run}{frame.view.at_ms:,.0f} ms" + (
+        f" of {frame.end_ms:,.0f} ms" if frame.past else ""
+    )

@@ -1,6 +1,9 @@
-"""The panels of a live plot: logs, stores, and lines over time. Each says how it looks, and what it shows of a frame.
+"""The panels of a live plot: logs, stores, and lines over time.
 
-A panel returns plain data, since plotly's validation of a whole figure would take longer than all other work of a frame.
+Each says how it looks, and what it shows of a frame.
+
+A panel returns plain data, since plotly's validation of a whole figure would take longer than all
+other work of a frame.
 """
 
 from abc import ABC, abstractmethod
@@ -40,11 +43,20 @@ BOX: Props = {
     "showlegend": False,
     "textfont": {"color": GREY, "size": 11},
 }
-ROWS: Props = {"fixedrange": True, "showgrid": False, "zeroline": False, "ticksuffix": " ", "ticklabelstandoff": 4}
+ROWS: Props = {
+    "fixedrange": True,
+    "showgrid": False,
+    "zeroline": False,
+    "ticksuffix": " ",
+    "ticklabelstandoff": 4,
+}
 
 
 class Trace(Struct, frozen=True):
-    """A plotly trace. style: set once, so that the user can change it. data: set with each update, by paths."""
+    """A plotly trace.
+
+    style: set once, so that the user can change it. data: set with each update, by paths.
+    """
 
     name: str
     style: Props
@@ -52,7 +64,10 @@ class Trace(Struct, frozen=True):
 
 
 class Drawing(Struct, frozen=True):
-    """A panel at one moment. xaxis, yaxis: what changes of its axes. problem: an error to be shown, or ""."""
+    """A panel at one moment.
+
+    xaxis, yaxis: what changes of its axes. problem: an error to be shown, or "".
+    """
 
     title: str
     traces: list[Trace]
@@ -72,7 +87,10 @@ class Box(Struct, frozen=True):
 
 
 class Panel(ABC):
-    """name: its name in the column `part`. number: that of its axes in plotly's names. xaxis, yaxis: their styles."""
+    """name: its name in the column `part`.
+
+    number: that of its axes in plotly's names. xaxis, yaxis: their styles.
+    """
 
     name: str
     number: str
@@ -99,52 +117,119 @@ class Logs(Panel):
     """A row of entries for each server."""
 
     name, number = "logs", "2"
-    xaxis: Props = {"fixedrange": True, "showgrid": False, "zeroline": False, "tickformat": ",d", "tickangle": 0}  # noqa: RUF012  never changed
+    # never changed
+    xaxis: Props = {
+        "fixedrange": True,
+        "showgrid": False,
+        "zeroline": False,
+        "tickformat": ",d",
+        "tickangle": 0,
+    }  # noqa: RUF012
 
     def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
         view = frame.view
         columns, cells = tables.log_columns(view), tables.log_cells(view)
-        notes = [box for row, server in enumerate(view.servers.values()) for box in _log_notes(row, server, columns)]
+        notes = [
+            box
+            for row, server in enumerate(view.servers.values())
+            for box in _log_notes(row, server, columns)
+        ]
         traces = [
             _entries("committed", [cell for cell in cells if cell.committed], view),
-            _entries("not known to be committed", [cell for cell in cells if cell.committed is False], view),
-            _entries("on the disk of a crashed server", [cell for cell in cells if cell.committed is None], view),
+            _entries(
+                "not known to be committed",
+                [cell for cell in cells if cell.committed is False],
+                view,
+            ),
+            _entries(
+                "on the disk of a crashed server",
+                [cell for cell in cells if cell.committed is None],
+                view,
+            ),
             _boxes("log notes", notes, {"color": SHADE}),
         ]
-        xaxis = {"range": [columns.start - 0.5, columns.stop - 0.5], "dtick": 1 if columns.stop <= 100 else 5}
-        return Drawing("<b>Logs</b>  term at each index; filled if known to be committed", traces, xaxis, _rows(view))
+        xaxis = {
+            "range": [columns.start - 0.5, columns.stop - 0.5],
+            "dtick": 1 if columns.stop <= 100 else 5,
+        }
+        return Drawing(
+            "<b>Logs</b>  term at each index; filled if known to be committed",
+            traces,
+            xaxis,
+            _rows(view),
+        )
 
     def table(self, view: ClusterView) -> pd.DataFrame:
-        types = {"server": "string", "index": "Int64", "term": "Int64", "command": "string", "committed": "boolean"}
+        types = {
+            "server": "string",
+            "index": "Int64",
+            "term": "Int64",
+            "command": "string",
+            "committed": "boolean",
+        }
         return _table(view, tables.log_cells(view), types)
 
 
 def _entries(name: str, cells: list[tables.LogCell], view: ClusterView) -> Trace:
-    """Entries of one kind. Committed ones are filled, others have a border: in the term's colour, or grey after a crash."""
+    """Entries of one kind.
+
+    Committed ones are filled, others have a border: in the term's colour, or grey after a crash.
+    """
     rows = list(view.servers)
-    boxes = [Box(rows.index(it.server), it.index, it.index, str(it.term), _entry_hover(it, name)) for it in cells]
-    fills, inks = [term_colours(it.term)[0] for it in cells], [term_colours(it.term)[1] for it in cells]
+    boxes = [
+        Box(rows.index(it.server), it.index, it.index, str(it.term), _entry_hover(it, name))
+        for it in cells
+    ]
+    fills, inks = (
+        [term_colours(it.term)[0] for it in cells],
+        [term_colours(it.term)[1] for it in cells],
+    )
     if name == "committed":
         return _boxes(name, boxes, {}, {"marker.color": fills, "textfont.color": inks})
     if name == "not known to be committed":
-        return _boxes(name, boxes, {"color": CLEAR, "line": {"width": 1.5}}, {"marker.line.color": fills})
+        return _boxes(
+            name, boxes, {"color": CLEAR, "line": {"width": 1.5}}, {"marker.line.color": fills}
+        )
     hatch = {"shape": "/", "size": 5, "solidity": 0.25, "fgcolor": FAINT, "bgcolor": CLEAR}
-    return _boxes(name, boxes, {"color": CLEAR, "pattern": hatch, "line": {"width": 1, "color": FAINT}})
+    return _boxes(
+        name, boxes, {"color": CLEAR, "pattern": hatch, "line": {"width": 1, "color": FAINT}}
+    )
 
 
 def _entry_hover(cell: tables.LogCell, kind: str) -> str:
-    return f"{cell.server}, index {cell.index:,}, term {cell.term}<br>{plain(clip(cell.command, 50))}<br>{kind}"
+    return (
+        f"{cell.server}, index {cell.index:,}, term "
+        f"{cell.term}<br>{plain(clip(cell.command, 50))}<br>{kind}"
+    )
 
 
 def _log_notes(row: int, server: ServerView, columns: range) -> list[Box]:
-    """What stands in a row in place of entries: a snapshot, or where a log ends that has no entry in these columns."""
+    """What stands in a row in place of entries: a snapshot, or where a log ends that has no entry
+    in these columns.
+    """
     log = server.log
     if log.base_index >= columns.start:
         text = "snapshot" if log.base_index - columns.start >= 2 else "…"
-        return [Box(row, columns.start, log.base_index, text, f"{server.id}'s snapshot, up to index {log.base_index:,}")]
+        return [
+            Box(
+                row,
+                columns.start,
+                log.base_index,
+                text,
+                f"{server.id}'s snapshot, up to index {log.base_index:,}",
+            )
+        ]
     if columns.start > max(1, log.last_index):
         text = f"← ends at index {log.last_index:,}" if log.last_index else "empty"
-        return [Box(row, columns.start, columns.start + tables.COLUMNS // 2 - 1, text, f"{server.id}'s log: {text}")]
+        return [
+            Box(
+                row,
+                columns.start,
+                columns.start + tables.COLUMNS // 2 - 1,
+                text,
+                f"{server.id}'s log: {text}",
+            )
+        ]
     return []
 
 
@@ -152,7 +237,8 @@ class Stores(Panel):
     """A row of values for each server."""
 
     name, number = "kv_store", "3"
-    xaxis: Props = {"fixedrange": True, "showgrid": False, "zeroline": False, "tickangle": 0}  # noqa: RUF012  never changed
+    # never changed
+    xaxis: Props = {"fixedrange": True, "showgrid": False, "zeroline": False, "tickangle": 0}  # noqa: RUF012
 
     def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
         view = frame.view
@@ -160,25 +246,49 @@ class Stores(Panel):
         width, latest = max(len(keys), 1), ahead.kv_store
         same, other = list[Box](), list[Box]()
         for cell in tables.store_cells(view):
-            column, shown = keys.index(cell.key), "–" if cell.value is None else plain(clip(cell.value, STORE_CHARACTERS // width))
+            column, shown = (
+                keys.index(cell.key),
+                "–" if cell.value is None else plain(clip(cell.value, STORE_CHARACTERS // width)),
+            )
             value = "is absent" if cell.value is None else f"= {plain(clip(cell.value, 50))}"
-            box = Box(rows.index(cell.server), column, column, shown, f"{cell.server}: {plain(clip(cell.key, 50))} {value}")
+            box = Box(
+                rows.index(cell.server),
+                column,
+                column,
+                shown,
+                f"{cell.server}: {plain(clip(cell.key, 50))} {value}",
+            )
             (same if cell.value == latest.get(cell.key) else other).append(box)
-        without = [(row, server) for row, server in enumerate(view.servers.values()) if not (server.alive and keys)]
-        notes = [Box(row, 0, width - 1, "empty" if server.alive else "no store while crashed", server.id) for row, server in without]
+        without = [
+            (row, server)
+            for row, server in enumerate(view.servers.values())
+            if not (server.alive and keys)
+        ]
+        notes = [
+            Box(row, 0, width - 1, "empty" if server.alive else "no store while crashed", server.id)
+            for row, server in without
+        ]
         traces = [
             _boxes("values", same, {"color": SHADE}),
-            _boxes("values that differ", other, {"color": CLEAR, "line": {"width": 1.5, "color": GREY}}),
+            _boxes(
+                "values that differ", other, {"color": CLEAR, "line": {"width": 1.5, "color": GREY}}
+            ),
             _boxes("store notes", notes, {"color": CLEAR}),
         ]
         labels = [plain(clip(key, STORE_CHARACTERS // width)) for key in keys] or [" "]
         xaxis = {"range": [-0.5, width - 0.5], "tickvals": list(range(width)), "ticktext": labels}
-        which = f"{len(keys)} of {len(latest):,} keys" if len(latest) > len(keys) else "value of each key"
+        which = (
+            f"{len(keys)} of {len(latest):,} keys"
+            if len(latest) > len(keys)
+            else "value of each key"
+        )
         outlined = f"; outlined if it differs from {ahead.id}'s" if other else ""
         return Drawing(f"<b>kvStore</b>  {which}{outlined}", traces, xaxis, _rows(view))
 
     def table(self, view: ClusterView) -> pd.DataFrame:
-        return _table(view, tables.store_cells(view), dict.fromkeys(("server", "key", "value"), "string"))
+        return _table(
+            view, tables.store_cells(view), dict.fromkeys(("server", "key", "value"), "string")
+        )
 
 
 class Lines(Panel):
@@ -186,8 +296,21 @@ class Lines(Panel):
 
     name, number = "lines", ""
     title = ""
-    xaxis: Props = {**TIME_AXIS, "nticks": 6, "tickangle": 0, "hoverformat": ",.1f", "spikethickness": 1, "spikecolor": GREY}  # noqa: RUF012
-    yaxis: Props = {**GRID, "autorangeoptions": {"include": 0}, "nticks": 6, "exponentformat": "none", "ticklabelstandoff": 4}  # noqa: RUF012
+    xaxis: Props = {
+        **TIME_AXIS,
+        "nticks": 6,
+        "tickangle": 0,
+        "hoverformat": ",.1f",
+        "spikethickness": 1,
+        "spikecolor": GREY,
+    }  # noqa: RUF012
+    yaxis: Props = {
+        **GRID,
+        "autorangeoptions": {"include": 0},
+        "nticks": 6,
+        "exponentformat": "none",
+        "ticklabelstandoff": 4,
+    }  # noqa: RUF012
 
     def __init__(self, measure: Measure) -> None:
         self._sampler = Sampler(measure)
@@ -198,24 +321,43 @@ class Lines(Panel):
 
     def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
         self._samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, zoom)
-        times, names = np.array([sample.at_ms for sample in self._samples], dtype=float), self._names()
+        times, names = (
+            np.array([sample.at_ms for sample in self._samples], dtype=float),
+            self._names(),
+        )
         traces = [
-            Trace(plain(name), self._style(position, len(names)), {"x": times, "y": np.array(self._column(name))})
+            Trace(
+                plain(name),
+                self._style(position, len(names)),
+                {"x": times, "y": np.array(self._column(name))},
+            )
             for position, name in enumerate(names[:MAX_LINES])
         ]
-        crowded = f"Your function returns more than {MAX_LINES} names; the others are not drawn." if len(names) > MAX_LINES else ""
-        whole_run = {"autorangeoptions.include": [0, max(frame.end_ms, 1)]}  # a new `range` would end the person's zoom
+        crowded = (
+            f"Your function returns more than {MAX_LINES} names; the others are not drawn."
+            if len(names) > MAX_LINES
+            else ""
+        )
+        # a new `range` would end the person's zoom
+        whole_run = {"autorangeoptions.include": [0, max(frame.end_ms, 1)]}
         return Drawing(self.title, traces, whole_run, {}, failure_text(self._samples) or crowded)
 
     def table(self, _view: ClusterView) -> pd.DataFrame:
         times = [sample.at_ms for sample in self._samples]
-        return pd.DataFrame({"at_ms": times} | {name: self._column(name) for name in self._names()[:MAX_LINES]})
+        return pd.DataFrame(
+            {"at_ms": times} | {name: self._column(name) for name in self._names()[:MAX_LINES]}
+        )
 
     def forget(self) -> None:
         self._sampler.forget()
 
     def _names(self) -> list[str]:
-        return list(islice(dict.fromkeys(chain.from_iterable(sample.numbers for sample in self._samples)), MAX_LINES + 1))
+        return list(
+            islice(
+                dict.fromkeys(chain.from_iterable(sample.numbers for sample in self._samples)),
+                MAX_LINES + 1,
+            )
+        )
 
     def _column(self, name: str) -> list[float]:
         return [sample.numbers.get(name, nan) for sample in self._samples]
@@ -224,7 +366,12 @@ class Lines(Panel):
         """Earlier lines are wider, so that equal ones do not hide each other."""
         width = 1.8 + min(1.2, 5 / count) * max(0, count - 1 - position)
         is_dotted, colour = divmod(position, len(SERVERS))
-        line = {"shape": "hv", "color": server_colour(colour), "width": width, "dash": "dot" if is_dotted else "solid"}
+        line = {
+            "shape": "hv",
+            "color": server_colour(colour),
+            "width": width,
+            "dash": "dot" if is_dotted else "solid",
+        }
         return {"type": "scatter", "mode": "lines", "line": line}
 
 
@@ -233,7 +380,8 @@ class CommitIndexes(Lines):
 
     name = "commit_index"
     title = "<b>Commit index</b>  a crashed server has none"
-    yaxis: Props = {**Lines.yaxis, "tickformat": ",d", "autorangeoptions": {"include": [0, 5]}}  # noqa: RUF012  ticks at whole numbers
+    # ticks at whole numbers
+    yaxis: Props = {**Lines.yaxis, "tickformat": ",d", "autorangeoptions": {"include": [0, 5]}}  # noqa: RUF012
 
     def __init__(self) -> None:
         super().__init__(tables.commit_indexes)
@@ -251,13 +399,19 @@ def _boxes(name: str, boxes: list[Box], marker: Props, colours: Props | None = N
         "text": [box.text for box in boxes],
         "hovertext": [box.hover for box in boxes],
     }
-    return Trace(name, {**BOX, "marker": {"line": {"width": 0}, **marker}}, values | (colours or {}))
+    return Trace(
+        name, {**BOX, "marker": {"line": {"width": 0}, **marker}}, values | (colours or {})
+    )
 
 
 def _rows(view: ClusterView) -> Props:
     """An axis with the servers from top to bottom."""
     names = [server.id if server.alive else f"✕ {server.id}" for server in view.servers.values()]
-    return {"range": [len(names) - 0.5, -0.5], "tickvals": list(range(len(names))), "ticktext": names}
+    return {
+        "range": [len(names) - 0.5, -0.5],
+        "tickvals": list(range(len(names))),
+        "ticktext": names,
+    }
 
 
 def _table(view: ClusterView, cells: Sequence[Struct], types: dict[str, str]) -> pd.DataFrame:

@@ -1,7 +1,7 @@
 """The values of a function of the cluster's view at evenly spaced moments of a run.
 
-The moments are multiples of a power of two. So when the run grows, the earlier moments stay or are thinned out, and their number has a
-bound however long the run is.
+The moments are multiples of a power of two. So when the run grows, the earlier moments stay or are
+thinned out, and their number has a bound however long the run is.
 """
 
 import traceback
@@ -26,7 +26,9 @@ MIN_STEP_MS = 1 / 16
 
 
 class Sample(Struct, frozen=True):
-    """What the function returned at a moment, with NaN for no value; or its error, and no numbers."""
+    """What the function returned at a moment, with NaN for no value; or its error,
+    and no numbers.
+    """
 
     at_ms: float
     numbers: dict[str, float]
@@ -43,12 +45,18 @@ class Sampler:
         self._trace: Trace | None = None
         self._known: dict[float, Sample] = {}
 
-    def up_to(self, view: ClusterView, trace: Trace, end_ms: float, zoom: Span | None) -> list[Sample]:
-        """The samples of a run that ends at `end_ms`, up to this view of it, which is the last. zoom: a part that gets as many again."""
+    def up_to(
+        self, view: ClusterView, trace: Trace, end_ms: float, zoom: Span | None
+    ) -> list[Sample]:
+        """The samples of a run that ends at `end_ms`, up to this view of it, which is the last.
+
+        zoom: a part that gets as many again.
+        """
         moments = {*spaced(0.0, end_ms), *(spaced(*zoom) if zoom else ())}
         known = self._known if trace is self._trace else {}
         known = {at_ms: sample for at_ms, sample in known.items() if at_ms in moments}
-        earlier = sorted(at_ms for at_ms in moments if 0 <= at_ms < view.at_ms)  # at the view's own time more may still happen
+        # at the view's own time more may still happen
+        earlier = sorted(at_ms for at_ms in moments if 0 <= at_ms < view.at_ms)
         for at_ms in earlier:
             if at_ms not in known:
                 known[at_ms] = self._sample(trace.view_at(at_ms))
@@ -83,7 +91,9 @@ def spaced(from_ms: float, to_ms: float) -> list[float]:
     ([0.0, 4.0, 8.0], [0.0, 8.0, 16.0], [1002.0, 1004.0, 1006.0])
     """
     step_ms = 2.0 ** ceil(log2(max((to_ms - from_ms) / MAX_MOMENTS, MIN_STEP_MS)))
-    return [number * step_ms for number in range(ceil(from_ms / step_ms), floor(to_ms / step_ms) + 1)]
+    return [
+        number * step_ms for number in range(ceil(from_ms / step_ms), floor(to_ms / step_ms) + 1)
+    ]
 
 
 def failure_text(samples: list[Sample]) -> str:
@@ -92,16 +102,24 @@ def failure_text(samples: list[Sample]) -> str:
     if not failed:
         return ""
     often = f"{len(failed):,} of {len(samples):,} moments"
-    return f"Your function failed at {often}, which are left out. At {failed[-1].at_ms:,.0f} ms: {failed[-1].error}"
+    return (
+        f"Your function failed at {often}, which are left out. At {failed[-1].at_ms:,.0f} ms: "
+        f"{failed[-1].error}"
+    )
 
 
 def _numbers(result: object) -> dict[str, float]:
     if not isinstance(result, Mapping):
-        raise ConfigError(f'it returned {short_repr(result)}; return a dict of names and numbers, such as {{"behind": 3}}')
+        raise ConfigError(
+            f"it returned {short_repr(result)}; return a dict of names and numbers, "
+            f'such as {{"behind": 3}}'
+        )
     numbers = {}
     for name, value in result.items():
         if value is not None and not hasattr(value, "__float__"):
-            raise ConfigError(f"{short_repr(name)} is {short_repr(value)}; give a number, or None for a gap")
+            raise ConfigError(
+                f"{short_repr(name)} is {short_repr(value)}; give a number, or None for a gap"
+            )
         number = nan if value is None else float(value)
         numbers[str(name)] = number if isfinite(number) else nan
     return numbers
@@ -113,4 +131,6 @@ def _describe(error: Exception) -> str:
     if not called or called[0].filename == __file__:
         return clip(str(error))
     place = [it for it in called if it.filename == called[0].filename][-1]
-    return clip(f"{type(error).__name__}: {error}") + (f", in line {place.lineno}: {clip(place.line)}" if place.line else "")
+    return clip(f"{type(error).__name__}: {error}") + (
+        f", in line {place.lineno}: {clip(place.line)}" if place.line else ""
+    )

@@ -4,7 +4,10 @@ from typing import TypedDict
 
 
 class LivePlotState(TypedDict):
-    """figure: plotly's JSON. moment: the time shown, in words. problem: what went wrong in the user's function, or ""."""
+    """figure: plotly's JSON.
+
+    moment: the time shown, in words. problem: what went wrong in the user's function, or "".
+    """
 
     figure: str
     moment: str

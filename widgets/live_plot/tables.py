@@ -1,4 +1,7 @@
-"""What a live plot shows of the logs, the commit indexes and the stores. Each has a bounded size, however long the run is."""
+"""What a live plot shows of the logs, the commit indexes and the stores.
+
+Each has a bounded size, however long the run is.
+"""
 
 from itertools import chain, islice
 
@@ -16,7 +19,10 @@ RECENT_ENTRIES = 100
 
 
 class LogCell(Struct, frozen=True):
-    """An entry of a server. committed: whether this server knows it to be committed; None while it is crashed."""
+    """An entry of a server.
+
+    committed: whether this server knows it to be committed; None while it is crashed.
+    """
 
     server: ServerId
     index: Index
@@ -35,7 +41,9 @@ class StoreCell(Struct, frozen=True):
 
 def commit_indexes(view: ClusterView) -> dict[str, int | None]:
     """Each server's commit index. It is volatile, so a crashed server has none."""
-    return {server.id: server.commit_index if server.alive else None for server in view.servers.values()}
+    return {
+        server.id: server.commit_index if server.alive else None for server in view.servers.values()
+    }
 
 
 def log_columns(view: ClusterView) -> range:
@@ -71,12 +79,26 @@ def shown_keys(view: ClusterView) -> list[str]:
     ahead = most_advanced(view)
     stores = [server.kv_store for server in (ahead, *view.servers.values()) if server.alive]
     applied = ahead.log.window(ahead.last_applied - RECENT_ENTRIES, ahead.last_applied)
-    written = (entry.command.key for entry in reversed(applied) if isinstance(entry.command, Set | Append | Cas))
+    written = (
+        entry.command.key
+        for entry in reversed(applied)
+        if isinstance(entry.command, Set | Append | Cas)
+    )
     candidates = dict.fromkeys(chain(written, *(islice(store, KEYS) for store in stores)))
-    return sorted(islice((key for key in candidates if any(key in store for store in stores)), KEYS))
+    return sorted(
+        islice((key for key in candidates if any(key in store for store in stores)), KEYS)
+    )
 
 
 def store_cells(view: ClusterView) -> list[StoreCell]:
-    """The keys that are shown, for each running server. A store is volatile, so a crashed server has none."""
+    """The keys that are shown, for each running server.
+
+    A store is volatile, so a crashed server has none.
+    """
     keys = shown_keys(view)
-    return [StoreCell(server.id, key, server.kv_store.get(key)) for server in view.servers.values() if server.alive for key in keys]
+    return [
+        StoreCell(server.id, key, server.kv_store.get(key))
+        for server in view.servers.values()
+        if server.alive
+        for key in keys
+    ]

@@ -1,7 +1,8 @@
 """Exports a run as one HTML file that plays without a kernel, a server or a network.
 
-The page uses the lab's own views; replay_controller.js takes the place of the kernel. The same run gives the same file, byte for byte.
-Everything that a person typed is escaped, and the page's content security policy forbids all requests.
+The page uses the lab's own views; replay_controller.js takes the place of the kernel. The same run
+gives the same file, byte for byte. Everything that a person typed is escaped, and the page's
+content security policy forbids all requests.
 """
 
 import json
@@ -45,7 +46,17 @@ from widgets.views.transport.overview import Overview
 from widgets.views.transport.state import OverviewState
 from widgets.views.transport.transport_bar import MAX_FAULTS, TransportBar, overview_state
 
-VIEWS: tuple[type[View], ...] = (Ring, CommitPlot, LogGrid, KvTable, StatusLine, NarrationLine, Timeline, EventFeed, TransportBar)
+VIEWS: tuple[type[View], ...] = (
+    Ring,
+    CommitPlot,
+    LogGrid,
+    KvTable,
+    StatusLine,
+    NarrationLine,
+    Timeline,
+    EventFeed,
+    TransportBar,
+)
 SHOWN_BEFORE_VIOLATION_MS = 50.0
 """Simulated time: enough for a message and its answer."""
 MAX_STEPS = 60_000
@@ -57,12 +68,13 @@ def to_html(run: Run, path: str | Path) -> None:
     """Write one HTML page in which the run plays, without a kernel, a server or a network.
 
     The page opens at the beginning of the run, or shortly before its first violation.
-    An existing file is replaced, whole or not at all. Raises ConfigError for what is no run or no path, FileError for a damaged recording,
-    and OSError.
+    An existing file is replaced, whole or not at all. Raises ConfigError for what is no run or no
+    path, FileError for a damaged recording, and OSError.
     """
     require_run(run)
     target = check_path(path)
-    errors_name_file = getattr(run, "errors_name_file", nullcontext)  # a recording may come from a damaged file
+    # a recording may come from a damaged file
+    errors_name_file = getattr(run, "errors_name_file", nullcontext)
     with errors_name_file():
         text = page_html(run).encode()
     save_atomically(target, lambda file: file.write_bytes(text))
@@ -71,13 +83,20 @@ def to_html(run: Run, path: str | Path) -> None:
 def page_html(run: Run) -> str:
     """The page as text."""
     is_live, servers = run.scenario.live, counted(run.scenario.size, "server")
-    title = f"A live Raft run: {servers}" if is_live else f"A Raft run: {servers}, seed {run.scenario.seed}"
+    title = (
+        f"A live Raft run: {servers}"
+        if is_live
+        else f"A Raft run: {servers}, seed {run.scenario.seed}"
+    )
     checked = RunChecker(run).report_at(len(run.trace), paused=False, view=run.view)
     broken = tuple(it.violation for it in checked.first_violations)
     notable = NotableEvents(run.trace)
     notable.update(run.trace.position_at(run.now_ms), checked.first_violations)
     series = series_of(run, MAX_STEPS)
-    shapes = {"timeline": browser_data(draw(series, broken), 0.0), "overview": overview_of(run, notable, checked)}
+    shapes = {
+        "timeline": browser_data(draw(series, broken), 0.0),
+        "overview": overview_of(run, notable, checked),
+    }
     lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
     start_ms = max(min((it.at_ms for it in broken), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0)
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
@@ -90,7 +109,10 @@ def page_html(run: Run) -> str:
         broken="".join(map(violation_html, broken)),
         invariants=escape(invariants_text(checked)),
         left_out=escape(left_out(replay_data) + coarse_steps(run)),
-        again=escape(f"cluster = Cluster.from_scenario(Scenario.load('run.json')); cluster.run_to({run.now_ms!r})"),
+        again=escape(
+            "cluster = Cluster.from_scenario(Scenario.load('run.json')); "
+            f"cluster.run_to({run.now_ms!r})"
+        ),
         repeatable="hidden" if is_live else "",
         scenario=escape(run.scenario.to_json()),
         replay_data=pack(replay_data),
@@ -102,11 +124,15 @@ def overview_of(run: Run, notable: NotableEvents, checked: CheckReport) -> Overv
     """What the scrubber shows."""
     overview = Overview()
     overview.follow(run.trace, run.now_ms)
-    return overview_state(run.trace, overview, notable.between(0.0, run.now_ms, "fault", MAX_FAULTS), checked)
+    return overview_state(
+        run.trace, overview, notable.between(0.0, run.now_ms, "fault", MAX_FAULTS), checked
+    )
 
 
 def invariants_text(checked: CheckReport) -> str:
-    """Which invariants hold at the run's end, which ones the run has not exercised, and whether it failed to converge."""
+    """Which invariants hold at the run's end, which ones the run has not exercised, and whether it
+    failed to converge.
+    """
     if not checked.has_invariants:
         return "The invariants were not checked."
     broken = {it.violation.property for it in checked.first_violations}
@@ -115,13 +141,23 @@ def invariants_text(checked: CheckReport) -> str:
     idle = ", ".join(it.name for it in whole if it.name not in hold)
     missing = overdue_state(checked.overdue) if checked.overdue else None
     late = f" {missing['title']}: {missing['sentence']}" if missing else ""
-    return f"Of {len(INVARIANTS)} invariants {len(hold)} hold" + (f"; not exercised: {idle}." if idle else ".") + late
+    return (
+        f"Of {len(INVARIANTS)} invariants {len(hold)} hold"
+        + (f"; not exercised: {idle}." if idle else ".")
+        + late
+    )
 
 
 def violation_html(violation: Violation) -> str:
     """A violation, with a button that goes to its moment."""
-    go = f'<button type="button" class="replay-button" data-go="{violation.at_ms!r}">{violation.at_ms:,.0f} ms</button>'
-    return f'<p class="replay-violation">{go} <b>{escape(violation.property)} is violated.</b> {escape(violation.sentence)}</p>'
+    go = (
+        '<button type="button" class="replay-button" '
+        f'data-go="{violation.at_ms!r}">{violation.at_ms:,.0f} ms</button>'
+    )
+    return (
+        f'<p class="replay-violation">{go} <b>{escape(violation.property)} is violated.</b> '
+        f"{escape(violation.sentence)}</p>"
+    )
 
 
 def run_facts(run: Run) -> Iterator[str]:
@@ -130,8 +166,15 @@ def run_facts(run: Run) -> Iterator[str]:
     yield counted(len(run.trace), "event")
     yield counted(len(run.scenario.actions), "action")
     defaults = asdict(Config())
-    changed = {name: value for name, value in asdict(run.scenario.config).items() if value != defaults[name]}
-    yield ", ".join(f"{name}={value_text(value)}" for name, value in changed.items()) or "default configuration"
+    changed = {
+        name: value
+        for name, value in asdict(run.scenario.config).items()
+        if value != defaults[name]
+    }
+    yield (
+        ", ".join(f"{name}={value_text(value)}" for name, value in changed.items())
+        or "default configuration"
+    )
     if run.scenario.rules:
         yield "with custom rules: " + ", ".join(rule.rule for rule in run.scenario.rules)
 
@@ -145,23 +188,45 @@ def value_text(value: object) -> str:
 def left_out(replay_data: ReplayData) -> str:
     """A sentence on what is left out; "" if nothing is."""
     missing = [f"{count:,} {what}" for what, count in replay_data["left_out"].items() if count]
-    return f"The run is long: {' and '.join(missing)} are left out, evenly over its length and heartbeats first." if missing else ""
+    return (
+        (
+            f"The run is long: {' and '.join(missing)} are left out, "
+            "evenly over its length and heartbeats first."
+        )
+        if missing
+        else ""
+    )
 
 
 def coarse_steps(run: Run) -> str:
     """A sentence on the commit plot of a very long run; "" for another one."""
     step_ms = run.now_ms / MAX_STEPS
-    return f" The commit plot may show a step up to {step_ms:,.0f} ms late." if step_ms > STEP_MS else ""
+    return (
+        f" The commit plot may show a step up to {step_ms:,.0f} ms late."
+        if step_ms > STEP_MS
+        else ""
+    )
 
 
 def pack(replay_data: ReplayData) -> str:
     """The replay data, compressed, as base64."""
-    return b64encode(zlib.compress(json.dumps(replay_data, ensure_ascii=False, separators=(",", ":")).encode(), 9)).decode()
+    return b64encode(
+        zlib.compress(
+            json.dumps(replay_data, ensure_ascii=False, separators=(",", ":")).encode(), 9
+        )
+    ).decode()
 
 
 def style() -> str:
     """The styles of the views, and the page's own."""
-    return "\n".join([read_assets("js/runtime.css", "js/layout.css"), *(str(view._css) for view in VIEWS), read_assets("page/page.css")])  # noqa: SLF001  anywidget's name for it
+    # anywidget's name for it
+    return "\n".join(
+        [
+            read_assets("js/runtime.css", "js/layout.css"),
+            *(str(view._css) for view in VIEWS),
+            read_assets("page/page.css"),
+        ]
+    )  # noqa: SLF001
 
 
 PAGE = """<!DOCTYPE html>

@@ -1,4 +1,6 @@
-"""The narration of an exported page: a sentence for each notable event, since a page has no kernel that could tell more."""
+"""The narration of an exported page: a sentence for each notable event, since a page has no kernel
+that could tell more.
+"""
 
 from typing import Any
 
@@ -14,16 +16,24 @@ MAX_SENTENCES = 1_000
 
 
 def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> list[dict[str, Any]]:
-    """The sentences with their times in milliseconds, and the servers and the log entry that each is about, as in NarrationState."""
+    """The sentences with their times in milliseconds, and the servers and the log entry that each
+    is about, as in NarrationState.
+    """
     times = sorted({event.at_ms for event in notable.all()})
     count = min(len(times), MAX_SENTENCES)
     frames = (frame_at(run, times[place * len(times) // count], checked) for place in range(count))
     narrated = [(frame.view.at_ms, narration_of(frame)) for frame in frames]
     return [
-        {"at_ms": at_ms, "text": one.text, "servers": list(one.servers), "entry": one.entry} for at_ms, one in [(0.0, BEGINNING), *narrated]
+        {"at_ms": at_ms, "text": one.text, "servers": list(one.servers), "entry": one.entry}
+        for at_ms, one in [(0.0, BEGINNING), *narrated]
     ]
 
 
 def frame_at(run: Run, at_ms: float, checked: CheckReport) -> Frame:
     """The paused run at this time."""
-    return Frame(view=run.trace.view_at(at_ms), trace=run.trace, position=run.trace.position_at(at_ms), check_report=checked)
+    return Frame(
+        view=run.trace.view_at(at_ms),
+        trace=run.trace,
+        position=run.trace.position_at(at_ms),
+        check_report=checked,
+    )

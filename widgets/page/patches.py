@@ -1,6 +1,7 @@
 """The difference between two states as a patch, which replay_data.js applies.
 
-A patch is [value], which replaces the old value, or {key: patch} for changes within a dict or a list.
+A patch is [value], which replaces the old value, or {key: patch} for changes within a dict or a
+list.
 """
 
 from typing import Any, TypeAlias
@@ -20,7 +21,12 @@ def patch(old: Any, new: Any) -> Patch | None:
         return None
     if isinstance(old, dict) and isinstance(new, dict) and old.keys() == new.keys():
         return _within({key: (old[key], new[key]) for key in new})
-    if isinstance(old, list) and isinstance(new, list) and len(old) == len(new) and any(isinstance(value, dict) for value in new):
+    if (
+        isinstance(old, list)
+        and isinstance(new, list)
+        and len(old) == len(new)
+        and any(isinstance(value, dict) for value in new)
+    ):
         return _within({str(place): pair for place, pair in enumerate(zip(old, new, strict=True))})
     return [rounded(new)]
 

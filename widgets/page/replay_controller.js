@@ -1,4 +1,5 @@
-// Plays a recorded run on an exported page: it gives the lab's own views their states in place of a kernel.
+// Plays a recorded run on an exported page: it gives the lab's own views their states in place of a
+// kernel.
 
 import commit from "../commit_plot/commit_plot.js";
 import { setAttributes } from "../js/nodes.js";
@@ -24,7 +25,10 @@ const IGNORED = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss", "Sc
 
 /** Takes the place of a view's model in the kernel. */
 class ViewModel {
-  /** @param {Send} handle @param {Record<string, object>} constants What the view gets besides its state. */
+  /**
+   * @param {Send} handle
+   * @param {Record<string, object>} constants What the view gets besides its state.
+   */
   constructor(handle, constants) {
     this.handle = handle;
     this.constants = constants;
@@ -71,7 +75,11 @@ class ReplayController {
     this.animation = 0;
     this.update = 0;
     this.discontinuity = 0;
-    const addView = (/** @type {string} */ name, /** @type {typeof ring} */ view, constants = {}) => {
+    const addView = (
+      /** @type {string} */ name,
+      /** @type {typeof ring} */ view,
+      constants = {},
+    ) => {
       const model = new ViewModel((command) => this.handle(command), constants);
       view.render({ model, el: find(page, `[data-part=${name}]`) });
       return model;
@@ -116,7 +124,8 @@ class ReplayController {
   go(now) {
     this.now = Math.max(0, Math.min(this.replayData.end, Math.round(now)));
     this.showTime();
-    this.update ||= requestAnimationFrame(() => this.draw()); // a pointer moves more often than once a frame
+    // a pointer moves more often than once a frame
+    this.update ||= requestAnimationFrame(() => this.draw());
   }
 
   /** @param {boolean} forward */
@@ -135,18 +144,24 @@ class ReplayController {
 
   /** Handles a view's command. A recorded run can be played, but not changed. @type {Send} */
   handle(command) {
-    if (command.type === "PlayRun" || command.type === "PauseRun") this.setPlaying(command.type === "PlayRun");
+    if (command.type === "PlayRun" || command.type === "PauseRun")
+      this.setPlaying(command.type === "PlayRun");
     else if (command.type === "SetSpeed") this.setSpeed(command.speed);
-    else if (command.type === "StepForward" || command.type === "StepBack") this.step(command.type === "StepForward");
-    else if (command.type === "NextNotable" || command.type === "PreviousNotable") this.stepNarration(command.type === "NextNotable");
-    else if (command.type === "GoToEvent") this.seek(this.replayData.timeOf(Number(command.position)));
+    else if (command.type === "StepForward" || command.type === "StepBack")
+      this.step(command.type === "StepForward");
+    else if (command.type === "NextNotable" || command.type === "PreviousNotable")
+      this.stepNarration(command.type === "NextNotable");
+    else if (command.type === "GoToEvent")
+      this.seek(this.replayData.timeOf(Number(command.position)));
     else if (command.type === "GoToTime") this.seek(command.at_ms * 1000);
     else if (command.type === "GoToEnd") this.seek(this.replayData.end);
     else this.refuse();
   }
 
   refuse() {
-    find(this.page, ".rl-status").dispatchEvent(new CustomEvent("rl-refused", { detail: PAGE.readOnly }));
+    find(this.page, ".rl-status").dispatchEvent(
+      new CustomEvent("rl-refused", { detail: PAGE.readOnly }),
+    );
   }
 
   /** @param {number} speed */
@@ -163,7 +178,8 @@ class ReplayController {
     let updated = last;
     const animate = (/** @type {number} */ now) => {
       if (!this.playing) return;
-      const passed = Math.max(0, Math.min(now - last, UPDATE_MS)); // in a busy browser, the first frame has begun before the click
+      // in a busy browser, the first frame has begun before the click
+      const passed = Math.max(0, Math.min(now - last, UPDATE_MS));
       this.now = Math.min(this.replayData.end, this.now + passed * this.speed * 1000);
       last = now;
       this.showTime();
@@ -181,23 +197,49 @@ class ReplayController {
     this.update = 0;
     const { replayData, models, now, playing, speed, discontinuity } = this;
     const state = replayData.stateAt(now);
-    const messages = { flights: replayData.flights(this.drawn, now), dropped: replayData.drops(this.drawn, now) };
-    models.ring.show({ ...state.ring, ...messages, now_ms: now / 1000, discontinuity, speed, playing, available_commands: [] });
+    const messages = {
+      flights: replayData.flights(this.drawn, now),
+      dropped: replayData.drops(this.drawn, now),
+    };
+    models.ring.show({
+      ...state.ring,
+      ...messages,
+      now_ms: now / 1000,
+      discontinuity,
+      speed,
+      playing,
+      available_commands: [],
+    });
     models.log.show(this.logState(state.log));
-    const commits = Object.fromEntries(state.log.servers.filter((server) => server.alive).map((server) => [server.id, server.commit]));
+    const commits = Object.fromEntries(
+      state.log.servers
+        .filter((server) => server.alive)
+        .map((server) => [server.id, server.commit]),
+    );
     models.commit.show({ at_ms: now / 1000, end_ms: replayData.end / 1000, commits, drawing: 0 });
     models.kv.show({ ...state.kv, discontinuity });
     models.status.show(state.status);
     models.narration.show({ ...replayData.narrationAt(now), playing });
     const servers = state.ring.servers.map((server) => server.id);
-    models.events.show({ kinds: replayData.run.kinds, servers, lines: replayData.linesAt(now), playing });
+    models.events.show({
+      kinds: replayData.run.kinds,
+      servers,
+      lines: replayData.linesAt(now),
+      playing,
+    });
     this.drawn = now;
     this.showTime();
   }
 
-  /** The state with its entries, which the recorded run holds once and refers to by number. @param {ViewStates["log"]} log */
+  /**
+   * The state with its entries, which the recorded run holds once and refers to by number.
+   * @param {ViewStates["log"]} log
+   */
   logState(log) {
-    const state = this.logStates.get(log) ?? { ...log, entries: log.entries.map((number) => this.replayData.run.entries[number]) };
+    const state = this.logStates.get(log) ?? {
+      ...log,
+      entries: log.entries.map((number) => this.replayData.run.entries[number]),
+    };
     this.logStates.set(log, state);
     return state;
   }
@@ -227,7 +269,8 @@ class ReplayController {
   /** The page's keys act wherever the focus is. @param {KeyboardEvent} event */
   handleKey(event) {
     const { key } = event;
-    if (event.ctrlKey || event.metaKey || event.altKey || handlesKeysItself(event.target, key)) return;
+    if (event.ctrlKey || event.metaKey || event.altKey || handlesKeysItself(event.target, key))
+      return;
     const isEdge = key === "Home" || key === "End";
     if (!LAB_KEYS.has(key) && !isEdge) return;
     event.stopPropagation();
@@ -240,7 +283,9 @@ class ReplayController {
   /** Whether a view handled the key. @param {string} key */
   offerKey(key) {
     const views = [find(this.page, ".rl-transport"), find(this.page, ".rl-ring")];
-    return views.some((view) => !view.dispatchEvent(new CustomEvent("rl-key", { detail: key, cancelable: true })));
+    return views.some(
+      (view) => !view.dispatchEvent(new CustomEvent("rl-key", { detail: key, cancelable: true })),
+    );
   }
 }
 
@@ -253,7 +298,10 @@ function find(parent, selector) {
 
 function changeTheme() {
   const scheme = getComputedStyle(document.documentElement).colorScheme;
-  const isDark = scheme === "light dark" ? matchMedia("(prefers-color-scheme: dark)").matches : scheme.startsWith("dark");
+  const isDark =
+    scheme === "light dark"
+      ? matchMedia("(prefers-color-scheme: dark)").matches
+      : scheme.startsWith("dark");
   document.documentElement.dataset.theme = isDark ? "light" : "dark";
 }
 
@@ -273,7 +321,9 @@ async function open() {
   const wait = find(document, "[data-wait]");
   const scenario = find(document, "[data-scenario]");
   find(document, "[data-do=theme]").addEventListener("click", changeTheme);
-  find(document, "[data-do=copy]").addEventListener("click", () => copyScenario(scenario, find(document, "[data-copied]")));
+  find(document, "[data-do=copy]").addEventListener("click", () =>
+    copyScenario(scenario, find(document, "[data-copied]")),
+  );
   if (!("DecompressionStream" in window)) {
     setAttributes(wait, { text: PAGE.tooOld });
     return;

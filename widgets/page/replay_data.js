@@ -1,19 +1,24 @@
-// A recorded run, as replay_data.py packs it, and its state at any moment. Times are whole microseconds here; views get milliseconds.
+// A recorded run, as replay_data.py packs it, and its state at any moment. Times are whole
+// microseconds here; views get milliseconds.
 
 /**
- * @typedef {{ log: Omit<LogState, "entries"> & { entries: number[] }, ring: ClusterState, kv: StoresState, status: StatusState }} ViewStates
+ * @typedef {{ log: Omit<LogState, "entries"> & { entries: number[] }, ring: ClusterState, kv:
+ *   StoresState, status: StatusState }} ViewStates
  */
 /** @import { Drawing } from "../timeline/shapes.js" */
 /** @typedef {{ n: number[], at: number[] }} Track Positions in the trace, and times. */
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow" | "term">} Mark */
 /**
  * @typedef {{
- *   max_flights: number, max_lines_per_kind: number, first: ViewStates, at: number[], patches: any[], entries: EntryState[],
+ *   max_flights: number, max_lines_per_kind: number, first: ViewStates, at: number[], patches:
+ *   any[], entries: EntryState[],
  *   start: number, end: number,
  *   narrations: { at_ms: number, text: string, servers: string[], entry: number }[],
- *   names: string[], texts: string[], marks: Mark[], kinds: string[], timeline: Drawing, overview: OverviewState,
+ *   names: string[], texts: string[], marks: Mark[], kinds: string[], timeline: Drawing, overview:
+ *   OverviewState,
  *   commit_lines: CommitLinesState,
- *   messages: Track & { durations: number[], source: number[], target: number[], mark: number[], text: number[] },
+ *   messages: Track & { durations: number[], source: number[], target: number[], mark: number[],
+ *   text: number[] },
  *   drops: Track & { message: number[], reason: number[] },
  *   lines: Track & { kind: number[], who: number[][], text: number[] },
  * }} PackedRun
@@ -28,7 +33,10 @@ export function sums(steps) {
   });
 }
 
-/** How many of these ascending numbers are at most `limit`. @param {number[]} numbers @param {number} limit */
+/**
+ * How many of these ascending numbers are at most `limit`.
+ * @param {number[]} numbers @param {number} limit
+ */
 export function countUpTo(numbers, limit) {
   let [low, high] = [0, numbers.length];
   while (low < high) {
@@ -39,7 +47,10 @@ export function countUpTo(numbers, limit) {
   return low;
 }
 
-/** Applies a patch of patches.py. The result shares what did not change. @param {any} old @param {any} patch @returns {any} */
+/**
+ * Applies a patch of patches.py. The result shares what did not change.
+ * @param {any} old @param {any} patch @returns {any}
+ */
 export function patched(old, patch) {
   if (Array.isArray(patch)) return patch[0];
   const copy = Array.isArray(old) ? [...old] : { ...old };
@@ -60,14 +71,23 @@ export class ReplayData {
     this.run = run;
     this.end = run.end;
     this.times = sums(run.at);
-    this.states = [run.first]; // computed up to the latest moment that was shown, and kept: they share their parts
-    for (const track of [run.messages, run.drops, run.lines]) Object.assign(track, { n: sums(track.n), at: sums(track.at) });
+    // computed up to the latest moment that was shown, and kept: they share their parts
+    this.states = [run.first];
+    for (const track of [run.messages, run.drops, run.lines])
+      Object.assign(track, { n: sums(track.n), at: sums(track.at) });
     this.narrationTimes = run.narrations.map(({ at_ms }) => Math.round(at_ms * 1000));
-    this.longest = run.messages.durations.reduce((longest, duration) => Math.max(longest, duration), 0);
+    this.longest = run.messages.durations.reduce(
+      (longest, duration) => Math.max(longest, duration),
+      0,
+    );
     this.dropOf = new Map(run.drops.message.map((message, place) => [message, place]));
-    this.linesByKind = run.kinds.map((_, kind) => run.lines.kind.flatMap((one, place) => (one === kind ? [place] : [])));
+    this.linesByKind = run.kinds.map((_, kind) =>
+      run.lines.kind.flatMap((one, place) => (one === kind ? [place] : [])),
+    );
     this.timesByKind = this.linesByKind.map((places) => places.map((place) => run.lines.at[place]));
-    this.moments = [...new Set([...run.messages.at, ...run.drops.at, ...run.lines.at, run.end])].sort((one, other) => one - other);
+    this.moments = [
+      ...new Set([...run.messages.at, ...run.drops.at, ...run.lines.at, run.end]),
+    ].sort((one, other) => one - other);
   }
 
   /** @param {number} now */
@@ -81,7 +101,8 @@ export class ReplayData {
   }
 
   /**
-   * The next or the previous moment with an event in the feed; the end or the beginning if there is none.
+   * The next or the previous moment with an event in the feed; the end or the beginning if there is
+   * none.
    * @param {number} now @param {boolean} forward
    */
   nextMoment(now, forward) {
@@ -94,12 +115,25 @@ export class ReplayData {
     const { narrations } = this.run;
     const place = countUpTo(this.narrationTimes, now) - 1;
     const { text, servers, entry } = narrations[place];
-    return { text, servers, entry, message: 0, playing: false, has_previous: now > 0, has_next: place + 1 < narrations.length };
+    return {
+      text,
+      servers,
+      entry,
+      message: 0,
+      playing: false,
+      has_previous: now > 0,
+      has_next: place + 1 < narrations.length,
+    };
   }
 
-  /** The next or the previous narration; this moment if there is none. @param {number} now @param {boolean} forward */
+  /**
+   * The next or the previous narration; this moment if there is none.
+   * @param {number} now @param {boolean} forward
+   */
   nextNarration(now, forward) {
-    const place = forward ? countUpTo(this.narrationTimes, now) : countUpTo(this.narrationTimes, now - 1) - 1;
+    const place = forward
+      ? countUpTo(this.narrationTimes, now)
+      : countUpTo(this.narrationTimes, now - 1) - 1;
     return this.narrationTimes[place] ?? now;
   }
 
@@ -129,11 +163,18 @@ export class ReplayData {
     };
   }
 
-  /** The latest messages that were in flight at some time between `before` and `now`. @param {number} before @param {number} now */
+  /**
+   * The latest messages that were in flight at some time between `before` and `now`.
+   * @param {number} before @param {number} now
+   */
   flights(before, now) {
     const { messages, drops } = this.run;
     const found = [];
-    for (let number = countUpTo(messages.at, now) - 1; number >= 0 && found.length < this.run.max_flights; number -= 1) {
+    for (
+      let number = countUpTo(messages.at, now) - 1;
+      number >= 0 && found.length < this.run.max_flights;
+      number -= 1
+    ) {
       const sent = messages.at[number];
       if (sent + this.longest <= before) break;
       const drop = this.dropOf.get(number);
@@ -143,12 +184,19 @@ export class ReplayData {
     return found.reverse();
   }
 
-  /** The messages that were dropped between `before` and `now`. @param {number} before @param {number} now @returns {DropState[]} */
+  /**
+   * The messages that were dropped between `before` and `now`.
+   * @param {number} before @param {number} now @returns {DropState[]}
+   */
   drops(before, now) {
     const { at, message, reason } = this.run.drops;
     const found = [];
     for (let place = countUpTo(at, now) - 1; place >= 0 && at[place] > before; place -= 1) {
-      found.push({ ...this.flight(message[place]), at_ms: at[place] / 1000, reason: this.run.texts[reason[place]] });
+      found.push({
+        ...this.flight(message[place]),
+        at_ms: at[place] / 1000,
+        reason: this.run.texts[reason[place]],
+      });
     }
     return found.reverse();
   }
@@ -163,25 +211,44 @@ export class ReplayData {
     return { position: lines.n[place], at_ms: lines.at[place] / 1000, kind, who, text };
   }
 
-  /** @param {Track} track @param {number} place @param {number} number @param {string} prefix @returns {EventLine} */
+  /**
+   * @param {Track} track
+   * @param {number} place
+   * @param {number} number
+   * @param {string} prefix
+   * @returns {EventLine}
+   */
   messageLine(track, place, number, prefix) {
     const { names, texts, messages } = this.run;
     const [source, target] = [names[messages.source[number]], names[messages.target[number]]];
     const text = `${source} → ${target} ${prefix}${texts[messages.text[number]]}`;
-    return { position: track.n[place], at_ms: track.at[place] / 1000, kind: "messages", who: [source, target], text };
+    return {
+      position: track.n[place],
+      at_ms: track.at[place] / 1000,
+      kind: "messages",
+      who: [source, target],
+      text,
+    };
   }
 
   /** The latest lines of each kind, newest first. @param {number} now */
   linesAt(now) {
     const latest = (/** @type {number[]} */ times) => {
       const end = countUpTo(times, now);
-      return Array.from({ length: Math.min(end, this.run.max_lines_per_kind) }, (_, back) => end - 1 - back);
+      return Array.from(
+        { length: Math.min(end, this.run.max_lines_per_kind) },
+        (_, back) => end - 1 - back,
+      );
     };
     const { messages, drops, texts } = this.run;
     return [
-      ...this.linesByKind.flatMap((places, kind) => latest(this.timesByKind[kind]).map((one) => this.line(places[one]))),
+      ...this.linesByKind.flatMap((places, kind) =>
+        latest(this.timesByKind[kind]).map((one) => this.line(places[one])),
+      ),
       ...latest(messages.at).map((one) => this.messageLine(messages, one, one, "")),
-      ...latest(drops.at).map((one) => this.messageLine(drops, one, drops.message[one], `dropped (${texts[drops.reason[one]]}): `)),
+      ...latest(drops.at).map((one) =>
+        this.messageLine(drops, one, drops.message[one], `dropped (${texts[drops.reason[one]]}): `),
+      ),
     ].sort((one, other) => other.position - one.position);
   }
 }

@@ -1,8 +1,9 @@
-"""Packs a run for an exported page: the states of the lab's views, the messages, and the lines of the event feed.
+"""Packs a run for an exported page: the states of the lab's views, the messages, and the lines of
+the event feed.
 
-The states come from the same functions as in the live lab, each as a patch to the one before. Each message is stored once, and
-replay_data.js finds those in flight. The size is bounded: of a long run some states, messages and lines are left out, evenly, and
-`left_out` says how many.
+The states come from the same functions as in the live lab, each as a patch to the one before. Each
+message is stored once, and replay_data.js finds those in flight. The size is bounded: of a long run
+some states, messages and lines are left out, evenly, and `left_out` says how many.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -23,7 +24,13 @@ from raftcore.vocabulary.events import (
     QuorumHeard,
     TimerSet,
 )
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, PreVoteReply, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    PreVoteReply,
+    RequestVoteReply,
+)
 from widgets.page.patches import Patch, patch, rounded
 from widgets.play.frame import Frame, changed_keys
 from widgets.text.events import event_kind, event_participants, event_text
@@ -52,7 +59,10 @@ SHAPE_FIELDS = ("kind", "reply", "ok", "hollow", "term")
 
 
 def build_replay_data(run: Run) -> ReplayData:
-    """The data of a page. Times are whole microseconds, and columns of rising numbers are stored as differences."""
+    """The data of a page.
+
+    Times are whole microseconds, and columns of rising numbers are stored as differences.
+    """
     names, texts, marks = ValueIndex[str](), ValueIndex[str](), ValueIndex[tuple[Any, ...]]()
     messages, drops, left_out = messages_of(run, names, texts, marks)
     lines, more_left_out = feed_lines_of(run, names, texts)
@@ -94,7 +104,10 @@ def deltas(values: Sequence[int]) -> list[int]:
 
 
 def thinned(items: list[T], most: int, matters: Callable[[T], bool]) -> list[T]:
-    """At most `most` items: all that matter, and an even selection of the others. If too many matter, an even selection of all."""
+    """At most `most` items: all that matter, and an even selection of the others.
+
+    If too many matter, an even selection of all.
+    """
     if len(items) <= most:
         return items
     others = sum(not matters(item) for item in items)
@@ -126,7 +139,10 @@ def evenly(items: list[T], count: int) -> list[T]:
 
 
 def view_states_of(run: Run) -> ReplayData:
-    """The first state, and the patches to the later ones with their times. In a long run some come a little late, never early."""
+    """The first state, and the patches to the later ones with their times.
+
+    In a long run some come a little late, never early.
+    """
     entries = ValueIndex[Entry]()
     shown: ViewState = {}
     first: ViewState | None = None
@@ -139,7 +155,12 @@ def view_states_of(run: Run) -> ReplayData:
             times.append(microseconds(at_ms))
             patches.append(change)
         shown = picture
-    return {"first": first, "at": deltas(times), "patches": patches, "entries": [entry_state(entry) for entry in entries]}
+    return {
+        "first": first,
+        "at": deltas(times),
+        "patches": patches,
+        "entries": [entry_state(entry) for entry in entries],
+    }
 
 
 def changed_view_states(run: Run, entries: ValueIndex[Entry]) -> Iterator[tuple[float, ViewState]]:
@@ -161,7 +182,10 @@ def changed_view_states(run: Run, entries: ValueIndex[Entry]) -> Iterator[tuple[
 
 
 class ViewStateBuilder:
-    """Makes the states of all views. Those of logs and stores are made again only after events that can change them."""
+    """Makes the states of all views.
+
+    Those of logs and stores are made again only after events that can change them.
+    """
 
     def __init__(self, run: Run, entries: ValueIndex[Entry]) -> None:
         self._entries = entries
@@ -171,20 +195,29 @@ class ViewStateBuilder:
 
     def __call__(self, view: ClusterView, news: Sequence[Event]) -> ViewState:
         if not self._quiet or not all(isinstance(event, TIMED) for event in news):
-            self._quiet = {"log": log_state(view, None, self._entries.__getitem__), "kv": self._kv(view, news)}
+            self._quiet = {
+                "log": log_state(view, None, self._entries.__getitem__),
+                "kv": self._kv(view, news),
+            }
         return {
             "ring": ring_state(view),
-            "status": {**status_state(Frame(view=view)), "unclear": False},  # a page has no kernel that could explain it
+            # a page has no kernel that could explain it
+            "status": {**status_state(Frame(view=view)), "unclear": False},
             **self._quiet,
         }
 
     def _kv(self, view: ClusterView, news: Sequence[Event]) -> ViewState:
         self._frames += 1
-        return self._stores.view_state(Frame(view=view, number=self._frames, changed_keys=changed_keys(news)))
+        return self._stores.view_state(
+            Frame(view=view, number=self._frames, changed_keys=changed_keys(news))
+        )
 
 
 def changes_view_state(event: Event) -> bool:
-    """Whether an event changes a state. Messages are stored apart; only a vote in flight is also shown at the candidate."""
+    """Whether an event changes a state.
+
+    Messages are stored apart; only a vote in flight is also shown at the candidate.
+    """
     return not isinstance(event, TRAFFIC) or isinstance(event.message, VOTES)
 
 
@@ -204,13 +237,20 @@ def messages_of(
     all_sent = [(n, event) for n, event in enumerate(run.trace) if type(event) is MessageSent]
     shown = thinned(all_sent, MAX_MESSAGES, lambda one: is_significant(one[1]))
     numbers = {sent.id: number for number, (_, sent) in enumerate(shown)}
-    lost = [(n, event) for n, event in enumerate(run.trace) if type(event) is MessageDropped and event.id in numbers]
+    lost = [
+        (n, event)
+        for n, event in enumerate(run.trace)
+        if type(event) is MessageDropped and event.id in numbers
+    ]
     moved = arrivals_of_moved(run)
     flights, shape = [flight(sent) for _, sent in shown], itemgetter(*SHAPE_FIELDS)
     messages = {
         "n": deltas([n for n, _ in shown]),
         "at": deltas([microseconds(sent.at_ms) for _, sent in shown]),
-        "durations": [microseconds(moved.get(sent.id, sent.deliver_at_ms)) - microseconds(sent.at_ms) for _, sent in shown],
+        "durations": [
+            microseconds(moved.get(sent.id, sent.deliver_at_ms)) - microseconds(sent.at_ms)
+            for _, sent in shown
+        ],
         "source": [names[sent.source] for _, sent in shown],
         "target": [names[sent.target] for _, sent in shown],
         "mark": [marks[shape(one)] for one in flights],
@@ -226,9 +266,15 @@ def messages_of(
 
 
 def arrivals_of_moved(run: Run) -> dict[int, float]:
-    """When those messages arrived that were held or delayed, by id; the end of the run for those that did not."""
+    """When those messages arrived that were held or delayed, by id; the end of the run for those
+    that did not.
+    """
     moved = {event.id: run.now_ms for event in run.trace if type(event) is MessageRescheduled}
-    return moved | {event.id: event.at_ms for event in run.trace if type(event) is MessageDelivered and event.id in moved}
+    return moved | {
+        event.id: event.at_ms
+        for event in run.trace
+        if type(event) is MessageDelivered and event.id in moved
+    }
 
 
 def is_significant(sent: MessageSent) -> bool:
@@ -239,9 +285,18 @@ def is_significant(sent: MessageSent) -> bool:
     return not (isinstance(message, AppendEntriesReply) and message.success)
 
 
-def feed_lines_of(run: Run, names: ValueIndex[str], texts: ValueIndex[str]) -> tuple[ReplayData, int]:
-    """The lines of the event feed, and how many are left out. replay_data.js makes the lines of messages itself."""
-    told = [(n, cast("AnyEvent", event)) for n, event in enumerate(run.trace) if not isinstance(event, (*HIDDEN_EVENTS, *TRAFFIC))]
+def feed_lines_of(
+    run: Run, names: ValueIndex[str], texts: ValueIndex[str]
+) -> tuple[ReplayData, int]:
+    """The lines of the event feed, and how many are left out.
+
+    replay_data.js makes the lines of messages itself.
+    """
+    told = [
+        (n, cast("AnyEvent", event))
+        for n, event in enumerate(run.trace)
+        if not isinstance(event, (*HIDDEN_EVENTS, *TRAFFIC))
+    ]
     shown = thinned(told, MAX_LINES, lambda one: event_kind(one[1]) not in ("log", "clients"))
     lines = {
         "n": deltas([n for n, _ in shown]),

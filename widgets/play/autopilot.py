@@ -1,7 +1,8 @@
-"""The autopilot: faults, repairs and commands of clients while time passes, each a command that a person could give.
+"""The autopilot: faults, repairs and commands of clients while time passes, each a command that a
+person could give.
 
-It acts at fixed simulated times. Each choice depends only on the run's seed, that time and the state of the cluster, so neither pauses nor
-the speed of the lab change anything.
+It acts at fixed simulated times. Each choice depends only on the run's seed, that time and the
+state of the cluster, so neither pauses nor the speed of the lab change anything.
 """
 
 import math
@@ -26,7 +27,10 @@ CLIENTS = ("C1", "C2", "C3")
 
 
 class Strength(Struct, frozen=True):
-    """chaos: the share of turns that bring a fault or a repair; clients get the others. faults: how many there are at most at a time."""
+    """chaos: the share of turns that bring a fault or a repair; clients get the others.
+
+    faults: how many there are at most at a time.
+    """
 
     chaos: float
     faults: int
@@ -45,7 +49,8 @@ class Autopilot:
         """Let this simulated time pass, and act at each turn on the way."""
         end_ms = cluster.now_ms + span_ms
         while (turn_ms := self._next_turn_ms(cluster)) <= end_ms:
-            with suppress(ControlError):  # a notebook cell may have let time pass, or done the same, a moment ago
+            # a notebook cell may have let time pass, or done the same, a moment ago
+            with suppress(ControlError):
                 cluster.run_to(turn_ms)
                 random = Random(f"autopilot {branch.seed} {turn_ms}")
                 command = choose_command(cluster.view, random, STRENGTHS[self.strength])
@@ -58,12 +63,16 @@ class Autopilot:
             return math.inf
         between_ms = cluster.config.election_timeout_ms[1] / TURNS_PER_TIMEOUT
         turn = cluster.now_ms // between_ms + 1
-        is_now = turn * between_ms <= cluster.now_ms  # by rounding, if `between_ms` is no round number
+        # by rounding, if `between_ms` is no round number
+        is_now = turn * between_ms <= cluster.now_ms
         return (turn + is_now) * between_ms
 
 
 def choose_command(view: ClusterView, random: Random, strength: Strength) -> ClusterCommand | None:
-    """What to do now; None for nothing. The more faults there are, the likelier is a repair. Without a leader, nothing new breaks."""
+    """What to do now; None for nothing.
+
+    The more faults there are, the likelier is a repair. Without a leader, nothing new breaks.
+    """
     if random.random() >= strength.chaos:
         return choose_operation(view, random)
     repairs = possible_repairs(view)
@@ -81,15 +90,22 @@ def choose_operation(view: ClusterView, random: Random) -> ClusterCommand | None
 
 def possible_repairs(view: ClusterView) -> list[ClusterCommand]:
     """One for each crashed server, and one for all links together."""
-    repairs: list[ClusterCommand] = [act.Restart(0.0, server.id) for server in view.servers.values() if not server.alive]
+    repairs: list[ClusterCommand] = [
+        act.Restart(0.0, server.id) for server in view.servers.values() if not server.alive
+    ]
     if any(link != view.config.healthy_link for link in view.links.values()):
         repairs.append(act.Heal(0.0))
     return repairs
 
 
 def choose_fault(view: ClusterView, leader: ServerId, random: Random) -> ClusterCommand:
-    """Crash a server, cut off a minority, or let a link lose or delay messages. Half of the faults hit the leader."""
-    victim = random.choice([leader, random.choice([server.id for server in view.servers.values() if server.alive])])
+    """Crash a server, cut off a minority, or let a link lose or delay messages.
+
+    Half of the faults hit the leader.
+    """
+    victim = random.choice(
+        [leader, random.choice([server.id for server in view.servers.values() if server.alive])]
+    )
     others = [name for name in view.servers if name != victim]
     kind = random.choice(["crash", "partition", "loss", "delay"])
     if kind == "crash" or not others:
@@ -98,6 +114,10 @@ def choose_fault(view: ClusterView, leader: ServerId, random: Random) -> Cluster
         companions = random.sample(others, random.randint(0, max(0, len(others) // 2 - 1)))
         return act.Partition(0.0, (tuple(sorted([victim, *companions])),))
     other = random.choice(others)
-    change, what = ({"loss": 0.5}, "lose half of") if kind == "loss" else ({"delay_ms": view.config.election_timeout_ms}, "delay")
+    change, what = (
+        ({"loss": 0.5}, "lose half of")
+        if kind == "loss"
+        else ({"delay_ms": view.config.election_timeout_ms}, "delay")
+    )
     both = (act.SetLink(0.0, victim, other, **change), act.SetLink(0.0, other, victim, **change))
     return TakeActions(both, f"{what} the messages between {victim} and {other}")

@@ -20,7 +20,9 @@ from widgets.text.commands import action_text, done_text
 
 
 class ExecutedCommand(Struct, frozen=True):
-    """What a person did with one command: `count` of the actions that the run was given, from the place `first` on."""
+    """What a person did with one command: `count` of the actions that the run was given, from the
+    place `first` on.
+    """
 
     first: int
     count: int
@@ -28,15 +30,25 @@ class ExecutedCommand(Struct, frozen=True):
 
 
 class Branch:
-    """A run in a lab. number: from 1. parent: the branch that it was forked from at `at_ms`, None if there is none.
+    """A run in a lab.
 
-    title: its name, until something is done in it. inherited: how many actions the run was given before it began here.
+    number: from 1. parent: the branch that it was forked from at `at_ms`, None if there is none.
+
+    title: its name, until something is done in it. inherited: how many actions the run was given
+        before it began here.
     seed: that of its random numbers; None for a run in real time.
-    takes_back: it is its parent without the latest action. recipe: the one that it began with, or "".
+    takes_back: it is its parent without the latest action. recipe: the one that it began with, or
+        "".
     """
 
     def __init__(
-        self, number: int, run: Run, parent: "Branch | None" = None, at_ms: float = 0.0, title: str = "", inherited: int = 0
+        self,
+        number: int,
+        run: Run,
+        parent: "Branch | None" = None,
+        at_ms: float = 0.0,
+        title: str = "",
+        inherited: int = 0,
     ) -> None:
         self.number = number
         self.run = run
@@ -47,7 +59,9 @@ class Branch:
         self._title = title or (f"run {number}" if parent is None else f"fork at {at_ms:,.0f} ms")
         self._inherited = inherited
         known = parent._executed if parent else []  # noqa: SLF001  of the same class
-        self._executed: list[ExecutedCommand] = [executed for executed in known if executed.first < self._inherited]
+        self._executed: list[ExecutedCommand] = [
+            executed for executed in known if executed.first < self._inherited
+        ]
         self._is_named = False
         self.takes_back = False
         self.recipe = ""
@@ -73,11 +87,16 @@ class Branch:
 
     @property
     def name(self) -> str:
-        """A fork is called by the first thing that was done in it, such as "S3 crashed at 275 ms"."""
+        """A fork is called by the first thing that was done in it, such as "S3
+        crashed at 275 ms".
+        """
         if self.parent and not self._is_named and self.has_own_actions:
             given = self.adapter.given_actions[self._inherited]
             executed = self.command_of(self._inherited)
-            self._title = f"{done_text(given.action) if executed.count == 1 else executed.text} at {given.action.at_ms:,.0f} ms"
+            self._title = (
+                f"{done_text(given.action) if executed.count == 1 else executed.text} at "
+                f"{given.action.at_ms:,.0f} ms"
+            )
             self._is_named = True
         return self._title
 
@@ -91,8 +110,13 @@ class Branch:
             self._executed.append(ExecutedCommand(first, count, describe_command(command)))
 
     def command_of(self, place: int) -> ExecutedCommand:
-        """What the action at this place of `given_actions` belongs to. An action in code is a command of its own."""
-        executed = next((executed for executed in reversed(self._executed) if executed.first <= place), None)
+        """What the action at this place of `given_actions` belongs to.
+
+        An action in code is a command of its own.
+        """
+        executed = next(
+            (executed for executed in reversed(self._executed) if executed.first <= place), None
+        )
         if executed and place < executed.first + executed.count:
             return executed
         return ExecutedCommand(place, 1, action_text(self.adapter.given_actions[place].action))
@@ -100,7 +124,14 @@ class Branch:
     @property
     def info(self) -> BranchInfo:
         """What frames contain of it."""
-        return BranchInfo(self.number, self.name, self.parent.number if self.parent else None, self.at_ms, self.adapter.end_ms, self.recipe)
+        return BranchInfo(
+            self.number,
+            self.name,
+            self.parent.number if self.parent else None,
+            self.at_ms,
+            self.adapter.end_ms,
+            self.recipe,
+        )
 
     @property
     def is_recipe(self) -> bool:
@@ -114,7 +145,10 @@ class Branch:
 
 
 class Divergence:
-    """Finds the first event in which two branches differ. Each call compares only the events since the last one."""
+    """Finds the first event in which two branches differ.
+
+    Each call compares only the events since the last one.
+    """
 
     def __init__(self, one: Branch, other: Branch) -> None:
         self.branches = (one, other)
@@ -130,7 +164,11 @@ class Divergence:
             difference = diff(one.run, other.run, since=self._same)
             if difference is not None:
                 self._same = difference.position
-            if difference is not None and difference.event_a is not None and difference.event_b is not None:
+            if (
+                difference is not None
+                and difference.event_a is not None
+                and difference.event_b is not None
+            ):
                 self._found = difference
         return self._found
 
@@ -139,7 +177,10 @@ def event_at(run: Run, position: object) -> AnyEvent:
     """The event at this position of the trace. Raises ConfigError."""
     place, count = as_int(position), len(run.trace)
     if place is None or not 0 <= place < count:
-        raise ConfigError(f"there is no event {short_repr(position)} in this run; its events are numbered from 0 to {count - 1:,}")
+        raise ConfigError(
+            f"there is no event {short_repr(position)} in this run; "
+            f"its events are numbered from 0 to {count - 1:,}"
+        )
     return cast("AnyEvent", run.trace[place])
 
 

@@ -1,7 +1,9 @@
-"""The commands that the browser sends: actions on a cluster, and what a lab offers besides. `parse_command` validates them.
+"""The commands that the browser sends: actions on a cluster, and what a lab offers besides.
 
-On the wire each is an object with the name of its class, such as {"type": "Crash", "server": "S1"}. An action needs no "at_ms": it is
-taken now.
+`parse_command` validates them.
+
+On the wire each is an object with the name of its class, such as {"type": "Crash", "server": "S1"}.
+An action needs no "at_ms": it is taken now.
 """
 
 from collections.abc import Mapping
@@ -49,7 +51,10 @@ class SubmitText(Struct, frozen=True, tag=True):
 
 
 class TakeActions(Struct, frozen=True, tag=True):
-    """Take several actions together. The `at_ms` of each counts from now. what: what they do, such as "cut all that S1 sends"."""
+    """Take several actions together.
+
+    The `at_ms` of each counts from now. what: what they do, such as "cut all that S1 sends".
+    """
 
     actions: tuple[Action, ...]
     what: str
@@ -132,13 +137,18 @@ class SelectRun(Struct, frozen=True, tag=True):
 
 
 class OpenRecipe(Struct, frozen=True, tag=True):
-    """Show the run of this recipe (raftcore/course/recipes.py), paused at the moment at which to start watching."""
+    """Show the run of this recipe (raftcore/course/recipes.py), paused at the moment at which to
+    start watching.
+    """
 
     name: str
 
 
 class OpenChallenge(Struct, frozen=True, tag=True):
-    """Start this challenge (raftcore/course/challenges) again. seed: in decimal digits, since JavaScript has no large whole numbers."""
+    """Start this challenge (raftcore/course/challenges) again.
+
+    seed: in decimal digits, since JavaScript has no large whole numbers.
+    """
 
     name: str
     seed: Annotated[str, Meta(pattern="^-?[0-9]{1,100}$")]
@@ -197,7 +207,9 @@ class CloseAnswer(Struct, frozen=True, tag=True):
     """Remove the question and its answer."""
 
 
-ClusterCommand: TypeAlias = Action | AddServer | SetMembership | SubmitText | TakeActions | HoldMessages | ReleaseMessages
+ClusterCommand: TypeAlias = (
+    Action | AddServer | SetMembership | SubmitText | TakeActions | HoldMessages | ReleaseMessages
+)
 Question: TypeAlias = AskAboutEntry | AskAboutLeader | AskAboutEvent | AskAboutClient
 PlayerCommand: TypeAlias = (
     PlayRun
@@ -234,7 +246,9 @@ def parse_command(data: UiCommand) -> ClusterCommand | PlayerCommand:
     try:
         return convert(_with_times(data), type=ClusterCommand | PlayerCommand)  # type: ignore[no-any-return]
     except (ValidationError, UnicodeError) as error:  # JSON text may have half of a surrogate pair
-        raise ControlError(f"{short_repr(dict(data))} is not a command of the lab: {clip(str(error), 150)}") from None
+        raise ControlError(
+            f"{short_repr(dict(data))} is not a command of the lab: {clip(str(error), 150)}"
+        ) from None
 
 
 def _with_times(data: UiCommand) -> UiCommand:
@@ -244,7 +258,10 @@ def _with_times(data: UiCommand) -> UiCommand:
     actions = data.get("actions")
     if not isinstance(actions, list):
         return data
-    return {**data, "actions": [_with_times(one) if isinstance(one, dict) else one for one in actions]}
+    return {
+        **data,
+        "actions": [_with_times(one) if isinstance(one, dict) else one for one in actions],
+    }
 
 
 def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
@@ -278,7 +295,9 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
 
 
 def changed_membership(now: Configuration, command: SetMembership) -> ChangeMembership:
-    """The change to a configuration in which these servers are voters, learners or neither, and the others stay what they are."""
+    """The change to a configuration in which these servers are voters, learners or neither, and the
+    others stay what they are.
+    """
     servers = set(command.servers)
     voters, learners = set(now.voters) - servers, set(now.learners) - servers
     if command.become == "voter":

@@ -1,4 +1,8 @@
-"""Forks of a run. A fork executes the past of its run again, in portions: meanwhile the lab continues, and a person can cancel it."""
+"""Forks of a run.
+
+A fork executes the past of its run again, in portions: meanwhile the lab continues, and a person
+can cancel it.
+"""
 
 import math
 import time
@@ -22,7 +26,9 @@ SLICE_MS = 100.0
 
 
 class PendingAction(Struct, frozen=True):
-    """An action on a run that can't take it at the moment shown. It is taken in a fork, if the person agrees.
+    """An action on a run that can't take it at the moment shown.
+
+    It is taken in a fork, if the person agrees.
 
     Raises ControlError for a live cluster, which has no forks.
     """
@@ -45,20 +51,28 @@ class PendingAction(Struct, frozen=True):
 
 
 class ForkBuilder:
-    """Makes the fork of a branch at a moment. `cluster` is the fork: at time 0 at first, complete once `advance` returns True.
+    """Makes the fork of a branch at a moment.
 
-    pending_action: the command to be carried out in the fork then. undone: what the fork does not repeat; it is the latest command by then.
-    Raises what RunAdapter.begin_fork raises.
+    `cluster` is the fork: at time 0 at first, complete once `advance` returns True.
+
+    pending_action: the command to be carried out in the fork then. undone: what the fork does not
+    repeat; it is the latest command by then. Raises what RunAdapter.begin_fork raises.
     """
 
     def __init__(
-        self, origin: Branch, at_ms: float, pending_action: ClusterCommand | None = None, undone: ExecutedCommand | None = None
+        self,
+        origin: Branch,
+        at_ms: float,
+        pending_action: ClusterCommand | None = None,
+        undone: ExecutedCommand | None = None,
     ) -> None:
         self.origin = origin
         self.at_ms = at_ms
         self.pending_action = pending_action
         self.undone = undone
-        self.cluster = origin.adapter.begin_fork(at_ms, range(undone.first, undone.first + undone.count) if undone else ())
+        self.cluster = origin.adapter.begin_fork(
+            at_ms, range(undone.first, undone.first + undone.count) if undone else ()
+        )
 
     def advance(self, real_s: float = math.inf) -> bool:
         """Execute the past for so many real seconds; whether it is complete."""
@@ -73,15 +87,24 @@ class ForkBuilder:
     @property
     def progress(self) -> ForkProgress:
         """How much of the past has been executed."""
-        return ForkProgress(self.at_ms, round(self.cluster.now_ms / self.at_ms, 2) if self.at_ms else 1.0)
+        return ForkProgress(
+            self.at_ms, round(self.cluster.now_ms / self.at_ms, 2) if self.at_ms else 1.0
+        )
 
 
 def take_back(shown: RunMoment) -> ForkBuilder:
-    """The fork of this run just before the latest command up to this moment, without it. Raises ControlError if nothing was done."""
+    """The fork of this run just before the latest command up to this moment, without it.
+
+    Raises ControlError if nothing was done.
+    """
     if shown.branch.run.scenario.live:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
     actions = shown.branch.adapter.given_actions
-    taken = (place for place in reversed(range(len(actions))) if not actions[place].is_void and actions[place].action.at_ms <= shown.at_ms)
+    taken = (
+        place
+        for place in reversed(range(len(actions)))
+        if not actions[place].is_void and actions[place].action.at_ms <= shown.at_ms
+    )
     latest = next(taken, None)
     if latest is None:
         raise ControlError("nothing has been done in this run yet")
@@ -90,16 +113,24 @@ def take_back(shown: RunMoment) -> ForkBuilder:
 
 
 class Forks:
-    """The fork that a lab is making, if any, and the action that waits for the person's answer. Its owner does the locking."""
+    """The fork that a lab is making, if any, and the action that waits for the person's answer.
+
+    Its owner does the locking.
+    """
 
     def __init__(self) -> None:
         self.pending: PendingAction | None = None
         self.builder: ForkBuilder | None = None
 
     def begin(self, shown: RunMoment) -> None:
-        """Begin a fork where the pending action was wanted, otherwise at the moment shown. ControlError while another one is being made."""
+        """Begin a fork where the pending action was wanted, otherwise at the moment shown.
+
+        ControlError while another one is being made.
+        """
         self.require_none()
-        moment, command = (self.pending.moment, self.pending.command) if self.pending else (shown, None)
+        moment, command = (
+            (self.pending.moment, self.pending.command) if self.pending else (shown, None)
+        )
         self.builder = ForkBuilder(moment.branch, moment.at_ms, command)
         self.pending = None
 
@@ -120,7 +151,10 @@ class Forks:
             raise ControlError("a fork is being made; wait for it, or stop it first")
 
     def advance(self, lock: RLock, add: Callable[[ForkBuilder], None]) -> None:
-        """Make a slice of the fork, without the owner's lock. Call `add` when it is complete. Raises what a rule raises."""
+        """Make a slice of the fork, without the owner's lock.
+
+        Call `add` when it is complete. Raises what a rule raises.
+        """
         if (builder := self.builder) is None:
             return
         try:

@@ -8,7 +8,15 @@ from raftcore.trace.diff import Difference
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.events import AnyEvent, Applied, Crashed, Event, Halted, Restarted, SnapshotInstalled
+from raftcore.vocabulary.events import (
+    AnyEvent,
+    Applied,
+    Crashed,
+    Event,
+    Halted,
+    Restarted,
+    SnapshotInstalled,
+)
 from widgets.play.commands import AutopilotStrength
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
@@ -17,7 +25,10 @@ REPLACES_STORE = (Crashed, Halted, Restarted, SnapshotInstalled)
 
 
 class BranchInfo(Struct, frozen=True):
-    """A run of the lab, up to `end_ms`. A fork began at `at_ms` of its parent. recipe: the one that it began with, or ""."""
+    """A run of the lab, up to `end_ms`.
+
+    A fork began at `at_ms` of its parent. recipe: the one that it began with, or "".
+    """
 
     number: int
     name: str
@@ -28,7 +39,10 @@ class BranchInfo(Struct, frozen=True):
 
 
 class ForkProgress(Struct, frozen=True):
-    """A fork that is being made at `at_ms`. done: the share of its past that has been executed, from 0 to 1."""
+    """A fork that is being made at `at_ms`.
+
+    done: the share of its past that has been executed, from 0 to 1.
+    """
 
     at_ms: float
     done: float
@@ -36,7 +50,10 @@ class ForkProgress(Struct, frozen=True):
     @property
     def text(self) -> str:
         """The progress in words."""
-        return f"Forking at {self.at_ms:,.0f} ms: its past is executed again, {100 * self.done:.0f} % so far."
+        return (
+            f"Forking at {self.at_ms:,.0f} ms: its past is executed again, "
+            f"{100 * self.done:.0f} % so far."
+        )
 
 
 class AnsweredQuestion(Struct, frozen=True):
@@ -56,11 +73,13 @@ class ClipboardText(Struct, frozen=True):
 class LabState(Struct, frozen=True, kw_only=True):
     """What a frame contains of the lab, whichever of its runs it shows.
 
-    speed: simulated milliseconds in a real one. autopilot: its strength. notice: the latest error. confirmation: what was done.
+    speed: simulated milliseconds in a real one. autopilot: its strength. notice: the latest error.
+        confirmation: what was done.
     question: what the person is asked; "" stands for none. clipboard: the latest text to be copied.
     introducing: whether the introduction runs. invitation: what it proposes at its end, or "".
     branches: all runs. selected_run, compared_run: the numbers of those that are shown.
-    first_difference: where the two runs shown first differ. why: the question that is open, with its answer.
+    first_difference: where the two runs shown first differ. why: the question that is open, with
+        its answer.
     """
 
     playing: bool = False
@@ -83,16 +102,21 @@ class LabState(Struct, frozen=True, kw_only=True):
 class Frame(Struct, frozen=True, kw_only=True):
     """One picture of a run at a moment, with what changed since the frame before.
 
-    number: one more than that of the frame before; a view that is not watched misses some. lab: what concerns all runs.
+    number: one more than that of the frame before; a view that is not watched misses some. lab:
+        what concerns all runs.
     run: the number of the run. seed: that of its random numbers; None for a run in real time.
-    trace, notable_events: those of the whole run, for views that show more than a moment. end_ms: its latest time.
+    trace, notable_events: those of the whole run, for views that show more than a moment. end_ms:
+        its latest time.
     past: whether an earlier moment is shown.
-    can_continue: whether it continues when time passes at its end. check_report: the results of its checks.
-    events: those since the frame before; after a discontinuity the latest ones up to this moment. position: how many events there are up to
-    this moment. discontinuity: counts the jumps in time and from run to run. changed_keys: the keys whose values changed in any store since
-    the frame before, None if a whole store may have changed.
+    can_continue: whether it continues when time passes at its end. check_report: the results of its
+        checks.
+    events: those since the frame before; after a discontinuity the latest ones up to this moment.
+        position: how many events there are up to this moment. discontinuity: counts the jumps in
+        time and from run to run. changed_keys: the keys whose values changed in any store since the
+        frame before, None if a whole store may have changed.
     paused_position: the position at which this run was last shown paused.
-    syncing: the servers whose disks are syncing, where a sync lasts until somebody ends it (model checker).
+    syncing: the servers whose disks are syncing, where a sync lasts until somebody ends it (model
+        checker).
     """
 
     view: ClusterView
@@ -120,7 +144,9 @@ class Frame(Struct, frozen=True, kw_only=True):
 
 
 def changed_keys(events: Iterable[Event]) -> frozenset[str] | None:
-    """The keys whose values these events changed in any store; None if a server lost or replaced its store."""
+    """The keys whose values these events changed in any store; None if a server lost or replaced
+    its store.
+    """
     keys = set()
     for event in events:
         if type(event) is Applied:

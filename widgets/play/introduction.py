@@ -1,4 +1,6 @@
-"""The first minute of a new cluster: a slow election, one write, and then the invitation to crash the leader."""
+"""The first minute of a new cluster: a slow election, one write, and then the invitation to crash
+the leader.
+"""
 
 from raftcore import Cluster
 from raftcore.cluster.internals import given_actions
@@ -9,14 +11,19 @@ from widgets.play.commands import SubmitText
 from widgets.play.speed import DEFAULT_SPEED
 
 ELECTION_SPEED = 1 / 90
-"""From 20 ms before the first timeout to a leader it takes about 50 ms, so four to six seconds; with pre-vote nine."""
+"""From 20 ms before the first timeout to a leader it takes about 50 ms, so four to six seconds;
+with pre-vote nine.
+"""
 
 WRITE_SPEED = 1 / 75
 KEY, VALUE = "x", "1"
 
 
 class Introduction:
-    """Follows a run that plays. speed: the one that suits this moment. invitation: "" until the write is applied everywhere."""
+    """Follows a run that plays.
+
+    speed: the one that suits this moment. invitation: "" until the write is applied everywhere.
+    """
 
     def __init__(self, branch: Branch, cluster: Cluster) -> None:
         self._branch, self._cluster = branch, cluster
@@ -25,7 +32,10 @@ class Introduction:
         self.speed, self.invitation = ELECTION_SPEED, ""
 
     def follow(self, selected: Branch) -> bool:
-        """Take the next step if the run is ready for it. False once somebody has acted on the cluster or selected another run."""
+        """Take the next step if the run is ready for it.
+
+        False once somebody has acted on the cluster or selected another run.
+        """
         if selected is not self._branch or len(given_actions(self._cluster)) != self._given:
             return False
         view = self._cluster.view
@@ -33,7 +43,10 @@ class Introduction:
             return True
         leader = view.servers[view.leader]
         if all(server.kv_store.get(KEY) == VALUE for server in view.servers.values()):
-            self.speed, self.invitation = DEFAULT_SPEED, f"Your turn: click the leader, {leader.id}, and then Crash."
+            self.speed, self.invitation = (
+                DEFAULT_SPEED,
+                f"Your turn: click the leader, {leader.id}, and then Crash.",
+            )
         elif self._has_written:
             self.speed = WRITE_SPEED if has_the_write(leader) else DEFAULT_SPEED
         else:
@@ -43,5 +56,8 @@ class Introduction:
 
 
 def has_the_write(leader: ServerView) -> bool:
-    """Whether the write is in the log. The entries before it, the no-op and a session, pass at the usual speed."""
+    """Whether the write is in the log.
+
+    The entries before it, the no-op and a session, pass at the usual speed.
+    """
     return len(leader.log) > 0 and leader.log[leader.log.last_index].command == Set(KEY, VALUE)

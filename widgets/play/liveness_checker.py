@@ -1,4 +1,6 @@
-"""Checks convergence: some time after the last fault the servers must agree, and clients must have their answers."""
+"""Checks convergence: some time after the last fault the servers must agree, and clients must have
+their answers.
+"""
 
 from bisect import bisect_right
 from collections.abc import Sequence
@@ -11,13 +13,26 @@ from raftcore.checks.liveness.overdue import PAST_SAMPLES, overdue
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Submit
-from raftcore.vocabulary.events import Acted, Crashed, Event, Halted, LinkChanged, Paused, Restarted, Resumed, TransferStarted
+from raftcore.vocabulary.events import (
+    Acted,
+    Crashed,
+    Event,
+    Halted,
+    LinkChanged,
+    Paused,
+    Restarted,
+    Resumed,
+    TransferStarted,
+)
 
 MAX_VIEWS = 4 * PAST_SAMPLES
 """Earlier views that are cached for the next frames."""
 
 FAULTS = frozenset({Crashed, Halted, LinkChanged, Paused, Restarted, Resumed, TransferStarted})
-"""Events after which the time limits begin again. The trace of a live cluster has these, and no actions."""
+"""Events after which the time limits begin again.
+
+The trace of a live cluster has these, and no actions.
+"""
 
 
 class LivenessChecker:
@@ -32,11 +47,14 @@ class LivenessChecker:
         """Read the next events."""
         for event in events:
             kind = type(event)
-            if (kind is Acted and type(event.action) is not Submit) or kind in FAULTS:  # type: ignore[attr-defined]  # Acted has an action
+            # Acted has an action
+            if (kind is Acted and type(event.action) is not Submit) or kind in FAULTS:  # type: ignore[attr-defined]
                 self._done_ms.append(event.at_ms)
 
     def overdue_at(self, view: ClusterView) -> NotConverged | None:
-        """What should have converged by the moment of this view, and has not; None if nothing is overdue."""
+        """What should have converged by the moment of this view, and has not; None if nothing is
+        overdue.
+        """
         before = bisect_right(self._done_ms, view.at_ms)
         since_ms = self._done_ms[before - 1] if before else 0.0
         step_ms = convergence_limit_ms(view.config) / PAST_SAMPLES
@@ -51,5 +69,7 @@ class LivenessChecker:
             while len(self._views) >= MAX_VIEWS:
                 del self._views[next(iter(self._views))]
             trace = self._run.trace
-            self._views[moment_ms] = replace(trace.view_after(trace.position_at(moment_ms)), at_ms=moment_ms)
+            self._views[moment_ms] = replace(
+                trace.view_after(trace.position_at(moment_ms)), at_ms=moment_ms
+            )
         return self._views[moment_ms]

@@ -1,4 +1,6 @@
-"""The notable events of a run, in order: the narration and the keyboard step through them, and the scrubber marks the faults."""
+"""The notable events of a run, in order: the narration and the keyboard step through them, and the
+scrubber marks the faults.
+"""
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator
@@ -16,7 +18,18 @@ from raftcore.vocabulary.reasons import Reason
 from widgets.play.run_checker import ViolationReport
 
 NotableKind: TypeAlias = Literal[
-    "election", "request", "copy", "commit", "apply", "read", "refusal", "truncation", "fault", "snapshot", "membership", "violation"
+    "election",
+    "request",
+    "copy",
+    "commit",
+    "apply",
+    "read",
+    "refusal",
+    "truncation",
+    "fault",
+    "snapshot",
+    "membership",
+    "violation",
 ]
 
 KINDS: dict[type[Event], NotableKind] = {
@@ -45,17 +58,22 @@ class NotableEvent(Struct, frozen=True, gc=False):
 
 
 class NotableEvents:
-    """Finds them while the run continues. Each event is read once, and a look-up takes as long in a long run as in a short one.
+    """Finds them while the run continues.
 
-    A lost leadership counts as an election. Of equal refusals in a row only the first is notable. A follower that tells a client who leads
-    refuses its request. A write has four: the request, the leader's entry, the commit that answers the client, and the first follower that
-    applies it. Copies and commits of entries that a leader has from earlier terms are notable, too (§5.4.2).
+    Each event is read once, and a look-up takes as long in a long run as in a short one.
+
+    A lost leadership counts as an election. Of equal refusals in a row only the first is notable. A
+    follower that tells a client who leads refuses its request. A write has four: the request, the
+    leader's entry, the commit that answers the client, and the first follower that applies it.
+    Copies and commits of entries that a leader has from earlier terms are notable, too (§5.4.2).
     """
 
     def __init__(self, trace: Trace) -> None:
         self._trace = trace
         self._position = 0
-        self._found: dict[NotableKind, list[NotableEvent]] = {kind: [] for kind in get_args(NotableKind)}
+        self._found: dict[NotableKind, list[NotableEvent]] = {
+            kind: [] for kind in get_args(NotableKind)
+        }
         self._leaders: set[ServerId] = set()
         self._no_op: Index = 0  # of the latest leader; the entries before it are of earlier terms
         self._copied: dict[ServerId, Index] = {}  # how many of those each follower has confirmed
@@ -71,10 +89,17 @@ class NotableEvents:
             if type(event) is events.MessageSent:  # nearly half of all events
                 if type(event.message) is ClientReply:
                     self._add_reply(event, event.message, position)
-            elif kind := KINDS.get(type(event)) or self._kind_of(event) or self._kind_in_log(event, position):
+            elif (
+                kind := KINDS.get(type(event))
+                or self._kind_of(event)
+                or self._kind_in_log(event, position)
+            ):
                 self._found[kind].append(NotableEvent(position, event.at_ms, kind))
         self._position = max(self._position, end)
-        found = (NotableEvent(it.detected_at_position, it.violation.at_ms, "violation") for it in violations)
+        found = (
+            NotableEvent(it.detected_at_position, it.violation.at_ms, "violation")
+            for it in violations
+        )
         self._found["violation"] = sorted(found, key=_position)
 
     def _kind_of(self, event: Event) -> NotableKind | None:
@@ -90,13 +115,17 @@ class NotableEvents:
                 return "election"
             case events.VoteDenied(pre_vote=False):
                 return "refusal"
-            case events.AppendRefused(server=server, prev_log_index=prev) if self._refused.get(server) != prev:
+            case events.AppendRefused(server=server, prev_log_index=prev) if (
+                self._refused.get(server) != prev
+            ):
                 self._refused[server] = prev
                 return "refusal"
             case events.Crashed(server=server) | events.Halted(server=server):
                 self._leaders.discard(server)
                 return "fault"
-            case events.ConfigurationChanged(server=server, index=index) if index and server in self._leaders:
+            case events.ConfigurationChanged(server=server, index=index) if (
+                index and server in self._leaders
+            ):
                 return "membership"
             case events.Acted(action=action) if not isinstance(action, QUIET_ACTIONS):
                 return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "fault"
@@ -104,16 +133,23 @@ class NotableEvents:
 
     def _kind_in_log(self, event: Event, position: int) -> NotableKind | None:
         match event:
-            case events.EntriesAppended(server=server, first_index=index, entries=entries) if server in self._leaders:
+            case events.EntriesAppended(server=server, first_index=index, entries=entries) if (
+                server in self._leaders
+            ):
                 self._no_op = index if entries[0].command is None else self._no_op
                 return "copy" if entries[-1].sequence_num > 0 else None
-            case events.ProgressChanged(follower=follower, match_index=index) if self._committed < index < self._no_op:
+            case events.ProgressChanged(follower=follower, match_index=index) if (
+                self._committed < index < self._no_op
+            ):
                 is_new = self._copied.get(follower) != index
                 self._copied[follower] = index
                 return "copy" if is_new else None
             case events.Committed(server=server, index=index) if server in self._leaders:
                 has_earlier_terms = self._committed + 1 < self._no_op
-                self._commit, self._committer = NotableEvent(position, event.at_ms, "commit"), server
+                self._commit, self._committer = (
+                    NotableEvent(position, event.at_ms, "commit"),
+                    server,
+                )
                 self._committed = max(self._committed, index)
                 return "commit" if has_earlier_terms else None
             case events.Committed(index=index) if 0 < self._unapplied <= index:
@@ -122,7 +158,10 @@ class NotableEvents:
         return None
 
     def _add_reply(self, sent: events.MessageSent, reply: ClientReply, position: int) -> None:
-        """Add a refusal that names the leader, or the commit that an answer follows from. Replies about a session are not notable."""
+        """Add a refusal that names the leader, or the commit that an answer follows from.
+
+        Replies about a session are not notable.
+        """
         if reply.sequence_num <= 0:
             return
         if reply.reason is Reason.NOT_LEADER and reply.leader_id:
@@ -134,24 +173,42 @@ class NotableEvents:
 
     def before(self, position: int) -> NotableEvent | None:
         """The latest notable event before this position of the trace; None if there is none."""
-        places = ((found, bisect_left(found, position, key=_position)) for found in self._found.values())
-        return max((found[place - 1] for found, place in places if place), key=_position, default=None)
+        places = (
+            (found, bisect_left(found, position, key=_position)) for found in self._found.values()
+        )
+        return max(
+            (found[place - 1] for found, place in places if place), key=_position, default=None
+        )
 
     def after(self, position: int) -> NotableEvent | None:
         """The first notable event at this position or later; None if there is none."""
-        places = ((found, bisect_left(found, position, key=_position)) for found in self._found.values())
-        return min((found[place] for found, place in places if place < len(found)), key=_position, default=None)
+        places = (
+            (found, bisect_left(found, position, key=_position)) for found in self._found.values()
+        )
+        return min(
+            (found[place] for found, place in places if place < len(found)),
+            key=_position,
+            default=None,
+        )
 
     def all(self) -> Iterator[NotableEvent]:
         """All of them, by kind."""
         return chain.from_iterable(self._found.values())
 
-    def between(self, start_ms: float, end_ms: float, kind: NotableKind, most: int) -> tuple[NotableEvent, ...]:
-        """The notable events of this kind in a span of time; if there are more than `most`, an even selection."""
+    def between(
+        self, start_ms: float, end_ms: float, kind: NotableKind, most: int
+    ) -> tuple[NotableEvent, ...]:
+        """The notable events of this kind in a span of time; if there are more than `most`, an even
+        selection.
+        """
         found = self._found[kind]
         first, last = (bisect_left(found, at_ms, key=_time) for at_ms in (start_ms, end_ms))
         count = last - first
-        places = range(first, last) if count <= most else (first + number * count // most for number in range(most))
+        places = (
+            range(first, last)
+            if count <= most
+            else (first + number * count // most for number in range(most))
+        )
         return tuple(found[place] for place in places)
 
 

@@ -3,14 +3,22 @@
 from raftcore import Cluster
 
 LEAD_MS = 20.0
-"""Simulated time before the first election timeout. An election takes up to 80 ms, so a leader appears within 3 s at the default speed."""
+"""Simulated time before the first election timeout.
+
+An election takes up to 80 ms, so a leader appears within 3 s at the default speed.
+"""
 
 MOST_MS = 60_000.0
-"""A first election timeout after this time is not awaited. Whoever wants such timeouts starts the elections by hand."""
+"""A first election timeout after this time is not awaited.
+
+Whoever wants such timeouts starts the elections by hand.
+"""
 
 
 def skip_to_first_election(cluster: Cluster) -> None:
-    """Let the time of a new cluster pass until shortly before its first election timeout, or until a scheduled action."""
+    """Let the time of a new cluster pass until shortly before its first election timeout, or until
+    a scheduled action.
+    """
     timeouts = [server.timer_ms[1] for server in cluster.view.servers.values() if server.timer_ms]
     if cluster.now_ms > 0 or not timeouts or min(timeouts) > MOST_MS:
         return

@@ -1,6 +1,8 @@
-"""Calls a function again and again in real time: from a thread, or from an asyncio task where Python has no threads (Pyodide).
+"""Calls a function again and again in real time: from a thread, or from an asyncio task where
+Python has no threads (Pyodide).
 
-The function does a short piece of work and returns how many seconds may pass before the next call; None ends the pacer.
+The function does a short piece of work and returns how many seconds may pass before the next call;
+None ends the pacer.
 """
 
 import asyncio
@@ -69,7 +71,9 @@ class ThreadPacer:
 
 
 class AsyncioPacer:
-    """Calls the function from a task of the running event loop, so only while no notebook cell blocks it. RuntimeError without a loop."""
+    """Calls the function from a task of the running event loop, so only while no notebook cell
+    blocks it. RuntimeError without a loop.
+    """
 
     def __init__(self, tick: Tick) -> None:
         self._tick = tick
@@ -103,7 +107,8 @@ class AsyncioPacer:
 class Wakeup:
     """Like threading.Event, but `clear` returns whether it was set.
 
-    Each method is one step of the interpreter, so an interrupted call of `set` leaves no lock behind.
+    Each method is one step of the interpreter, so an interrupted call of `set` leaves no lock
+    behind.
     """
 
     def __init__(self) -> None:

@@ -14,7 +14,10 @@ from widgets.play.branch import Branch
 from widgets.play.frame import Frame, LabState, changed_keys
 
 MAX_EVENTS = 4_000
-"""Events in one frame. After a longer way, or one back in time, the frame is a discontinuity, so its cost has a bound."""
+"""Events in one frame.
+
+After a longer way, or one back in time, the frame is a discontinuity, so its cost has a bound.
+"""
 
 
 class FrameObserver:
@@ -44,7 +47,10 @@ class FrameObserver:
 
 
 class RunMoment(Struct, frozen=True):
-    """A run at one time, `at_ms`. position: how many events there are up to then. end_ms: the latest time of the run."""
+    """A run at one time, `at_ms`.
+
+    position: how many events there are up to then. end_ms: the latest time of the run.
+    """
 
     branch: Branch
     at_ms: float
@@ -58,7 +64,10 @@ class RunMoment(Struct, frozen=True):
 
 
 class Pane:
-    """Shows one run, at any moment, to its observers. `branch` changes when a person selects another run."""
+    """Shows one run, at any moment, to its observers.
+
+    `branch` changes when a person selects another run.
+    """
 
     def __init__(self, branch: Branch) -> None:
         self.branch = branch
@@ -79,10 +88,17 @@ class Pane:
         """Whether an observer needs frames again, and has missed the latest."""
         return any(observer.watched for observer in self._unserved)
 
-    def publish(self, moment: RunMoment, lab: LabState, guard: Callable[[Callable[[], None]], None]) -> None:
-        """Send the next frame to all observers that need one. `guard` calls each, and handles what it raises."""
+    def publish(
+        self, moment: RunMoment, lab: LabState, guard: Callable[[Callable[[], None]], None]
+    ) -> None:
+        """Send the next frame to all observers that need one.
+
+        `guard` calls each, and handles what it raises.
+        """
         watched = [observer for observer in self.observers if observer.watched]
-        self._frame = self._next_frame(moment, lab, reopened=any(observer in self._unserved for observer in watched))
+        self._frame = self._next_frame(
+            moment, lab, reopened=any(observer in self._unserved for observer in watched)
+        )
         self._unserved = [observer for observer in self.observers if observer not in watched]
         for observer in watched:
             guard(partial(observer.show, self._frame))
@@ -99,17 +115,31 @@ class Pane:
             guard(partial(observer.end, reason))
 
     def attach(self, observer: FrameObserver) -> None:
-        """Send the latest frame to this observer, with all its recent events, and from now on every frame."""
+        """Send the latest frame to this observer, with all its recent events, and from now on every
+        frame.
+        """
         frame = self._frame
-        events = frame.events if self._latest_branch is None else latest_events(self._latest_branch.run, frame.position)
+        events = (
+            frame.events
+            if self._latest_branch is None
+            else latest_events(self._latest_branch.run, frame.position)
+        )
         observer.show(replace(frame, events=events, changed_keys=None))
         self.observers.append(observer)
 
     def _next_frame(self, moment: RunMoment, lab: LabState, *, reopened: bool) -> Frame:
         """reopened: an observer has missed frames, so this one is a discontinuity."""
         branch, position, before = moment.branch, moment.position, self._frame
-        jumped = reopened or branch is not self._latest_branch or not 0 <= position - before.position <= MAX_EVENTS
-        events = latest_events(branch.run, position) if jumped else tuple(branch.run.trace[before.position : position])
+        jumped = (
+            reopened
+            or branch is not self._latest_branch
+            or not 0 <= position - before.position <= MAX_EVENTS
+        )
+        events = (
+            latest_events(branch.run, position)
+            if jumped
+            else tuple(branch.run.trace[before.position : position])
+        )
         view = moment.view
         goes_on = branch is self._latest_branch and position >= before.position
         paused_position = before.paused_position if lab.playing and goes_on else position

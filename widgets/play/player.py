@@ -1,19 +1,26 @@
-"""Plays a run in a lab, or in a view that is shown alone: lets simulated time pass, sends frames to the views, carries out commands.
+"""Plays a run in a lab, or in a view that is shown alone: lets simulated time pass, sends frames to
+the views, carries out commands.
 
 States
     paused    Simulated time stands still. A frame is sent only when something has changed.
-    playing   Each tick executes a slice of simulated time. A pause, a new violation, an error of a rule or the end of a recording ends it.
-    closed    For good. The views keep their last frame, and the player holds its run no longer.
+    playing   Each tick executes a slice of simulated time. A pause, a new violation, an error of a
+              rule or the end of a recording ends it. closed    For good. The views keep their last
+              frame, and the player holds its run no longer.
 
 Rules
-    - The views of a run share a player (`Player.of`). Only its pacer calls `tick`, and nothing else lets time pass here.
-    - Other players may show the same cluster, but only one plays it: the one that was started last. A pause stops them all.
-    - Commands and notebook cells act from any thread, between two slices. After `pause` has returned, no time passes.
-    - Locks are taken in this order: LIFECYCLE_LOCK, the playhead's, the cluster's. The playhead's is held for a slice, for a frame, and by
-      whatever changes what is shown. Nobody holds those of two playheads. Every slice ends, since custom rules have a timeout.
+    - The views of a run share a player (`Player.of`). Only its pacer calls `tick`, and nothing else
+      lets time pass here.
+    - Other players may show the same cluster, but only one plays it: the one that was started last.
+      A pause stops them all.
+    - Commands and notebook cells act from any thread, between two slices. After `pause` has
+      returned, no time passes.
+    - Locks are taken in this order: LIFECYCLE_LOCK, the playhead's, the cluster's. The playhead's
+      is held for a slice, for a frame, and by whatever changes what is shown. Nobody holds those of
+      two playheads. Every slice ends, since custom rules have a timeout.
 
 Misuse
-    - A command that is refused or fails becomes the notice, and the lab continues. So does an error of a view.
+    - A command that is refused or fails becomes the notice, and the lab continues. So does an error
+      of a view.
     - A custom rule that a cell executes must not call a lab: it holds the cluster's lock already.
     - A closed player ignores commands and raises ControlError for everything else.
 """
@@ -43,7 +50,10 @@ RECORDING_IS_READ_ONLY = "this is a recording, which takes no actions; fork it, 
 PLAYED_ELSEWHERE = "Paused, since another lab or view plays this run now."
 
 LIFECYCLE_LOCK = RLock()
-"""Held while a player, or what shows it, opens or closes. A cell and the messages of the browser may do so at the same time."""
+"""Held while a player, or what shows it, opens or closes.
+
+A cell and the messages of the browser may do so at the same time.
+"""
 
 _players: "dict[Run, Player]" = {}
 _starts = count(1)
@@ -51,7 +61,11 @@ _starts = count(1)
 
 def players_showing(runs: Sequence[Run | None]) -> "list[Player]":
     """The players that show one of these clusters, selected or compared."""
-    return [player for player in list(_players.values()) if any(cluster is run for cluster in player.clusters for run in runs)]
+    return [
+        player
+        for player in list(_players.values())
+        if any(cluster is run for cluster in player.clusters for run in runs)
+    ]
 
 
 def paused_players() -> "list[Player]":
@@ -60,7 +74,11 @@ def paused_players() -> "list[Player]":
 
 
 class Player:
-    """Plays one run and its forks. speed: simulated milliseconds in a real one. notice: the latest error. confirmation: what was done."""
+    """Plays one run and its forks.
+
+    speed: simulated milliseconds in a real one. notice: the latest error. confirmation: what was
+    done.
+    """
 
     def __init__(self, run: Run) -> None:
         self._root: Run | None = run
@@ -121,7 +139,10 @@ class Player:
     # ---- controls
 
     def play(self) -> None:
-        """Let time pass, and pause other players of its clusters. The violations up to the moment shown do not stop it again."""
+        """Let time pass, and pause other players of its clusters.
+
+        The violations up to the moment shown do not stop it again.
+        """
         for other in players_showing(self.clusters):
             if other is not self:
                 other._stop(PLAYED_ELSEWHERE)  # noqa: SLF001  of the same class
@@ -147,12 +168,19 @@ class Player:
             self.playing = self._resumes_when_shown = False  # `note_shown` may have had the lock
 
     def note_shown(self, shown: bool) -> None:
-        """Pause while no browser shows the run. Time goes on afterwards, unless somebody has called `play` or `pause` since."""
-        if not (self._resumes_when_shown if shown else self.playing):  # as for each confirmed frame, which must not wait for a slice
+        """Pause while no browser shows the run.
+
+        Time goes on afterwards, unless somebody has called `play` or `pause` since.
+        """
+        # as for each confirmed frame, which must not wait for a slice
+        if not (self._resumes_when_shown if shown else self.playing):
             return
         with self._lock:
             should_play = self.playing or self._resumes_when_shown
-            self.playing, self._resumes_when_shown = should_play and shown, should_play and not shown
+            self.playing, self._resumes_when_shown = (
+                should_play and shown,
+                should_play and not shown,
+            )
         self._pacer.wake()
 
     def set_speed(self, speed: float) -> None:
@@ -185,12 +213,18 @@ class Player:
         self._pacer.wake()
 
     def fork(self) -> None:
-        """Begin a fork at the moment shown; a pending action is carried out in it. Raises ControlError while another one is being made."""
+        """Begin a fork at the moment shown; a pending action is carried out in it.
+
+        Raises ControlError while another one is being made.
+        """
         with self._lock:
             self._forks.begin(self.playhead.moments[0])
 
     def undo(self) -> None:
-        """Begin the fork that takes back the latest action up to the moment shown. Raises ControlError."""
+        """Begin the fork that takes back the latest action up to the moment shown.
+
+        Raises ControlError.
+        """
         with self._lock:
             self._forks.begin_undo(self.playhead.moments[0])
 
@@ -226,10 +260,16 @@ class Player:
         self._pacer.wake()
 
     def execute(self, command: ClusterCommand, pane: Pane) -> None:
-        """Execute an action in this pane's run; in a view of the past, offer a fork for it. Raises ControlError."""
-        with self._lock:  # else a fork that is complete now would take the place of the run that the person saw
+        """Execute an action in this pane's run; in a view of the past, offer a fork for it.
+
+        Raises ControlError.
+        """
+        # else a fork that is complete now would take the place of the run that the person saw
+        with self._lock:
             is_live = self.playhead.is_live(pane)
-            self._forks.pending = None if is_live else PendingAction(self.playhead.moment_of(pane), command)
+            self._forks.pending = (
+                None if is_live else PendingAction(self.playhead.moment_of(pane), command)
+            )
             if is_live:
                 pane.branch.execute(command)
 
@@ -274,15 +314,19 @@ class Player:
                 self.close()
 
     def close(self, reason: str = "") -> None:
-        """Stop for good, and release the run. When this returns, the pacer has ended, unless a custom rule calls this.
+        """Stop for good, and release the run.
 
-        reason: shown by the views, over a last frame; "": they are shown nothing more, as when the kernel ends.
+        When this returns, the pacer has ended, unless a custom rule calls this.
+
+        reason: shown by the views, over a last frame; "": they are shown nothing more, as when the
+        kernel ends.
         """
         self.playing = self._resumes_when_shown = False
         with LIFECYCLE_LOCK:
             if reason:
                 self._end_views(reason)
-            if self._root is not None and _players.get(self._root) is self:  # after an interrupted call, the run may have a new one
+            # after an interrupted call, the run may have a new one
+            if self._root is not None and _players.get(self._root) is self:
                 del _players[self._root]
             self.closed = True
         self._pacer.wake()
@@ -301,7 +345,10 @@ class Player:
     # ---- the pacer's thread
 
     def tick(self, woken: bool) -> float | None:
-        """Do what is due; `woken`: a frame is wanted soon. Returns real seconds until the next tick, None once the player is closed."""
+        """Do what is due; `woken`: a frame is wanted soon.
+
+        Returns real seconds until the next tick, None once the player is closed.
+        """
         if self.closed:
             return None
         schedule = self._schedule
@@ -309,7 +356,11 @@ class Player:
         self.advance(schedule.take_slice_ms())
         self.guard(lambda: self._forks.advance(self._lock, self._add_fork))
         head = self._playhead  # None if a rule has closed the player
-        if head and schedule.take_frame() and not any(observer.is_behind for observer in head.main.observers):
+        if (
+            head
+            and schedule.take_frame()
+            and not any(observer.is_behind for observer in head.main.observers)
+        ):
             self.guard(self._publish_if_changed)
         beat = schedule.take_heartbeat()
         if beat is not None:
@@ -317,12 +368,19 @@ class Player:
         return 0.0 if self._forks.builder else schedule.wait_s(self.playing)
 
     def advance(self, span_ms: float) -> None:
-        """Let so much simulated time pass, if the player plays. An error of a rule pauses it and becomes the notice."""
+        """Let so much simulated time pass, if the player plays.
+
+        An error of a rule pauses it and becomes the notice.
+        """
         with self._lock:
             if not self.playing or span_ms <= 0:
                 return
-            if any(other.playing and other._started > self._started for other in players_showing(self.clusters)):  # noqa: SLF001
-                self._stop(PLAYED_ELSEWHERE)  # one of the two has come to this cluster while it played
+            if any(
+                other.playing and other._started > self._started
+                for other in players_showing(self.clusters)
+            ):  # noqa: SLF001
+                # one of the two has come to this cluster while it played
+                self._stop(PLAYED_ELSEWHERE)
                 return
             try:
                 if self._known_violations.branch is not self.playhead.main.branch:
@@ -344,11 +402,15 @@ class Player:
 
     def _add_fork(self, builder: ForkBuilder) -> None:
         branch = self.playhead.add_fork(builder)
-        self._forks.forget_deleted(self.playhead.branches)  # one that takes something back may replace its origin
+        # one that takes something back may replace its origin
+        self._forks.forget_deleted(self.playhead.branches)
         if builder.pending_action is not None:
             branch.execute(builder.pending_action)
         if builder.undone and branch.parent:
-            self.confirmation = f"Taken back: {builder.undone.text}. “{branch.parent.name}” still has it: select it to return."
+            self.confirmation = (
+                f"Taken back: {builder.undone.text}. “{branch.parent.name}” still has it: "
+                "select it to return."
+            )
 
     # ---- frames
 
@@ -369,11 +431,15 @@ class Player:
         with self._lock:
             moments = self.playhead.moments
             lab = self.lab_state(moments)
-            if (moments, lab) != self._latest or any(pane.is_reopened for pane in self.playhead.panes[: len(moments)]):
+            if (moments, lab) != self._latest or any(
+                pane.is_reopened for pane in self.playhead.panes[: len(moments)]
+            ):
                 self._send(moments, lab)
 
     def _send(self, moments: tuple[RunMoment, ...], lab: LabState) -> None:
-        """The compared run first: its views are created by the frame of the selected one, and show the latest frame at once."""
+        """The compared run first: its views are created by the frame of the selected one, and show
+        the latest frame at once.
+        """
         self._latest = moments, lab
         for pane, moment in reversed([*zip(self.playhead.panes, moments, strict=False)]):
             pane.publish(moment, lab, self.guard)
@@ -410,7 +476,8 @@ class Player:
         """Call this. An error becomes the notice, since nobody would see what a thread raises."""
         try:
             act()
-        except Exception as error:  # noqa: BLE001  an error of one view must not keep the others from their frame
+        except Exception as error:  # noqa: BLE001
+            # an error of one view must not keep the others from their frame
             self._report_error(error)
 
     def _report_error(self, error: Exception) -> None:

@@ -18,7 +18,10 @@ from widgets.text.error_text import violation_text
 
 
 def handle_command(player: Player, data: commands.UiCommand, *, compared: bool = False) -> None:
-    """Execute a command for the selected run, or for the compared one. An error becomes the notice. A closed player ignores commands."""
+    """Execute a command for the selected run, or for the compared one.
+
+    An error becomes the notice. A closed player ignores commands.
+    """
     if player.closed:
         return
     player.notice = player.confirmation = ""
@@ -41,13 +44,18 @@ def _dispatch(player: Player, data: commands.UiCommand, compared: bool) -> None:
 def copy_run(player: Player, what: str) -> None:
     """Offer the selected run up to the moment shown as text: "code" or "test"."""
     shown = player.playhead.moments[0]
-    player.clipboard = ClipboardText(share.run_as_code(shown.branch.run, shown.at_ms, what), player.clipboard.number + 1)
+    player.clipboard = ClipboardText(
+        share.run_as_code(shown.branch.run, shown.at_ms, what), player.clipboard.number + 1
+    )
 
 
 def save_run(player: Player) -> None:
     """Write the selected run to files in the folder of the notebook."""
     scenario, recording = share.save_run(player.playhead.main.branch.run, Path.cwd())
-    player.confirmation = f"Saved {scenario.name}, which repeats the run, and {recording.name}, its data, in {scenario.parent}."
+    player.confirmation = (
+        f"Saved {scenario.name}, which repeats the run, and {recording.name}, its data, "
+        f"in {scenario.parent}."
+    )
 
 
 def go_to_end(player: Player) -> None:
@@ -60,12 +68,17 @@ def open_recipe(player: Player, name: str) -> None:
     """Select a new run of this recipe. Raises ControlError."""
     recipe = RECIPES.get(name)
     if recipe is None:
-        raise ControlError(f"there is no recipe {short_repr(name)}; choose from {', '.join(RECIPES)}")
+        raise ControlError(
+            f"there is no recipe {short_repr(name)}; choose from {', '.join(RECIPES)}"
+        )
     show_from_start(player, recipe.cluster(), recipe.name)
 
 
 def open_challenge(player: Player, name: str, seed: int) -> None:
-    """Select a new run of this challenge. Raises ConfigError. A recipe may have the same name, so the run is called a challenge."""
+    """Select a new run of this challenge.
+
+    Raises ConfigError. A recipe may have the same name, so the run is called a challenge.
+    """
     show_from_start(player, find_challenge(name).start(seed), f"Challenge: {name}")
 
 
@@ -76,9 +89,13 @@ def show_from_start(player: Player, cluster: Cluster, name: str) -> None:
 
 
 def show_run(player: Player, run: Run, at_ms: float, *, playing: bool = True) -> None:
-    """Select this run at this moment, and play it if `playing`. A fork that is being made is given up. Raises ConfigError."""
+    """Select this run at this moment, and play it if `playing`.
+
+    A fork that is being made is given up. Raises ConfigError.
+    """
     require_run(run)
-    run.trace.position_at(at_ms)  # refuses an invalid time and a cluster without a trace, before anything changes
+    # refuses an invalid time and a cluster without a trace, before anything changes
+    run.trace.position_at(at_ms)
     player.cancel_fork()
     player.dismiss()
     player.seek(lambda: player.playhead.show(run, at_ms))
@@ -86,10 +103,14 @@ def show_run(player: Player, run: Run, at_ms: float, *, playing: bool = True) ->
 
 
 def open_run(player: Player, run: Run, *, playing: bool) -> None:
-    """Begin a lab on this run. A violation should be looked at first; without one, let time pass if `playing`."""
+    """Begin a lab on this run.
+
+    A violation should be looked at first; without one, let time pass if `playing`.
+    """
     head = player.playhead
     with head.lock:
-        if head.main.branch.run is not run:  # a view that had this player before has selected another one
+        # a view that had this player before has selected another one
+        if head.main.branch.run is not run:
             head.show(run, run.now_ms)
         shown = head.moments[0]
         violations = shown.branch.checker.report_at(shown.position, paused=True).violations
@@ -107,14 +128,20 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.StepForward: lambda player, _: player.seek(player.playhead.step_forward),
     commands.PreviousNotable: lambda player, _: player.seek(player.playhead.previous_notable),
     commands.NextNotable: lambda player, _: player.seek(player.playhead.next_notable),
-    commands.GoToTime: lambda player, command: player.seek(partial(player.playhead.go_to, command.at_ms)),
-    commands.GoToEvent: lambda player, command: player.seek(partial(player.playhead.go_to_event, command.position)),
+    commands.GoToTime: lambda player, command: player.seek(
+        partial(player.playhead.go_to, command.at_ms)
+    ),
+    commands.GoToEvent: lambda player, command: player.seek(
+        partial(player.playhead.go_to_event, command.position)
+    ),
     commands.GoToEnd: lambda player, _: go_to_end(player),
     commands.CopyRun: lambda player, command: copy_run(player, command.what),
     commands.SaveRun: lambda player, _: save_run(player),
     commands.SelectRun: lambda player, command: player.playhead.select(command.run),
     commands.OpenRecipe: lambda player, command: open_recipe(player, command.name),
-    commands.OpenChallenge: lambda player, command: open_challenge(player, command.name, int(command.seed)),
+    commands.OpenChallenge: lambda player, command: open_challenge(
+        player, command.name, int(command.seed)
+    ),
     commands.StopComparing: lambda player, _: player.playhead.stop_comparing(),
     commands.ForkRun: lambda player, _: player.fork(),
     commands.Undo: lambda player, _: player.undo(),

@@ -16,7 +16,14 @@ from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStep
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 from widgets.play.autopilot import Autopilot
-from widgets.play.branch import Branch, Divergence, ExecutedCommand, event_at, moment_after, moment_before
+from widgets.play.branch import (
+    Branch,
+    Divergence,
+    ExecutedCommand,
+    event_at,
+    moment_after,
+    moment_before,
+)
 from widgets.play.commands import AutopilotStrength
 from widgets.play.forks import ForkBuilder
 from widgets.play.pane import FrameObserver, Pane, RunMoment
@@ -31,7 +38,9 @@ END_OF_RECORDING = "the recording ends here; only a fork of a simulated run cont
 
 
 class Playhead:
-    """Time and runs of a lab. `main` shows the selected run, and `compared` another one while `is_comparing`.
+    """Time and runs of a lab.
+
+    `main` shows the selected run, and `compared` another one while `is_comparing`.
 
     autopilot: acts in the selected run when that continues.
     """
@@ -75,7 +84,9 @@ class Playhead:
         """The selected run at the moment shown, and the compared one if there is one."""
         with self.lock:
             chosen = self.main.moment_at(self._moment_ms)
-            return (chosen, self.compared.moment_at(chosen.at_ms)) if self.is_comparing else (chosen,)
+            return (
+                (chosen, self.compared.moment_at(chosen.at_ms)) if self.is_comparing else (chosen,)
+            )
 
     def moment_of(self, pane: Pane) -> RunMoment:
         """The run of this pane at the moment shown."""
@@ -88,7 +99,9 @@ class Playhead:
         return self.moments[0].view
 
     def first_difference(self, moments: tuple[RunMoment, ...]) -> Difference | None:
-        """Where the two runs shown first differ; None of a single run, and while they do not differ."""
+        """Where the two runs shown first differ; None of a single run, and while they do not
+        differ.
+        """
         if len(moments) == 1:
             return None
         one, other = (moment.branch for moment in moments)
@@ -125,7 +138,10 @@ class Playhead:
             self.go_to(moment_before(self.main.branch.run, self.shown_ms))
 
     def step_forward(self) -> None:
-        """Show the moment of the next event; at the end of a cluster, execute it. ControlError at the end of a recording."""
+        """Show the moment of the next event; at the end of a cluster, execute it.
+
+        ControlError at the end of a recording.
+        """
         with self.lock:
             if self.shown_ms < self.main.branch.adapter.end_ms:
                 self.go_to(moment_after(self.main.branch.run, self.shown_ms))
@@ -145,9 +161,12 @@ class Playhead:
             self.go_to(found.at_ms if found else 0.0)
 
     def next_notable(self) -> None:
-        """Show the moment of the next notable event. If the run has none yet, continue it until one happens.
+        """Show the moment of the next notable event.
 
-        Raises ControlError at the end of a recording, and if nothing notable happens within NOTABLE_WITHIN_MS.
+        If the run has none yet, continue it until one happens.
+
+        Raises ControlError at the end of a recording, and if nothing notable happens within
+        NOTABLE_WITHIN_MS.
         """
         with self.lock:
             branch, position = self.main.branch, self.moments[0].position
@@ -159,13 +178,18 @@ class Playhead:
                 until_ms = branch.cluster.now_ms + NOTABLE_WITHIN_MS
                 while branch.notable_events.after(position) is None:
                     if branch.cluster.now_ms >= until_ms or not branch.cluster.step():
-                        raise ControlError(f"nothing notable happened in the last {NOTABLE_WITHIN_MS:,.0f} ms")
+                        raise ControlError(
+                            f"nothing notable happened in the last {NOTABLE_WITHIN_MS:,.0f} ms"
+                        )
             else:
                 self.go_to(found.at_ms)
             self._catch_up()
 
     def advance(self, span_ms: float) -> bool:
-        """Go on by this simulated time; at the end, run the cluster. False at the end of a recording."""
+        """Go on by this simulated time; at the end, run the cluster.
+
+        False at the end of a recording.
+        """
         with self.lock:
             self.main.branch.adapter.read_new_events()
             if self._moment_ms is not None:
@@ -178,7 +202,10 @@ class Playhead:
         return True
 
     def set_autopilot(self, strength: AutopilotStrength) -> None:
-        """Let the autopilot act from the next turn on, or turn it off. Raises ControlError for a live cluster."""
+        """Let the autopilot act from the next turn on, or turn it off.
+
+        Raises ControlError for a live cluster.
+        """
         with self.lock:
             if self.main.branch.adapter.is_live:
                 raise ControlError("the autopilot needs a simulated cluster, and this one is live")
@@ -193,13 +220,21 @@ class Playhead:
     # ---- forks
 
     def add_fork(self, fork: ForkBuilder) -> Branch:
-        """Select this complete fork, and compare it with its parent; one that takes something back is shown alone. Raises ControlError."""
+        """Select this complete fork, and compare it with its parent; one that takes something back
+        is shown alone. Raises ControlError.
+        """
         with self.lock:
             if fork.origin not in self.branches:
                 raise ControlError(f"{fork.origin.name} was deleted while its fork was made")
             if fork.undone:
                 return self._add_undone(fork, fork.undone)
-            branch = Branch(next(self._numbers), fork.cluster, fork.origin, fork.at_ms, inherited=len(given_actions(fork.cluster)))
+            branch = Branch(
+                next(self._numbers),
+                fork.cluster,
+                fork.origin,
+                fork.at_ms,
+                inherited=len(given_actions(fork.cluster)),
+            )
             self.branches.append(branch)
             self.select(fork.origin.number)
             self.select(branch.number)
@@ -207,12 +242,21 @@ class Playhead:
             return branch
 
     def _add_undone(self, fork: ForkBuilder, undone: ExecutedCommand) -> Branch:
-        """If the origin itself only took something back, the new fork replaces it: the run that has everything is its parent."""
+        """If the origin itself only took something back, the new fork replaces it: the run that has
+        everything is its parent.
+        """
         origin = fork.origin
         is_replaced = origin.parent is not None and origin.takes_back and not origin.has_own_actions
         parent = origin.parent if is_replaced and origin.parent else origin
         title = f"without: {undone.text}"
-        branch = Branch(next(self._numbers), fork.cluster, parent, fork.at_ms, title, len(given_actions(fork.cluster)))
+        branch = Branch(
+            next(self._numbers),
+            fork.cluster,
+            parent,
+            fork.at_ms,
+            title,
+            len(given_actions(fork.cluster)),
+        )
         branch.takes_back = True
         self.branches.append(branch)
         self.main.branch, self.is_comparing = branch, False
@@ -228,7 +272,9 @@ class Playhead:
         """
         with self.lock:
             before = self.main.branch
-            branch = Branch(next(self._numbers), cluster, title=name, inherited=len(given_actions(cluster)))
+            branch = Branch(
+                next(self._numbers), cluster, title=name, inherited=len(given_actions(cluster))
+            )
             branch.recipe = name
             self.autopilot = Autopilot()
             self.branches.append(branch)
@@ -239,7 +285,10 @@ class Playhead:
                 self.delete(before.number)
 
     def delete(self, number: object) -> None:
-        """Remove the run with this number and the forks made of it. Raises ConfigError, and ControlError for the first run."""
+        """Remove the run with this number and the forks made of it.
+
+        Raises ConfigError, and ControlError for the first run.
+        """
         with self.lock:
             branch = self._numbered(number)
             if branch is self.branches[0]:
@@ -249,14 +298,25 @@ class Playhead:
             if self.main.branch not in self.branches:
                 self.main.branch = branch.parent or self.branches[0]
                 self.go_to_end() if branch.recipe else self.go_to(at_ms)
-            if self.compared.branch not in self.branches or self.compared.branch is self.main.branch:
-                self.compared.branch, self.is_comparing, self._divergence = self.main.branch, False, None
+            if (
+                self.compared.branch not in self.branches
+                or self.compared.branch is self.main.branch
+            ):
+                self.compared.branch, self.is_comparing, self._divergence = (
+                    self.main.branch,
+                    False,
+                    None,
+                )
 
     def select(self, number: object) -> None:
-        """Select the run with this number, and compare it with the one before: a recipe only with its forks. Raises ConfigError."""
+        """Select the run with this number, and compare it with the one before: a recipe only with
+        its forks. Raises ConfigError.
+        """
         with self.lock:
             branch, before, at_ms = self._numbered(number), self.main.branch, self.shown_ms
-            is_unrelated = branch.ancestry[-1] is not before.ancestry[-1] and (branch.is_recipe or before.is_recipe)
+            is_unrelated = branch.ancestry[-1] is not before.ancestry[-1] and (
+                branch.is_recipe or before.is_recipe
+            )
             if is_unrelated:
                 self.main.branch, self.is_comparing = branch, False
                 self.go_to_end()

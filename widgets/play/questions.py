@@ -8,7 +8,13 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ClientNotFound, RaftLabError
 from widgets.play.branch import event_at
-from widgets.play.commands import AskAboutClient, AskAboutEntry, AskAboutEvent, AskAboutLeader, Question
+from widgets.play.commands import (
+    AskAboutClient,
+    AskAboutEntry,
+    AskAboutEvent,
+    AskAboutLeader,
+    Question,
+)
 from widgets.play.frame import AnsweredQuestion
 from widgets.play.pane import Pane, RunMoment
 from widgets.text.commands import command_text
@@ -19,10 +25,16 @@ Answer: TypeAlias = Callable[[ClusterView], str]
 
 
 def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answer]:
-    """The question in words, and what answers it at any moment of the run. Raises ConfigError and ClientNotFound."""
+    """The question in words, and what answers it at any moment of the run.
+
+    Raises ConfigError and ClientNotFound.
+    """
     match question:
         case AskAboutEntry(server, index):
-            return f"Why is entry {index} of {server} not committed?", lambda view: why_not_committed(view, index, server)
+            return (
+                f"Why is entry {index} of {server} not committed?",
+                lambda view: why_not_committed(view, index, server),
+            )
         case AskAboutLeader():
             return "Why does no server lead with a majority?", why_no_leader
         case AskAboutEvent(position):
@@ -32,13 +44,19 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
             if client not in view.pending:
                 raise ClientNotFound(f"{client} waits for nothing at {view.at_ms:,.0f} ms")
             operation = view.pending[client]
-            return f"Why does {client} wait for {command_text(operation.command)}?", lambda view: why_pending(view, operation)
+            return (
+                f"Why does {client} wait for {command_text(operation.command)}?",
+                lambda view: why_pending(view, operation),
+            )
         case _:
             assert_never(question)
 
 
 class OpenQuestion:
-    """A question about the run of a pane. The answer is computed once for each moment; if the question makes no sense, it says so."""
+    """A question about the run of a pane.
+
+    The answer is computed once for each moment; if the question makes no sense, it says so.
+    """
 
     def __init__(self, question: Question, pane: Pane, moment: RunMoment) -> None:
         self.pane = pane

@@ -1,4 +1,7 @@
-"""What a lab can do with a run: continue, fork, check, copy or save it. Only this file distinguishes the kinds of runs."""
+"""What a lab can do with a run: continue, fork, check, copy or save it.
+
+Only this file distinguishes the kinds of runs.
+"""
 
 from collections.abc import Container, Mapping, Sequence
 from functools import cached_property
@@ -39,20 +42,28 @@ if TYPE_CHECKING:
 
 @runtime_checkable
 class LiveActor(TakesActions, Protocol):
-    """A LiveCluster. Its package is not imported here, since Windows does not have what it needs."""
+    """A LiveCluster.
+
+    Its package is not imported here, since Windows does not have what it needs.
+    """
 
     def is_running(self, server: str) -> bool: ...
 
 
 class InvariantResults(Struct, frozen=True):
-    """The violations so far, in order, and where in the trace each situation (raftcore.checks.coverage) first occurred."""
+    """The violations so far, in order, and where in the trace each situation
+    (raftcore.checks.coverage) first occurred.
+    """
 
     violations: tuple[Violation, ...]
     situations: Mapping[str, int]
 
 
 class RunAdapter:
-    """A run that does not change: a recording. `source`: the cluster in this process that it was recorded from, if there is one."""
+    """A run that does not change: a recording.
+
+    `source`: the cluster in this process that it was recorded from, if there is one.
+    """
 
     has_state_invariants = False
     is_live = False
@@ -87,7 +98,10 @@ class RunAdapter:
 
     @property
     def given_actions(self) -> Sequence[GivenAction]:
-        """What the run was given, in this order, with what is scheduled for later. A file has only the actions that were taken."""
+        """What the run was given, in this order, with what is scheduled for later.
+
+        A file has only the actions that were taken.
+        """
         return given_actions(self._source) if self._source else self._recorded_actions
 
     @cached_property
@@ -95,14 +109,17 @@ class RunAdapter:
         return [GivenAction(action.at_ms, action) for action in self.run.scenario.actions]
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> Cluster:
-        """A cluster at time 0 that repeats this run up to `at_ms`, except for `given_actions` at some places.
+        """A cluster at time 0 that repeats this run up to `at_ms`, except for `given_actions` at
+        some places.
 
         Raises ControlError and UnknownRulesError.
         """
         if self._source:
             return begin_fork(self._source, at_ms, without)
         scenario = self.run.scenario.until(at_ms)
-        repeated = tuple(action for place, action in enumerate(scenario.actions) if place not in without)
+        repeated = tuple(
+            action for place, action in enumerate(scenario.actions) if place not in without
+        )
         return Cluster.from_scenario(replace(scenario, actions=repeated))
 
     def as_code(self, at_ms: float) -> str:
@@ -111,7 +128,12 @@ class RunAdapter:
 
     def as_test(self, at_ms: float) -> str:
         """A pytest function that repeats the run up to `at_ms` and asserts its outcome."""
-        return as_test(self.run.scenario.until(at_ms), at_ms, self.run.trace.view_at(at_ms), trusted=self._source is not None)
+        return as_test(
+            self.run.scenario.until(at_ms),
+            at_ms,
+            self.run.trace.view_at(at_ms),
+            trusted=self._source is not None,
+        )
 
     @property
     def recording(self) -> "Recording":
@@ -119,7 +141,9 @@ class RunAdapter:
         from raftcore.recording import Recording  # noqa: PLC0415  importing pyarrow takes long
 
         if not isinstance(self.run, Recording):
-            raise ControlError(f"{short_repr(self.run)} has no data to save; give a cluster or a recording")
+            raise ControlError(
+                f"{short_repr(self.run)} has no data to save; give a cluster or a recording"
+            )
         return self.run
 
     def invariant_results(self) -> InvariantResults | None:
@@ -166,7 +190,10 @@ class ModelPathAdapter(RunAdapter):
         self._path = path
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> NoReturn:
-        raise ControlError("a model has no clock, so no cluster can continue from it; use ModelExplorer(ModelPath(bounds, path))")
+        raise ControlError(
+            "a model has no clock, so no cluster can continue from it; "
+            "use ModelExplorer(ModelPath(bounds, path))"
+        )
 
     def as_code(self, at_ms: float) -> str:
         return self._path.as_code()
@@ -176,7 +203,10 @@ class ModelPathAdapter(RunAdapter):
 
     @property
     def recording(self) -> "Recording":
-        raise ControlError("a ModelPath is repeated by its path and not by a scenario, so no file holds it; copy it as code instead")
+        raise ControlError(
+            "a ModelPath is repeated by its path and not by a scenario, so no file holds it; "
+            "copy it as code instead"
+        )
 
 
 class LiveRecordingAdapter(RunAdapter):
@@ -193,7 +223,10 @@ class LiveRecordingAdapter(RunAdapter):
 
     @property
     def recording(self) -> NoReturn:
-        raise ControlError('a live run has no scenario to save; cluster.recording.save("run.parquet") saves its data')
+        raise ControlError(
+            "a live run has no scenario to save; "
+            'cluster.recording.save("run.parquet") saves its data'
+        )
 
 
 class LiveClusterAdapter(LiveRecordingAdapter):
@@ -216,12 +249,17 @@ class LiveClusterAdapter(LiveRecordingAdapter):
     def execute(self, command: ClusterCommand) -> None:
         match command:
             case SubmitText():
-                act_now(self._actor, Submit(0.0, command.client, parse_command(command.text), command.through))
+                act_now(
+                    self._actor,
+                    Submit(0.0, command.client, parse_command(command.text), command.through),
+                )
             case TakeActions() if not any(action.at_ms for action in command.actions):
                 for action in command.actions:
                     act_now(self._actor, action)
             case SetMembership():
-                act_now(self._actor, changed_membership(self.run.trace.view().configuration, command))
+                act_now(
+                    self._actor, changed_membership(self.run.trace.view().configuration, command)
+                )
             case TakeActions() | AddServer() | HoldMessages() | ReleaseMessages():
                 raise ControlError(f"only a simulated cluster can {describe_command(command)}")
             case _:

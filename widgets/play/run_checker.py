@@ -1,4 +1,6 @@
-"""Checks a run while it continues: the invariants, the clients' history (linearizability) and convergence."""
+"""Checks a run while it continues: the invariants, the clients' history (linearizability) and
+convergence.
+"""
 
 from collections.abc import Mapping
 from math import inf
@@ -24,7 +26,9 @@ MAX_OPERATIONS = 20_000
 """The longest history that is checked at the end of a run: about 100 ms, once a pause."""
 
 MAX_PAST_OPERATIONS = 3_000
-"""The longest history that is checked at an earlier moment: a person who scrubs sees many moments in a second."""
+"""The longest history that is checked at an earlier moment: a person who scrubs sees many moments
+in a second.
+"""
 
 MAX_EVENTS = 6
 """Events of a violation's evidence that are shown: the latest."""
@@ -46,7 +50,9 @@ class ViolationReport(Struct, frozen=True):
 
 
 class UncheckedLeaseReads(Struct, frozen=True):
-    """Lease reads that are exempt from linearizability. why: what had violated the assumption of leases before the latest was answered.
+    """Lease reads that are exempt from linearizability.
+
+    why: what had violated the assumption of leases before the latest was answered.
 
     contradiction: the violation if they were not exempt; None while the run plays.
     """
@@ -59,11 +65,13 @@ class UncheckedLeaseReads(Struct, frozen=True):
 class CheckReport(Struct, frozen=True):
     """The results of all checks up to a position of the trace.
 
-    has_invariants, has_state_invariants: whether these are checked in this run. violations: all up to the position. first_violations: the
-    first one of each property in the whole run, since later ones mostly follow from it. situations: the names of those that occurred
+    has_invariants, has_state_invariants: whether these are checked in this run. violations: all up
+    to the position. first_violations: the first one of each property in the whole run, since later
+    ones mostly follow from it. situations: the names of those that occurred
     (raftcore.checks.coverage). overdue: what should have converged by now, and has not.
-    operation_count, result: the length of the clients' history, and whether it is linearizable; 0 and None while the run plays, and None
-    for a history that is too long. A linearizable result may be that of a later position. unchecked_lease_reads: those that are exempt.
+    operation_count, result: the length of the clients' history, and whether it is linearizable; 0
+    and None while the run plays, and None for a history that is too long. A linearizable result may
+    be that of a later position. unchecked_lease_reads: those that are exempt.
     """
 
     has_invariants: bool = True
@@ -85,7 +93,11 @@ class CheckReport(Struct, frozen=True):
     @property
     def later_violations(self) -> dict[str, float]:
         """The properties that hold up to here, and when each is violated later."""
-        return {it.violation.property: it.violation.at_ms for it in self.first_violations if it.detected_at_position >= self.position}
+        return {
+            it.violation.property: it.violation.at_ms
+            for it in self.first_violations
+            if it.detected_at_position >= self.position
+        }
 
     @property
     def servers(self) -> frozenset[ServerId]:
@@ -118,10 +130,12 @@ class RunChecker:
         self._situations: Mapping[str, int] = {}
         self._liveness = LivenessChecker(run)
         self._history = ClientHistory(run.trace.server_ids, run.scenario.config)
-        self._not_linearizable: tuple[ViolationReport, ...] = ()  # the latest found, or none: no later history is linearizable either
+        # the latest found, or none: no later history is linearizable either
+        self._not_linearizable: tuple[ViolationReport, ...] = ()
         self._position = 0
         self._history_checker, self._strict_history_checker = HistoryChecker(), HistoryChecker()
-        self._linearizable_until, self._linearizable = 0, self._history_checker.check(())  # the furthest such position, and its result
+        # the furthest such position, and its result
+        self._linearizable_until, self._linearizable = 0, self._history_checker.check(())
 
     def violations_at(self, position: int) -> tuple[ViolationReport, ...]:
         """The violations of invariants up to this position."""
@@ -134,8 +148,13 @@ class RunChecker:
         self._catch_up()
         return (*self._first_violations.values(), *self._not_linearizable)
 
-    def report_at(self, position: int, paused: bool, view: ClusterView | None = None) -> CheckReport:
-        """The results up to this position. paused: check the clients' history too. view: that of the moment, to check convergence."""
+    def report_at(
+        self, position: int, paused: bool, view: ClusterView | None = None
+    ) -> CheckReport:
+        """The results up to this position.
+
+        paused: check the clients' history too. view: that of the moment, to check convergence.
+        """
         has_invariants = self._catch_up()
         begun = self._history.count_begun(position) if paused else 0
         limit = MAX_OPERATIONS if position >= self._position else MAX_PAST_OPERATIONS
@@ -147,13 +166,21 @@ class RunChecker:
         return CheckReport(
             has_invariants=has_invariants,
             position=position,
-            violations=tuple(it for it in (*self._violations, *contradictions) if it.detected_at_position < position),
+            violations=tuple(
+                it
+                for it in (*self._violations, *contradictions)
+                if it.detected_at_position < position
+            ),
             first_violations=(*self._first_violations.values(), *contradictions),
             operation_count=begun,
             result=result,
             has_state_invariants=self._adapter.has_state_invariants,
-            unchecked_lease_reads=self._unchecked_lease_reads(position, operations if result and result.cannot_follow is None else None),
-            situations=frozenset(name for name, first in self._situations.items() if first < position),
+            unchecked_lease_reads=self._unchecked_lease_reads(
+                position, operations if result and result.cannot_follow is None else None
+            ),
+            situations=frozenset(
+                name for name, first in self._situations.items() if first < position
+            ),
             overdue=self._liveness.overdue_at(view) if view else None,
         )
 
@@ -173,17 +200,28 @@ class RunChecker:
         return True
 
     def _report(self, violation: Violation) -> ViolationReport:
-        return ViolationReport(violation, tuple((position, self.run.trace[position]) for position in violation.evidence[-MAX_EVENTS:]))
+        return ViolationReport(
+            violation,
+            tuple(
+                (position, self.run.trace[position])
+                for position in violation.evidence[-MAX_EVENTS:]
+            ),
+        )
 
     def _operations(self, position: int, begun: int) -> tuple[Operation, ...]:
         """The operations as they were at this position: those answered later are pending."""
         operations = self._history.first(begun)
         if position >= self._position:
             return operations
-        return tuple(it if it.ended < position else replace(it, ended=inf, ok=None, value=UNSET) for it in operations)
+        return tuple(
+            it if it.ended < position else replace(it, ended=inf, ok=None, value=UNSET)
+            for it in operations
+        )
 
     def _check_history(self, position: int, operations: tuple[Operation, ...]) -> Result:
-        """Check the operations of this position, unless those of a later one are linearizable: then every prefix of them is, too."""
+        """Check the operations of this position, unless those of a later one are linearizable: then
+        every prefix of them is, too.
+        """
         if position > self._linearizable_until:
             result = self._history_checker.check(operations)
             if result.verdict is not Verdict.LINEARIZABLE:
@@ -191,22 +229,40 @@ class RunChecker:
             self._linearizable_until, self._linearizable = position, result
         return self._linearizable
 
-    def _unchecked_lease_reads(self, position: int, operations: tuple[Operation, ...] | None) -> UncheckedLeaseReads | None:
-        """The exempt lease reads up to this position. operations: those of the moment, to find what the reads would contradict."""
+    def _unchecked_lease_reads(
+        self, position: int, operations: tuple[Operation, ...] | None
+    ) -> UncheckedLeaseReads | None:
+        """The exempt lease reads up to this position.
+
+        operations: those of the moment, to find what the reads would contradict.
+        """
         reads = self._history.count_exempt_reads(position)
         if not reads:
             return None
         contradiction = self._check_exempt_reads(reads, operations) if operations else None
         return UncheckedLeaseReads(reads, self._history.exempt_reads[reads - 1].why, contradiction)
 
-    def _check_exempt_reads(self, reads: int, operations: tuple[Operation, ...]) -> ViolationReport | None:
+    def _check_exempt_reads(
+        self, reads: int, operations: tuple[Operation, ...]
+    ) -> ViolationReport | None:
         """The violation if the first so many exempt reads had to be linearizable too."""
         exempt = {it.number for it in self._history.exempt_reads[:reads]}
-        strict = (replace(it, stale=False) if number in exempt else it for number, it in enumerate(operations))
+        strict = (
+            replace(it, stale=False) if number in exempt else it
+            for number, it in enumerate(operations)
+        )
         result = self._strict_history_checker.check(tuple(strict))
         return self._contradiction(result, result.cannot_follow) if result.cannot_follow else None
 
     def _contradiction(self, result: Result, operation: Operation) -> ViolationReport:
         """This operation, which fits no order of the history, as a violation."""
         ended = int(operation.ended)
-        return self._report(Violation(LINEARIZABLE, self.run.trace[ended].at_ms, result.sentence, (), (int(operation.began), ended)))
+        return self._report(
+            Violation(
+                LINEARIZABLE,
+                self.run.trace[ended].at_ms,
+                result.sentence,
+                (),
+                (int(operation.began), ended),
+            )
+        )

@@ -19,13 +19,17 @@ class Schedule:
         self._heartbeat = 0
 
     def update(self, woken: bool, speed: float) -> None:
-        """Read the clock. woken: a frame is wanted soon. speed: simulated milliseconds in a real one, 0 while paused.
+        """Read the clock.
+
+        woken: a frame is wanted soon. speed: simulated milliseconds in a real one, 0 while paused.
 
         If the machine is too slow for this speed, the time that it lags behind is dropped.
         """
         before_s, self._now_s = self._now_s, time.monotonic()
         self._interval_s = FRAME_INTERVAL_S if speed else PAUSED_INTERVAL_S
-        self._due_ms = min(self._due_ms + (self._now_s - before_s) * 1000 * speed, FRAME_INTERVAL_S * 1000 * speed)
+        self._due_ms = min(
+            self._due_ms + (self._now_s - before_s) * 1000 * speed, FRAME_INTERVAL_S * 1000 * speed
+        )
         if woken:
             self._next_frame_s = min(self._next_frame_s, self._frame_s + MIN_FRAME_INTERVAL_S)
 

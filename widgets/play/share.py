@@ -10,7 +10,10 @@ from widgets.play.run_adapter import adapt_run
 
 
 def run_as_code(run: Run, at_ms: float, what: object) -> str:
-    """Python that repeats the run up to `at_ms`. what: "code" for a notebook cell, or "test" for pytest. Raises ControlError."""
+    """Python that repeats the run up to `at_ms`.
+
+    what: "code" for a notebook cell, or "test" for pytest. Raises ControlError.
+    """
     adapter = adapt_run(run)
     match what:
         case "code":
@@ -22,11 +25,14 @@ def run_as_code(run: Run, at_ms: float, what: object) -> str:
 
 
 def save_run(run: Run, folder: Path) -> tuple[Path, Path]:
-    """Write the run's scenario and its recording to two new files in this folder, and return their paths. Raises OSError, ControlError."""
+    """Write the run's scenario and its recording to two new files in this folder, and return their
+    paths. Raises OSError, ControlError.
+    """
     data = adapt_run(run).recording
     stem = f"run-seed{run.scenario.seed}-{int(run.now_ms)}ms"
     names = (stem if number == 1 else f"{stem}-{number}" for number in count(1))
-    name = next(name for name in names if not any(folder.glob(f"{name}.*")))  # files that exist are kept
+    # files that exist are kept
+    name = next(name for name in names if not any(folder.glob(f"{name}.*")))
     scenario, recording = folder / f"{name}.json", folder / f"{name}.parquet"
     with data.paused:  # else the recording would have later actions too
         run.scenario.save(scenario)

@@ -17,4 +17,7 @@ def clamp_speed(speed: Any) -> float:
         nearest = float(min(max(speed, SLOWEST), FASTEST))
         if not math.isnan(nearest):
             return nearest
-    raise ConfigError(f"speed={short_repr(speed)} must be a number: simulated milliseconds in a real one, from 1/1000 to 10")
+    raise ConfigError(
+        f"speed={short_repr(speed)} must be a number: simulated milliseconds in a real one, "
+        "from 1/1000 to 10"
+    )

@@ -1,11 +1,18 @@
-"""The state of a cluster in a sentence or two: who leads, whom the leader reaches, and whether anything can be committed."""
+"""The state of a cluster in a sentence or two: who leads, whom the leader reaches, and whether
+anything can be committed.
+"""
 
 from collections.abc import Iterable
 from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
-from raftcore.checks.explain.connectivity import clause, is_running, reachable_voters, somebody_can_win
+from raftcore.checks.explain.connectivity import (
+    clause,
+    is_running,
+    reachable_voters,
+    somebody_can_win,
+)
 from raftcore.checks.explain.election import first_election_timeout
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
@@ -15,14 +22,22 @@ from widgets.text.quorums import quorums, tally, true_followers
 
 CANNOT = "can't commit"
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
-FEW_FOLLOW = {0: "It is the only voter", 1: "The other server follows it", 2: "Both other servers follow it"}
+FEW_FOLLOW = {
+    0: "It is the only voter",
+    1: "The other server follows it",
+    2: "Both other servers follow it",
+}
 
 Tone: TypeAlias = Literal["calm", "notable", "alarm"]
 """An alarm is for what somebody has to repair."""
 
 
 class ClusterStatus(Struct, frozen=True):
-    """The sentence. tone: an alarm means that nothing can be committed until a fault is repaired. unclear: whether one may ask why."""
+    """The sentence.
+
+    tone: an alarm means that nothing can be committed until a fault is repaired. unclear: whether
+    one may ask why.
+    """
 
     text: str
     tone: Tone = "calm"
@@ -34,12 +49,22 @@ def cluster_status(view: ClusterView) -> ClusterStatus:
     leaders = sorted(view.leaders, key=lambda server: -server.current_term)
     blocked = why_no_quorum(view)
     if not leaders:
-        text = f"No leader is possible: {blocked}." if blocked else f"No leader yet. {election_text(view)}".rstrip()
+        text = (
+            f"No leader is possible: {blocked}."
+            if blocked
+            else f"No leader yet. {election_text(view)}".rstrip()
+        )
         return ClusterStatus(text, "alarm" if blocked else "calm", unclear=True)
     able = [leader for leader in leaders if can_commit(view, leader)]
     text = rivals_text(leaders, able) if len(leaders) > 1 else leader_text(view, leaders[0])
     is_transfer = leaders[0].transfer is not None
-    tone: Tone = "alarm" if blocked else "notable" if len(leaders) > 1 or not (able or is_transfer) else "calm"
+    tone: Tone = (
+        "alarm"
+        if blocked
+        else "notable"
+        if len(leaders) > 1 or not (able or is_transfer)
+        else "calm"
+    )
     return ClusterStatus(text, tone, unclear=not able)
 
 
@@ -53,8 +78,15 @@ def why_no_quorum(view: ClusterView) -> str:
         return ""
     if not is_quorum(configuration, running):
         verb = "is" if len(running) == 1 else "are"
-        return f"only {tally(quorums(configuration, running))} servers {verb} running" if running else "no server is running"
-    if not any(is_quorum(configuration, reachable_voters(view, view.servers[name], configuration)) for name in running):
+        return (
+            f"only {tally(quorums(configuration, running))} servers {verb} running"
+            if running
+            else "no server is running"
+        )
+    if not any(
+        is_quorum(configuration, reachable_voters(view, view.servers[name], configuration))
+        for name in running
+    ):
         return "cut links leave no majority together"
     return ""
 
@@ -62,7 +94,9 @@ def why_no_quorum(view: ClusterView) -> str:
 def can_commit(view: ClusterView, leader: ServerView) -> bool:
     """Whether a quorum can hear this leader, answer it, and is in no later term."""
     reached = reachable_voters(view, leader, leader.configuration)
-    return is_running(leader) and is_quorum(leader.configuration, [name for name in reached if not _is_later(view, name, leader)])
+    return is_running(leader) and is_quorum(
+        leader.configuration, [name for name in reached if not _is_later(view, name, leader)]
+    )
 
 
 def _is_later(view: ClusterView, name: ServerId, leader: ServerView) -> bool:
@@ -74,7 +108,10 @@ def _is_later(view: ClusterView, name: ServerId, leader: ServerView) -> bool:
 
 def rivals_text(leaders: list[ServerView], able: list[ServerView]) -> str:
     """Several leaders, the latest first, and which of them can commit."""
-    each = ", ".join(f"{leader.id} (term {leader.current_term}) {'can commit' if leader in able else CANNOT}" for leader in leaders)
+    each = ", ".join(
+        f"{leader.id} (term {leader.current_term}) {'can commit' if leader in able else CANNOT}"
+        for leader in leaders
+    )
     return f"{COUNT_WORDS.get(len(leaders), str(len(leaders)))} servers believe they lead: {each}."
 
 
@@ -97,11 +134,17 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     following = true_followers(view, leader)
     if not is_quorum(leader.configuration, following) and leader.quorum_heard_ms is None:
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
-    return f"{leads}. {_followers_text(leader, following - {leader.id})}{_absent_text(view, leader, following)}."
+    return (
+        f"{leads}. "
+        f"{_followers_text(leader, following - {leader.id})}{_absent_text(view, leader, following)}."
+    )
 
 
 def _followers_text(leader: ServerView, followers: set[ServerId]) -> str:
-    """How many of the other voters follow the leader. The groups of a joint configuration include it, as in the ring."""
+    """How many of the other voters follow the leader.
+
+    The groups of a joint configuration include it, as in the ring.
+    """
     others = [name for name in leader.configuration.all_voters if name != leader.id]
     if followers.issuperset(others):
         return FEW_FOLLOW.get(len(others), f"All {len(others)} other servers follow it")
@@ -115,22 +158,41 @@ def _followers_text(leader: ServerView, followers: set[ServerId]) -> str:
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
-    """A leader that can't commit, and who may replace it or still follows it without being able to answer."""
+    """A leader that can't commit, and who may replace it or still follows it without being able to
+    answer.
+    """
     leads = f"{leader.id} leads term {leader.current_term}"
-    reached = [name for name in reachable_voters(view, leader, leader.configuration) if name != leader.id]
+    reached = [
+        name for name in reachable_voters(view, leader, leader.configuration) if name != leader.id
+    ]
     if is_quorum(leader.configuration, [leader.id, *reached]):
         return f"{leads}, but a majority is in a later term: it can't commit."
     whom = f"only {join_with_and(reached)}" if reached else "no other server"
     text = f"{leads}, but {whom} can answer it: it can't commit."
-    if any(is_running(server) and (server.role is Role.CANDIDATE or server.pre_votes) for server in view.servers.values()):
+    if any(
+        is_running(server) and (server.role is Role.CANDIDATE or server.pre_votes)
+        for server in view.servers.values()
+    ):
         return f"{text} {election_text(view)}"
-    unaware = [name for name in leader.configuration.all_voters if name in view.followers_of(leader) and name not in (leader.id, *reached)]
-    return f"{text} {join_with_and(unaware)} still follow{'s' * (len(unaware) == 1)} it." if unaware else text
+    unaware = [
+        name
+        for name in leader.configuration.all_voters
+        if name in view.followers_of(leader) and name not in (leader.id, *reached)
+    ]
+    return (
+        f"{text} {join_with_and(unaware)} still follow{'s' * (len(unaware) == 1)} it."
+        if unaware
+        else text
+    )
 
 
 def _absent_text(view: ClusterView, leader: ServerView, following: Iterable[ServerId]) -> str:
-    """Why the others do not follow: "; S1 is crashed, S4 and S5 are cut off"; "" if they only have not heard from the leader yet."""
-    absent = [view.servers[name] for name in leader.configuration.all_voters if name not in following]
+    """Why the others do not follow: "; S1 is crashed, S4 and S5 are cut off"; "" if they only have
+    not heard from the leader yet.
+    """
+    absent = [
+        view.servers[name] for name in leader.configuration.all_voters if name not in following
+    ]
     groups: dict[str, list[ServerId]] = {}
     for server in absent:
         groups.setdefault(_why_absent(view, leader, server), []).append(server.id)
@@ -140,7 +202,10 @@ def _absent_text(view: ClusterView, leader: ServerView, following: Iterable[Serv
 
 def _why_absent(view: ClusterView, leader: ServerView, server: ServerView) -> str:
     """Why a server can't follow this leader, as a predicate; "" if it can."""
-    hears, answers = (leader.id, server.id) not in view.cut_ms, (server.id, leader.id) not in view.cut_ms
+    hears, answers = (
+        (leader.id, server.id) not in view.cut_ms,
+        (server.id, leader.id) not in view.cut_ms,
+    )
     if server.halted:
         return "is halted"
     if not server.alive:
@@ -163,12 +228,18 @@ def election_text(view: ClusterView) -> str:
     rivals = [server for server in candidates if server.current_term == term]
     names = join_with_and(server.id for server in rivals)
     if len(rivals) == 1:
-        return f"{names} is a candidate in term {term} and has the votes of {tally(quorums(rivals[0].configuration, rivals[0].votes))}."
+        return (
+            f"{names} is a candidate in term {term} and has the votes of "
+            f"{tally(quorums(rivals[0].configuration, rivals[0].votes))}."
+        )
     if rivals:  # the labs ask who wins, and "Why?" explains a split vote
         return f"{names} compete for the votes of term {term}."
     asking = [server.id for server in running if server.pre_votes]
     if asking:
-        return f"{join_with_and(asking)} {'asks who would vote for it' if len(asking) == 1 else 'ask who would vote for them'}."
+        return (
+            f"{join_with_and(asking)} "
+            f"{'asks who would vote for it' if len(asking) == 1 else 'ask who would vote for them'}."
+        )
     return _next_timeout_text(view)
 
 

@@ -23,9 +23,17 @@ from widgets.text.reasons import reason_suffix
 def command_label(command: Command | Configuration | None, limit: int = 12) -> str:
     """A command in a few characters, for a log entry's box.
 
-    >>> command_label(Set("x", "1")), command_label(Append("x", "a")), command_label(Cas("x", "1", "2")), command_label(None)
+    >>> (
+    ...     command_label(Set("x", "1")),
+    ...     command_label(Append("x", "a")),
+    ...     command_label(Cas("x", "1", "2")),
+    ...     command_label(None),
+    ... )
     ('x=1', 'x+=a', 'x:1→2', 'no-op')
-    >>> command_label(Configuration(("S1", "S2"), ("S1", "S2", "S4"))), command_label(Configuration(("S1", "S2"), learners=("S3",)))
+    >>> (
+    ...     command_label(Configuration(("S1", "S2"), ("S1", "S2", "S4"))),
+    ...     command_label(Configuration(("S1", "S2"), learners=("S3",))),
+    ... )
     ('1 2→1 2 4', 'voters 1 2+3')
     """
     match command:
@@ -51,9 +59,15 @@ def command_label(command: Command | Configuration | None, limit: int = 12) -> s
 
 
 def configuration_label(configuration: Configuration) -> str:
-    """A configuration by the numbers of the servers: the voters, or the old and the new ones, and after a plus the learners."""
+    """A configuration by the numbers of the servers: the voters, or the old and the new ones, and
+    after a plus the learners.
+    """
     voters = server_numbers(configuration.voters)
-    voters = f"{voters}→{server_numbers(configuration.next_voters)}" if configuration.is_joint else f"voters {voters}"
+    voters = (
+        f"{voters}→{server_numbers(configuration.next_voters)}"
+        if configuration.is_joint
+        else f"voters {voters}"
+    )
     learners = server_numbers((*configuration.learners, *configuration.learners_next))
     return f"{voters}+{learners}" if learners else voters
 
@@ -70,13 +84,20 @@ def server_numbers(servers: Iterable[ServerId]) -> str:
             runs[-1].append(number)
         else:
             runs.append([number])
-    return " ".join(f"{run[0]}–{run[-1]}" if len(run) > 2 else " ".join(map(str, run)) for run in runs)
+    return " ".join(
+        f"{run[0]}–{run[-1]}" if len(run) > 2 else " ".join(map(str, run)) for run in runs
+    )
 
 
 def command_text(command: Command) -> str:
     """A command in a sentence.
 
-    >>> command_text(Set("x", "1")), command_text(Append("x", "a")), command_text(Cas("x", "1", "2")), command_text(Delete("x"))
+    >>> (
+    ...     command_text(Set("x", "1")),
+    ...     command_text(Append("x", "a")),
+    ...     command_text(Cas("x", "1", "2")),
+    ...     command_text(Delete("x")),
+    ... )
     ('set x=1', 'append a to x', 'change x from 1 to 2', 'delete x')
     """
     match command:
@@ -100,7 +121,11 @@ def entry_text(entry: Entry) -> str:
     """A log entry in full."""
     whose = f", {entry.client_id}'s command {entry.sequence_num}" if entry.client_id else ""
     it = entry.command
-    what = f"configuration: {describe_configuration(it)}" if isinstance(it, Configuration) else command_label(it, LONGEST)
+    what = (
+        f"configuration: {describe_configuration(it)}"
+        if isinstance(it, Configuration)
+        else command_label(it, LONGEST)
+    )
     return f"{what} — term {entry.term}{whose}"
 
 
@@ -135,7 +160,9 @@ def timing_text(timing: Config | actions.SetConfig) -> str:
 def rule_text(rule: CustomRule) -> str:
     """A custom rule, by the name of its function.
 
-    >>> rule_text(CustomRule(None, "answer_read", "__main__:answer_read", True))  # defined in a notebook
+    >>> rule_text(
+    ...     CustomRule(None, "answer_read", "__main__:answer_read", True)
+    ... )  # defined in a notebook
     'your answer_read'
     >>> rule_text(CustomRule(None, "answer_read", "tools:read_now", True))
     'answer_read = tools:read_now'
@@ -152,7 +179,9 @@ def action_text(action: actions.Action) -> str:
         case actions.Submit():
             return f"{action.client} {command_text(action.command)}"
         case actions.SetTimers():
-            times = ", ".join(f"{server} {ms:,.0f} ms" for server, ms in action.remaining_ms.items())
+            times = ", ".join(
+                f"{server} {ms:,.0f} ms" for server, ms in action.remaining_ms.items()
+            )
             return f"set election timers: {times}"
         case actions.SetLink():
             verb = "cut" if action.up is False else "restore" if action.up is True else "change"
@@ -166,7 +195,10 @@ def action_text(action: actions.Action) -> str:
         case actions.SetConfig():
             return f"change the timing: {timing_text(action)}"
         case actions.ChangeMembership():
-            return f"change the membership: {describe_configuration(Configuration(action.voters, learners=action.learners))}"
+            return (
+                "change the membership: "
+                f"{describe_configuration(Configuration(action.voters, learners=action.learners))}"
+            )
         case actions.TransferLeadership():
             return f"transfer leadership to {action.target}"
         case actions.Crash(power_loss=False):
@@ -179,13 +211,19 @@ def action_text(action: actions.Action) -> str:
         case actions.SetClockRate():
             return f"set the clock of {action.server} to {action.rate:g}×"
         case _:
-            return f"{ACTION_VERBS.get(type(action), type(action).__name__.lower())} {action.server}"
+            return (
+                f"{ACTION_VERBS.get(type(action), type(action).__name__.lower())} {action.server}"
+            )
 
 
 def done_text(action: actions.Action) -> str:
     """What an action has done.
 
-    >>> done_text(actions.Crash(0.0, "S1")), done_text(actions.Partition(0.0, (("S1", "S2"),))), done_text(actions.TimeOut(0.0, "S2"))
+    >>> (
+    ...     done_text(actions.Crash(0.0, "S1")),
+    ...     done_text(actions.Partition(0.0, (("S1", "S2"),))),
+    ...     done_text(actions.TimeOut(0.0, "S2")),
+    ... )
     ('S1 crashed', 'S1 S2 partitioned', 'S2 timed out')
     """
     match action:
@@ -198,7 +236,8 @@ def done_text(action: actions.Action) -> str:
         case actions.TransferLeadership():
             return f"leadership transferred to {action.target}"
     participle = PARTICIPLES.get(type(action))
-    return f"{action.server} {participle}" if participle else action_text(action)  # type: ignore[union-attr]  # these actions have a server
+    # these actions have a server
+    return f"{action.server} {participle}" if participle else action_text(action)  # type: ignore[union-attr]
 
 
 PARTICIPLES: dict[type, str] = {

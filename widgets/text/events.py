@@ -9,7 +9,13 @@ from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.link_state import Link
-from widgets.text.commands import action_text, command_label, command_text, outcome_text, timing_text
+from widgets.text.commands import (
+    action_text,
+    command_label,
+    command_text,
+    outcome_text,
+    timing_text,
+)
 from widgets.text.faults import disk_fault_texts, link_fault_texts
 from widgets.text.format import clip, span
 from widgets.text.messages import message_text
@@ -27,7 +33,10 @@ def role_changed(event: events.RoleChanged) -> str:
 def entries_appended(event: events.EntriesAppended) -> str:
     last = event.first_index + len(event.entries) - 1
     where = f"entry {last}" if last == event.first_index else f"entries {event.first_index}–{last}"
-    return f"{event.server} appended {where}: {' '.join(command_label(entry.command) for entry in event.entries[:4])}"
+    return (
+        f"{event.server} appended {where}: "
+        f"{' '.join(command_label(entry.command) for entry in event.entries[:4])}"
+    )
 
 
 def applied(event: events.Applied) -> str:
@@ -40,15 +49,23 @@ def applied(event: events.Applied) -> str:
 def synced(event: events.Synced) -> str:
     log = f"its log up to entry {event.last_index}" if event.last_index else ""
     vote = f"its vote for {event.voted_for} in term {event.current_term}" if event.voted_for else ""
-    return f"{event.server} stored {' and '.join(filter(None, (log, vote))) or f'term {event.current_term}'} on disk"
+    return (
+        f"{event.server} stored "
+        f"{' and '.join(filter(None, (log, vote))) or f'term {event.current_term}'} on disk"
+    )
 
 
 def message_dropped(event: events.MessageDropped) -> str:
-    return f"{event.source} → {event.target} dropped ({reason_text(event.reason)}): {message_text(event.message)}"
+    return (
+        f"{event.source} → {event.target} dropped ({reason_text(event.reason)}): "
+        f"{message_text(event.message)}"
+    )
 
 
 def message_rescheduled(event: events.MessageRescheduled) -> str:
-    how = "is held" if event.deliver_at_ms == inf else f"now arrives at {event.deliver_at_ms:,.0f} ms"
+    how = (
+        "is held" if event.deliver_at_ms == inf else f"now arrives at {event.deliver_at_ms:,.0f} ms"
+    )
     return f"{event.source} → {event.target} {how}: {message_text(event.message)}"
 
 
@@ -62,8 +79,14 @@ def role_in_cluster(event: events.ConfigurationChanged) -> str:
     if not event.configuration.members:
         return f"{event.server} belongs to no cluster yet"
     if not event.index:
-        return f"{event.server} starts with the configuration: {describe_configuration(event.configuration)}"
-    return f"{event.server} uses the configuration of entry {event.index}: {describe_configuration(event.configuration)}"
+        return (
+            f"{event.server} starts with the configuration: "
+            f"{describe_configuration(event.configuration)}"
+        )
+    return (
+        f"{event.server} uses the configuration of entry {event.index}: "
+        f"{describe_configuration(event.configuration)}"
+    )
 
 
 def vote_denied(event: events.VoteDenied) -> str:
@@ -73,7 +96,10 @@ def vote_denied(event: events.VoteDenied) -> str:
 
 def vote_counted(event: events.VoteCounted) -> str:
     if event.voter == event.server:
-        return f"{event.server} counts its own {'pre-vote' if event.pre_vote else 'vote'} in term {event.term}"
+        return (
+            f"{event.server} counts its own {'pre-vote' if event.pre_vote else 'vote'} in "
+            f"term {event.term}"
+        )
     if event.pre_vote:
         return f"{event.voter} promised {event.server} its vote in term {event.term} (pre-vote)"
     return f"{event.server} has the vote of {event.voter} in term {event.term}"
@@ -85,7 +111,10 @@ def disk_changed(event: events.DiskChanged) -> str:
 
 
 def started(event: events.Started) -> str:
-    return f"{event.server} starts in term {event.current_term} with {len(event.entries)} entries on its disk"
+    return (
+        f"{event.server} starts in term {event.current_term} with {len(event.entries)} "
+        "entries on its disk"
+    )
 
 
 def restarted(event: events.Restarted) -> str:
@@ -103,51 +132,111 @@ EventText = Callable[[Any], str]
 
 EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.RoleChanged: ("elections", role_changed),
-    events.LeaderRecognized: ("elections", lambda e: f"{e.server} recognizes {e.leader} as leader of term {e.term}"),
+    events.LeaderRecognized: (
+        "elections",
+        lambda e: f"{e.server} recognizes {e.leader} as leader of term {e.term}",
+    ),
     events.VoteGranted: (
         "elections",
-        lambda e: f"{e.server} votes for {'itself' if e.candidate == e.server else e.candidate} in term {e.term}",
+        lambda e: (
+            f"{e.server} votes for {'itself' if e.candidate == e.server else e.candidate} "
+            f"in term {e.term}"
+        ),
     ),
     events.VoteDenied: ("elections", vote_denied),
     events.VoteCounted: ("elections", vote_counted),
-    events.PreVoteStarted: ("elections", lambda e: f"{e.server} starts a pre-vote for term {e.term}"),
-    events.PreVoteWithdrawn: ("elections", lambda e: f"{e.server} withdraws its pre-vote for term {e.term}, since {e.candidate} asks too"),
+    events.PreVoteStarted: (
+        "elections",
+        lambda e: f"{e.server} starts a pre-vote for term {e.term}",
+    ),
+    events.PreVoteWithdrawn: (
+        "elections",
+        lambda e: (
+            f"{e.server} withdraws its pre-vote for term {e.term}, since {e.candidate} asks too"
+        ),
+    ),
     events.EntriesAppended: ("log", entries_appended),
     events.LogTruncated: (
         "log",
-        lambda e: f"{e.server} removed its entries after entry {e.last_index}, which conflict with the leader's log",
+        lambda e: (
+            f"{e.server} removed its entries after entry {e.last_index}, "
+            "which conflict with the leader's log"
+        ),
     ),
     events.AppendRefused: (
         "log",
-        lambda e: f"{e.server} refuses what {e.leader} sent after entry {e.prev_log_index}: {reason_text(e.reason)}",
+        lambda e: (
+            f"{e.server} refuses what {e.leader} sent after entry {e.prev_log_index}: "
+            f"{reason_text(e.reason)}"
+        ),
     ),
     events.ProgressChanged: (
         "log",
-        lambda e: f"{e.server} knows that {e.follower} has its log up to entry {e.match_index}, and sends entry {e.next_index} next",
+        lambda e: (
+            f"{e.server} knows that {e.follower} has its log up to entry {e.match_index}, "
+            f"and sends entry {e.next_index} next"
+        ),
     ),
     events.Committed: ("log", lambda e: f"{e.server} committed its log up to entry {e.index}"),
-    events.TimerSet: ("elections", lambda e: f"{e.server}'s timer runs until {e.deadline_ms:,.0f} ms"),
-    events.QuorumHeard: ("elections", lambda e: f"{e.server} heard from a majority; its lease lasts until {e.lease_until_ms:,.0f} ms"),
+    events.TimerSet: (
+        "elections",
+        lambda e: f"{e.server}'s timer runs until {e.deadline_ms:,.0f} ms",
+    ),
+    events.QuorumHeard: (
+        "elections",
+        lambda e: (
+            f"{e.server} heard from a majority; its lease lasts until {e.lease_until_ms:,.0f} ms"
+        ),
+    ),
     events.ConfigurationChanged: ("membership", role_in_cluster),
     events.MembershipChangeEnded: (
         "membership",
-        lambda e: f"{e.server} {'gave up the change of membership: ' + e.why if e.why else 'completed the change of membership'}",
+        lambda e: (
+            f"{e.server} "
+            f"{'gave up the change of membership: ' + e.why if e.why else 'completed the change of membership'}"
+        ),
     ),
-    events.TransferStarted: ("elections", lambda e: f"{e.server} transfers its leadership to {e.target}, until {e.deadline_ms:,.0f} ms"),
+    events.TransferStarted: (
+        "elections",
+        lambda e: (
+            f"{e.server} transfers its leadership to {e.target}, until {e.deadline_ms:,.0f} ms"
+        ),
+    ),
     events.TransferEnded: ("elections", transfer_ended),
     events.ReadStarted: (
         "clients",
-        lambda e: f"{e.server} received {e.client}'s read; it waits for a majority and for entry {e.read_index}",
+        lambda e: (
+            f"{e.server} received {e.client}'s read; it waits for a majority and for "
+            f"entry {e.read_index}"
+        ),
     ),
-    events.ReadServed: ("clients", lambda e: f"{e.server} answered {e.client}'s read ({e.mode.value}) as of entry {e.index}"),
-    events.SnapshotTaken: ("log", lambda e: f"{e.server} took a snapshot up to entry {e.last_included_index}, {e.size_bytes:,} bytes"),
-    events.SnapshotInstalled: ("log", lambda e: f"{e.server} installed the leader's snapshot up to entry {e.last_included_index}"),
-    events.SessionExpired: ("clients", lambda e: f"{e.server} forgot the session {e.session_id} of {e.client}"),
+    events.ReadServed: (
+        "clients",
+        lambda e: f"{e.server} answered {e.client}'s read ({e.mode.value}) as of entry {e.index}",
+    ),
+    events.SnapshotTaken: (
+        "log",
+        lambda e: (
+            f"{e.server} took a snapshot up to entry {e.last_included_index}, "
+            f"{e.size_bytes:,} bytes"
+        ),
+    ),
+    events.SnapshotInstalled: (
+        "log",
+        lambda e: f"{e.server} installed the leader's snapshot up to entry {e.last_included_index}",
+    ),
+    events.SessionExpired: (
+        "clients",
+        lambda e: f"{e.server} forgot the session {e.session_id} of {e.client}",
+    ),
     events.Synced: ("log", synced),
     events.Applied: ("log", applied),
     events.Started: ("log", started),
     events.Created: ("membership", lambda e: f"{e.server} was created, with an empty disk"),
-    events.Crashed: ("faults", lambda e: f"{e.server} crashed: {'power failure' if e.power_loss else 'only its process'}"),
+    events.Crashed: (
+        "faults",
+        lambda e: f"{e.server} crashed: {'power failure' if e.power_loss else 'only its process'}",
+    ),
     events.Halted: ("faults", lambda e: f"{e.server} halted: {e.reason}"),
     events.Restarted: ("faults", restarted),
     events.ClockRateChanged: ("faults", lambda e: f"{e.server}'s clock runs {e.rate:g}×"),
@@ -155,8 +244,14 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.DiskDamaged: ("faults", lambda e: f"{e.server}'s disk is damaged: {e.what}"),
     events.Paused: ("faults", lambda e: f"{e.server} is paused"),
     events.Resumed: ("faults", lambda e: f"{e.server} is resumed"),
-    events.MessageSent: ("messages", lambda e: f"{e.source} → {e.target} {message_text(e.message)}"),
-    events.MessageDelivered: ("messages", lambda e: f"{e.target} received from {e.source}: {message_text(e.message)}"),
+    events.MessageSent: (
+        "messages",
+        lambda e: f"{e.source} → {e.target} {message_text(e.message)}",
+    ),
+    events.MessageDelivered: (
+        "messages",
+        lambda e: f"{e.target} received from {e.source}: {message_text(e.message)}",
+    ),
     events.MessageRescheduled: ("messages", message_rescheduled),
     events.MessageDropped: ("messages", message_dropped),
     events.LinkChanged: ("faults", link_changed),
@@ -174,11 +269,16 @@ def event_text(event: AnyEvent) -> str:
 
 
 def event_kind(event: AnyEvent) -> str:
-    """The kind, by which the event feed filters: messages, elections, log, membership, clients or faults."""
+    """The kind, by which the event feed filters: messages, elections, log, membership, clients or
+    faults.
+    """
     return EVENT_TEXTS[type(event)][0]
 
 
 def event_participants(event: AnyEvent) -> list[str]:
     """The servers and clients that the event is about."""
-    names = (getattr(event, field, None) for field in ("server", "source", "target", "client", "candidate", "leader", "follower"))
+    names = (
+        getattr(event, field, None)
+        for field in ("server", "source", "target", "client", "candidate", "leader", "follower")
+    )
     return list(dict.fromkeys(name for name in names if name))

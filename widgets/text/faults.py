@@ -41,14 +41,25 @@ def disk_fault_texts(disk: DiskState | None, healthy_sync_ms: float) -> list[str
     return faults + ["loses writes"] * disk.loses_writes + ["can't be read"] * disk.reads_fail
 
 
-def connected_groups(servers: Sequence[ServerId], cuts: Container[tuple[Address, Address]]) -> list[list[ServerId]]:
+def connected_groups(
+    servers: Sequence[ServerId], cuts: Container[tuple[Address, Address]]
+) -> list[list[ServerId]]:
     """The servers in groups between which every link is cut in both directions.
 
-    >>> connected_groups(["S1", "S2", "S3"], {("S1", "S2"), ("S2", "S1"), ("S3", "S2"), ("S2", "S3")})
+    >>> connected_groups(
+    ...     ["S1", "S2", "S3"], {("S1", "S2"), ("S2", "S1"), ("S3", "S2"), ("S2", "S3")}
+    ... )
     [['S1', 'S3'], ['S2']]
     """
     groups: list[list[ServerId]] = []
     for server in servers:
-        linked = [group for group in groups if any((server, other) not in cuts or (other, server) not in cuts for other in group)]
-        groups = [*(group for group in groups if group not in linked), [*(other for group in linked for other in group), server]]
+        linked = [
+            group
+            for group in groups
+            if any((server, other) not in cuts or (other, server) not in cuts for other in group)
+        ]
+        groups = [
+            *(group for group in groups if group not in linked),
+            [*(other for group in linked for other in group), server],
+        ]
     return sorted(sorted(group, key=servers.index) for group in groups)

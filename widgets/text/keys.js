@@ -1,6 +1,10 @@
-// Every key that acts in the lab, as "?" lists them. Only the keys of LAB_KEYS are offered to the views.
+// Every key that acts in the lab, as "?" lists them. Only the keys of LAB_KEYS are offered to the
+// views.
 
-/** @typedef {{ keys: string[], label: string, about: string }} KeyHelp keys: as a keyboard event names them. */
+/**
+ * @typedef {{ keys: string[], label: string, about: string }} KeyHelp keys: as a keyboard event
+ *   names them.
+ */
 
 /** Keys that act wherever the focus is in the lab. @type {KeyHelp[]} */
 export const SHORTCUTS = [

@@ -4,20 +4,41 @@ export const SHAPES = {
   healed: { label: "All connected", about: "Restore all links (Heal)." },
   isolated: {
     label: "One alone",
-    about: "Cut this server off from all others. With check-quorum, a leader without a majority steps down (thesis 6.2).",
+    about:
+      "Cut this server off from all others. With check-quorum, " +
+      "a leader without a majority steps down (thesis 6.2).",
   },
   minority: {
     label: "Minority",
-    about: "Put this server into the smaller part. Only the larger part can elect a leader and commit (§5.2).",
+    about:
+      "Put this server into the smaller part. Only the larger part can elect a leader " +
+      "and commit (§5.2).",
   },
-  one_way: { label: "One-way", about: "This server can send, but receives nothing from the other servers." },
-  ring: { label: "Circle", about: "Each server reaches only its two neighbours. Can one of them win a majority of votes?" },
-  star: { label: "Star", about: "All links lead to this server; the others can't reach each other." },
-  bridge: { label: "Bridge", about: "Two halves that can't reach each other, and this server, which reaches both." },
-  slow: { label: "Slow server", about: "Messages from and to this server take ten times as long as usual." },
+  one_way: {
+    label: "One-way",
+    about: "This server can send, but receives nothing from the other servers.",
+  },
+  ring: {
+    label: "Circle",
+    about: "Each server reaches only its two neighbours. Can one of them win a majority of votes?",
+  },
+  star: {
+    label: "Star",
+    about: "All links lead to this server; the others can't reach each other.",
+  },
+  bridge: {
+    label: "Bridge",
+    about: "Two halves that can't reach each other, and this server, which reaches both.",
+  },
+  slow: {
+    label: "Slow server",
+    about: "Messages from and to this server take ten times as long as usual.",
+  },
   flapping: {
     label: "Flapping link",
-    about: "Cut the link from this server to the next one for 100 ms, restore it for 100 ms, five times.",
+    about:
+      "Cut the link from this server to the next one for 100 ms, restore it for 100 ms, " +
+      "five times.",
   },
 };
 
@@ -39,14 +60,29 @@ export const DIALS = {
   latency: { label: "latency", about: "Least time that a message takes on any link." },
   jitter: { label: "jitter", about: "How much longer than that it may take, at random." },
   loss: { label: "loss", about: "Share of messages that each link loses." },
-  timeout: { label: "election timeout", about: "After at least this time without a leader, a follower starts an election (§5.2)." },
-  spread: { label: "its spread", about: "Each server adds a random part of this to its timeout, so that votes are rarely split (§5.2)." },
-  heartbeat: { label: "heartbeat", about: "How often a leader sends AppendEntries. It must be shorter than the election timeout (§5.2)." },
+  timeout: {
+    label: "election timeout",
+    about: "After at least this time without a leader, a follower starts an election (§5.2).",
+  },
+  spread: {
+    label: "its spread",
+    about:
+      "Each server adds a random part of this to its timeout, " +
+      "so that votes are rarely split (§5.2).",
+  },
+  heartbeat: {
+    label: "heartbeat",
+    about:
+      "How often a leader sends AppendEntries. It must be shorter than the election " +
+      "timeout (§5.2).",
+  },
 };
 
 /** @param {keyof typeof SHAPES} name @param {string} server */
 export function shapeText(name, server) {
-  return name === "healed" ? "heal all links" : `arrange the links as “${SHAPES[name].label}” around ${server}`;
+  return name === "healed"
+    ? "heal all links"
+    : `arrange the links as “${SHAPES[name].label}” around ${server}`;
 }
 
 /** @param {string} server @param {boolean} isCut */

@@ -19,13 +19,20 @@ export const MESSAGES = {
   pauseFirst: "Pause to catch a message.",
   folded: {
     label: (/** @type {number} */ count) => `${count} folded away`,
-    about: "Show or hide the messages that are outdated, can't reach their receiver now, or repeat a listed one.",
+    about:
+      "Show or hide the messages that are outdated, can't reach their receiver now, " +
+      "or repeat a listed one.",
   },
   holdAll: { label: "Hold all", about: "Hold every message that is on its way now." },
-  releaseAll: { label: "Deliver all held", about: "Let all held messages arrive now, in the order in which they were sent." },
+  releaseAll: {
+    label: "Deliver all held",
+    about: "Let all held messages arrive now, in the order in which they were sent.",
+  },
   byHand: {
     label: "Deliver by hand",
-    about: "Let every new message between servers wait here until you deliver it: each link takes 100 s.",
+    about:
+      "Let every new message between servers wait here until you deliver it: " +
+      "each link takes 100 s.",
   },
   held: "held",
   waits: "waits",

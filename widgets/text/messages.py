@@ -54,23 +54,41 @@ def message_text(message: Message) -> str:
         case RequestVote():
             return f"RequestVote, term {message.term}, {_log_end(message)}"
         case RequestVoteReply():
-            return f"RequestVote reply {sign(message.vote_granted)}, term {message.term}{reason_suffix(message.reason)}"
+            return (
+                f"RequestVote reply {sign(message.vote_granted)}, "
+                f"term {message.term}{reason_suffix(message.reason)}"
+            )
         case PreVote():
             return f"PreVote for term {message.next_term}, {_log_end(message)}"
         case PreVoteReply():
-            return f"PreVote reply {sign(message.vote_granted)} for term {message.next_term}{reason_suffix(message.reason)}"
+            return (
+                f"PreVote reply {sign(message.vote_granted)} for term "
+                f"{message.next_term}{reason_suffix(message.reason)}"
+            )
         case AppendEntries():
             prev = message.prev_log_index
-            after = f"after entry {prev} of term {message.prev_log_term}" if prev else "from the first entry"
-            return f"{entries_text(message.entries)}, term {message.term}, {after}, committed up to {message.leader_commit}"
+            after = (
+                f"after entry {prev} of term {message.prev_log_term}"
+                if prev
+                else "from the first entry"
+            )
+            return (
+                f"{entries_text(message.entries)}, term {message.term}, {after}, "
+                f"committed up to {message.leader_commit}"
+            )
         case AppendEntriesReply(success=True):
             return f"AppendEntries reply +, has the log up to entry {message.match_index}"
         case AppendEntriesReply():
-            return f"AppendEntries reply −{reason_suffix(message.reason)} at {message.prev_log_index}"
+            return (
+                f"AppendEntries reply −{reason_suffix(message.reason)} at {message.prev_log_index}"
+            )
         case InstallSnapshot():
             end = message.offset + len(message.data)
             last = ", the last piece" if message.done else ""
-            return f"InstallSnapshot up to entry {message.last_included_index}: bytes {message.offset:,}–{end:,}{last}, term {message.term}"
+            return (
+                f"InstallSnapshot up to entry {message.last_included_index}: "
+                f"bytes {message.offset:,}–{end:,}{last}, term {message.term}"
+            )
         case InstallSnapshotReply():
             got = "installed" if message.installed else f"{message.offset:,} bytes held"
             return f"InstallSnapshot reply: up to entry {message.last_included_index}, {got}"
@@ -85,7 +103,11 @@ def message_text(message: Message) -> str:
 
 
 def _log_end(message: RequestVote | PreVote) -> str:
-    return f"last entry {message.last_log_index} of term {message.last_log_term}" if message.last_log_index else "empty log"
+    return (
+        f"last entry {message.last_log_index} of term {message.last_log_term}"
+        if message.last_log_index
+        else "empty log"
+    )
 
 
 def entries_text(entries: tuple[Entry, ...]) -> str:
@@ -101,6 +123,15 @@ def client_reply(reply: ClientReply) -> str:
     """A server's reply to a client."""
     if reply.reason is None or reply.is_answer:
         value = f", value {clip(reply.value, 40)}" if reply.value is not None else ""
-        return f"answers {'ok' if reply.ok else 'failed'}{reason_suffix(reply.reason)}{value}, index {reply.index}"
-    hint = "the outcome is unknown" if reply.is_unknown else f"ask {reply.leader_id}" if reply.leader_id else "try again later"
+        return (
+            f"answers {'ok' if reply.ok else 'failed'}{reason_suffix(reply.reason)}{value}, "
+            f"index {reply.index}"
+        )
+    hint = (
+        "the outcome is unknown"
+        if reply.is_unknown
+        else f"ask {reply.leader_id}"
+        if reply.leader_id
+        else "try again later"
+    )
     return f"{reason_text(reply.reason)}: {hint}"

@@ -1,4 +1,6 @@
-"""The majorities that count at the moment, and who makes them up: one group of voters, or two in a joint configuration (§6)."""
+"""The majorities that count at the moment, and who makes them up: one group of voters, or two in a
+joint configuration (§6).
+"""
 
 from collections.abc import Container, Iterable
 
@@ -34,17 +36,26 @@ class Quorum(Struct, frozen=True):
     def text(self, verb: str) -> str:
         """How many do what the verb says, and whether they are enough.
 
-        >>> Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1"), Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
+        >>> (
+        ...     Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1"),
+        ...     Quorum(("S1", "S2", "S3"), ("S1",)).text("run"),
+        ... )
         ('All 3 servers support S1', '1 of 3 run: a majority is 2')
         """
         if len(self.counted) == len(self.voters):
             return f"All {len(self.voters)} servers {verb}"
-        return f"{len(self.counted)} of {len(self.voters)} {verb}: {'a majority' if self.is_met else f'a majority is {self.majority}'}"
+        return (
+            f"{len(self.counted)} of {len(self.voters)} {verb}: "
+            f"{'a majority' if self.is_met else f'a majority is {self.majority}'}"
+        )
 
 
 def quorums(configuration: Configuration, counted: Container[ServerId]) -> list[Quorum]:
     """The groups of a configuration that each need a majority."""
-    return [Quorum(voters, tuple(name for name in voters if name in counted)) for voters in configuration.voter_groups]
+    return [
+        Quorum(voters, tuple(name for name in voters if name in counted))
+        for voters in configuration.voter_groups
+    ]
 
 
 def tally(groups: Iterable[Quorum]) -> str:
@@ -53,19 +64,34 @@ def tally(groups: Iterable[Quorum]) -> str:
 
 
 def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
-    """The voters that recognize this leader and can answer it, itself among them. Others may still believe in it."""
+    """The voters that recognize this leader and can answer it, itself among them.
+
+    Others may still believe in it.
+    """
     reached = reachable_voters(view, leader, leader.configuration)
     return {leader.id, *view.followers_of(leader).intersection(reached)}
 
 
 def current_quorums(view: ClusterView) -> tuple[Configuration, str, list[Quorum]]:
-    """The configuration of the latest leader, else of a candidate, else of the cluster; a verb; and the servers of which it is true."""
+    """The configuration of the latest leader, else of a candidate, else of the cluster; a verb; and
+    the servers of which it is true.
+    """
     leader = view.latest_leader
     if leader:
-        return leader.configuration, f"support {leader.id}", quorums(leader.configuration, true_followers(view, leader))
-    candidates = [server for server in view.servers.values() if server.alive and server.role is Role.CANDIDATE]
+        return (
+            leader.configuration,
+            f"support {leader.id}",
+            quorums(leader.configuration, true_followers(view, leader)),
+        )
+    candidates = [
+        server for server in view.servers.values() if server.alive and server.role is Role.CANDIDATE
+    ]
     if candidates:
         best = max(candidates, key=lambda server: (server.current_term, len(server.votes)))
-        return best.configuration, f"vote for {best.id}", quorums(best.configuration, {*best.votes, best.id})
+        return (
+            best.configuration,
+            f"vote for {best.id}",
+            quorums(best.configuration, {*best.votes, best.id}),
+        )
     running = {server.id for server in view.servers.values() if is_running(server)}
     return view.configuration, "run", quorums(view.configuration, running)

@@ -8,7 +8,9 @@ export const LEGEND = {
   votes: "Votes, at a candidate",
   messages: "Messages",
   links: "Links",
-  hint: "Click a server, a link or, while time is paused, a message. Shift + click (or a long press) selects several servers.",
+  hint:
+    "Click a server, a link or, while time is paused, a message. " +
+    "Shift + click (or a long press) selects several servers.",
 };
 
 /** What each shape of the legend means. */
@@ -55,20 +57,37 @@ const SENDING = { probe: " (probing)", replicate: "", snapshot: " (after its sna
 /** What is special about a server, in a few words each. @param {ServerState} server */
 function serverNotes(server) {
   const clock = server.clock_rate === 1 ? "" : `clock ${server.clock_rate}×`;
-  return [PLACES[server.place], clock, ...server.disk.faults.map((fault) => `disk ${fault}`)].filter(Boolean);
+  return [
+    PLACES[server.place],
+    clock,
+    ...server.disk.faults.map((fault) => `disk ${fault}`),
+  ].filter(Boolean);
 }
 
-/** The lines beside a server, in ever shorter wordings; none if nothing is special. @param {ServerState} server @returns {string[][]} */
+/**
+ * The lines beside a server, in ever shorter wordings; none if nothing is special.
+ * @param {ServerState} server @returns {string[][]}
+ */
 export function noteWordings(server) {
   const kind = voteKind(server);
   const tally = server.tally && `${server.tally} ${kind}`;
   const lines = [tally, server.groups.join(", "), ...serverNotes(server)].filter(Boolean);
   if (lines.length === 0) return [];
   const [first] = lines;
-  const starts = server.tally ? [server.tally, server.tally.replaceAll(" of ", "/")] : [`${first.split(" ")[0]} …`, "…"];
-  const narrow = lines.flatMap((line) => (line === tally ? [server.tally, kind] : inTwoLines(line)));
+  const starts = server.tally
+    ? [server.tally, server.tally.replaceAll(" of ", "/")]
+    : [`${first.split(" ")[0]} …`, "…"];
+  const narrow = lines.flatMap((line) =>
+    line === tally ? [server.tally, kind] : inTwoLines(line),
+  );
   const explained = lines.flatMap((line) => (line === tally ? [line, "that it needs"] : [line]));
-  return [explained, lines, narrow, [lines.length > 1 ? `${first} …` : first], ...starts.map((start) => [start])];
+  return [
+    explained,
+    lines,
+    narrow,
+    [lines.length > 1 ? `${first} …` : first],
+    ...starts.map((start) => [start]),
+  ];
 }
 
 /** @param {string} line */
@@ -104,7 +123,10 @@ function conditions(server) {
 function votes(server) {
   if (!server.tally) return [];
   const refusing = server.votes.filter((vote) => vote.state === "refused").map((vote) => vote.peer);
-  return [`has ${server.tally} ${voteKind(server)} that it needs`, ...(refusing.length ? [`refused by ${refusing.join(" and ")}`] : [])];
+  return [
+    `has ${server.tally} ${voteKind(server)} that it needs`,
+    ...(refusing.length ? [`refused by ${refusing.join(" and ")}`] : []),
+  ];
 }
 
 /** @param {ServerState} server */
@@ -112,18 +134,28 @@ function voteKind(server) {
   return server.asking ? "pre-votes" : "votes";
 }
 
-/** How the leader replicates to a server, or how long its own lease lasts. @param {ServerState} server @param {number} now_ms */
+/**
+ * How the leader replicates to a server, or how long its own lease lasts.
+ * @param {ServerState} server @param {number} now_ms
+ */
 export function progressText({ followed, lease, transfer }, now_ms) {
   if (transfer) return `Transfers its leadership to ${transfer}.`;
-  if (lease) return now_ms < lease[1] ? `Its lease lasts ${Math.round(lease[1] - now_ms)} ms more.` : "Its lease has ended.";
+  if (lease)
+    return now_ms < lease[1]
+      ? `Its lease lasts ${Math.round(lease[1] - now_ms)} ms more.`
+      : "Its lease has ended.";
   if (!followed) return "";
   const sending = SENDING[/** @type {keyof typeof SENDING} */ (followed.state)];
-  return `Its log matches the leader's up to ${followed.match}; next entry to send: ${followed.next}${sending}.`;
+  return (
+    `Its log matches the leader's up to ${followed.match}; next entry to send: ` +
+    `${followed.next}${sending}.`
+  );
 }
 
 /** @param {{ there: LinkState, back: LinkState }} pair */
 export function linkText({ there, back }) {
-  const faults = (/** @type {LinkState} */ link) => [...(link.up ? [] : ["cut"]), ...link.faults].join(", ") || "healthy";
+  const faults = (/** @type {LinkState} */ link) =>
+    [...(link.up ? [] : ["cut"]), ...link.faults].join(", ") || "healthy";
   const { source, target } = there;
   if (faults(there) === faults(back)) return `link ${source} – ${target}: ${faults(there)}`;
   return `link ${source} → ${target}: ${faults(there)}; ${target} → ${source}: ${faults(back)}`;
@@ -132,5 +164,8 @@ export function linkText({ there, back }) {
 /** @param {FlightState} flight @param {number} now_ms */
 export function arrivalText({ deliver_ms, held_ms }, now_ms) {
   if (held_ms !== undefined) return `Held since ${clockText(held_ms)}.`;
-  return `Arrives at ${clockText(deliver_ms)}, in ${(Math.max(0, deliver_ms - now_ms)).toFixed(1)} ms.`;
+  return (
+    `Arrives at ${clockText(deliver_ms)}, in ` +
+    `${(Math.max(0, deliver_ms - now_ms)).toFixed(1)} ms.`
+  );
 }

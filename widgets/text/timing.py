@@ -4,7 +4,9 @@ from raftcore.checks.explain.timing import round_trip_ms
 from raftcore.vocabulary.config import Config
 
 LEAST_RATIO = 3.0
-"""An election timeout that is shorter than so many round trips leaves little time for an election."""
+"""An election timeout that is shorter than so many round trips leaves little time for
+an election.
+"""
 
 
 def timing_requirement_text(config: Config) -> tuple[str, bool]:
@@ -14,16 +16,30 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
 
     >>> timing_requirement_text(Config())
     ('Round trip: up to 41 ms, much less than the shortest election timeout, 150 ms, as §5.6 requires.', False)
-    >>> timing_requirement_text(Config(reply_delays_ms=(5, 50), late_replies_ms=(0, 100)))[0].partition(",")[0]
+    >>> timing_requirement_text(Config(reply_delays_ms=(5, 50), late_replies_ms=(0, 100)))[
+    ...     0
+    ... ].partition(",")[0]
     'Elections may fail again and again: a round trip takes up to 171 ms'
     """
     answered_ms, timeout_ms = round_trip_ms(config) + config.sync_ms, config.election_timeout_ms[0]
-    compared = f"a round trip takes up to {answered_ms:,.0f} ms, and the shortest election timeout is {timeout_ms:,.0f} ms"
+    compared = (
+        f"a round trip takes up to {answered_ms:,.0f} ms, and the shortest election timeout is "
+        f"{timeout_ms:,.0f} ms"
+    )
     if answered_ms >= timeout_ms:
-        return f"Elections may fail again and again: {compared}, so votes can arrive too late (§5.6).", True
+        return (
+            f"Elections may fail again and again: {compared}, so votes can arrive too late (§5.6).",
+            True,
+        )
     if answered_ms * LEAST_RATIO > timeout_ms:
-        return f"Expect unnecessary elections: {compared}, which should be much longer (§5.6).", True
+        return (
+            f"Expect unnecessary elections: {compared}, which should be much longer (§5.6).",
+            True,
+        )
     return (
-        f"Round trip: up to {answered_ms:,.0f} ms, much less than the shortest election timeout, {timeout_ms:,.0f} ms, as §5.6 requires.",
+        (
+            f"Round trip: up to {answered_ms:,.0f} ms, much less than the shortest election "
+            f"timeout, {timeout_ms:,.0f} ms, as §5.6 requires."
+        ),
         False,
     )

@@ -1,13 +1,26 @@
-"""What the views explain in tooltips: one or two sentences each, with the section of the paper or the thesis."""
+"""What the views explain in tooltips: one or two sentences each, with the section of the paper or
+the thesis.
+"""
 
 from raftcore.vocabulary.basic_types import FollowerState
 from raftcore.vocabulary.commands import ReadMode
 
 READ_MODES = {
-    ReadMode.READ_INDEX: "The leader confirms with a majority that it still leads, then answers from its store (thesis 6.4).",
-    ReadMode.LEASE: "The leader answers at once while its lease lasts, which assumes nearly equal clocks (thesis 6.4.1).",
-    ReadMode.LOG: "The read becomes a log entry and waits until it is committed, like a write (§8).",
-    ReadMode.STALE: "Any server answers at once from what it has applied; only this mode may miss a write (thesis 6.4).",
+    ReadMode.READ_INDEX: (
+        "The leader confirms with a majority that it still leads, "
+        "then answers from its store (thesis 6.4)."
+    ),
+    ReadMode.LEASE: (
+        "The leader answers at once while its lease lasts, "
+        "which assumes nearly equal clocks (thesis 6.4.1)."
+    ),
+    ReadMode.LOG: (
+        "The read becomes a log entry and waits until it is committed, like a write (§8)."
+    ),
+    ReadMode.STALE: (
+        "Any server answers at once from what it has applied; "
+        "only this mode may miss a write (thesis 6.4)."
+    ),
 }
 SERVED_READS = {
     ReadMode.READ_INDEX: "a majority confirmed that it still leads (thesis 6.4)",
@@ -18,13 +31,19 @@ SERVED_READS = {
 REPLICATION = {
     FollowerState.PROBE: "one message at a time, until it knows where the two logs agree (§5.3).",
     FollowerState.REPLICATE: "entries without waiting for earlier replies (thesis 10.2.2).",
-    FollowerState.SNAPSHOT: "its snapshot in pieces, since it has compacted the entries that this server lacks (§7).",
+    FollowerState.SNAPSHOT: (
+        "its snapshot in pieces, since it has compacted the entries that this server lacks (§7)."
+    ),
 }
 CONFIGURATION = "A configuration is in force as soon as it is in a log, committed or not (§6)."
 SESSION = "A client's session begins here; this index is its number (thesis 6.3)."
-SNAPSHOT = "The snapshot replaces the beginning of the log: it holds the state after those entries (§7)."
+SNAPSHOT = (
+    "The snapshot replaces the beginning of the log: it holds the state after those entries (§7)."
+)
 LINEARIZABILITY = (
-    "Linearizable: each operation seems to happen at one moment between its call and its answer, on one copy of the store. "
-    "It is checked at each pause. Lease reads are checked only while clocks differ by at most max_clock_drift and no server is "
+    "Linearizable: each operation seems to happen at one moment between its call and its answer, "
+    "on one copy of the store. "
+    "It is checked at each pause. Lease reads are checked only while clocks differ by at most "
+    "max_clock_drift and no server is "
     "made to time out early: otherwise Raft does not guarantee them (thesis 6.4.1)."
 )

@@ -1,4 +1,5 @@
-// The texts of the views: titles, explanations, and why a button is disabled. Those of the ring's controls are in controls.js.
+// The texts of the views: titles, explanations, and why a button is disabled. Those of the ring's
+// controls are in controls.js.
 
 export const COMMIT_PLOT = {
   title: "Commit index",
@@ -10,10 +11,12 @@ export const LOG = {
   title: "Logs",
   legend: "commit index · t1: term 1",
   /** @param {CopiesState} copies */
-  copies: ({ index, term, count, voters }) => `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
+  copies: ({ index, term, count, voters }) =>
+    `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
   follow: "Follow the commit index",
   boxShapes:
-    "Dashed: not known to be committed. Square corners: a configuration. Round: the beginning of a client's session. Hatched: compacted into the snapshot.",
+    "Dashed: not known to be committed. Square corners: a configuration. Round: " +
+    "the beginning of a client's session. Hatched: compacted into the snapshot.",
   earlier: "Earlier entries",
   later: "Later entries",
   atFirst: "the first entry is visible",
@@ -39,14 +42,17 @@ export const STORES = {
 
 export const SESSIONS = {
   about:
-    "Every server remembers each client's latest command and its result, so a command that arrives twice is applied once (thesis 6.3).",
+    "Every server remembers each client's latest command and its result, " +
+    "so a command that arrives twice is applied once (thesis 6.3).",
   columns: ["client", "session", "latest command", "forgotten in", "servers that differ"],
   none: "No client has a session yet. Its first write opens one.",
-  readsAbout: "A leader answers a read without a log entry if it is sure that it still leads (thesis 6.4).",
+  readsAbout:
+    "A leader answers a read without a log entry if it is sure that it still leads (thesis 6.4).",
   noReads: "No read has bypassed the log yet.",
   lease: "rest of the leader's lease",
   leaseAbout:
-    "Until its lease ends, no other server can be elected if clocks are nearly equal, so the leader may answer alone (thesis 6.4.1).",
+    "Until its lease ends, no other server can be elected if clocks are nearly equal, " +
+    "so the leader may answer alone (thesis 6.4.1).",
   noLease: "No server has a lease now.",
 };
 
@@ -96,7 +102,10 @@ export const RECIPES = {
 };
 
 export const SCRUBBER = {
-  zoomIn: { "aria-label": "Scrubber: zoom in", title: "Scrubber: zoom in, to reach each moment (+)" },
+  zoomIn: {
+    "aria-label": "Scrubber: zoom in",
+    title: "Scrubber: zoom in, to reach each moment (+)",
+  },
   zoomOut: { "aria-label": "Scrubber: zoom out", title: "Scrubber: zoom out (−)" },
 };
 
@@ -113,7 +122,9 @@ export const HELP = {
 
 export const SHARE = {
   code: "Python that repeats the run up to this moment",
-  test: "A pytest function that also asserts who leads, what is committed, and what clients were told",
+  test:
+    "A pytest function that also asserts who leads, what is committed, " +
+    "and what clients were told",
   title: "Copy the run as code or as a test, or save it",
   save: "Write the run to files beside this notebook",
   copied: "Copied. Run it in a new cell to repeat the run.",
@@ -129,7 +140,10 @@ export const EVENTS = {
 };
 
 export const CHECKS = {
-  hint: "Raft guarantees these properties. Each is checked after every event: ✓ holds so far, – not exercised yet, since the run has not reached a situation that could violate it. Point at one to read what it says.",
+  hint:
+    "Raft guarantees these properties. Each is checked after every event: ✓ holds so far, – " +
+    "not exercised yet, since the run has not reached a situation that could violate it. " +
+    "Point at one to read what it says.",
 };
 
 export const STATUS = {
@@ -162,7 +176,8 @@ export const COMMANDS = {
 };
 
 export const PAGE = {
-  readOnly: "This is a recorded run: it can't be changed. Its scenario, below, repeats it in the lab.",
+  readOnly:
+    "This is a recorded run: it can't be changed. Its scenario, below, repeats it in the lab.",
   copied: "Copied.",
   selected: "The text is selected: copy it with Ctrl+C.",
   tooOld: "This browser is too old for this page: it needs one of mid-2024 or later.",
@@ -170,7 +185,9 @@ export const PAGE = {
 
 export const LAB = {
   kernelStopped: "The kernel stopped. Run the cell again for a new lab.",
-  kernelSilent: "The kernel does not answer. If it runs a rule that never returns, restart it. Then run the cell again for a new lab.",
+  kernelSilent:
+    "The kernel does not answer. If it runs a rule that never returns, restart it. " +
+    "Then run the cell again for a new lab.",
 };
 
 export const PREDICTION = {
@@ -179,5 +196,10 @@ export const PREDICTION = {
   show: "Show it",
   again: "Another one",
   againTitle: "The same question about another cluster",
-  hints: { choice: "", several: "Choose all that apply.", number: "", order: "Click them in the order in which they happen." },
+  hints: {
+    choice: "",
+    several: "Choose all that apply.",
+    number: "",
+    order: "Click them in the order in which they happen.",
+  },
 };

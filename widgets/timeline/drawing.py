@@ -1,7 +1,8 @@
-"""Turns a timeline's series into shapes: where each one is, in simulated milliseconds and pixels, how it looks and what it says.
+"""Turns a timeline's series into shapes: where each one is, in simulated milliseconds and pixels,
+how it looks and what it says.
 
-All timelines are painted from these shapes: in the browser by timeline.js, as a static SVG by static_timeline.py, as a plotly figure by
-figures/timeline.py.
+All timelines are painted from these shapes: in the browser by timeline.js, as a static SVG by
+static_timeline.py, as a plotly figure by figures/timeline.py.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -18,8 +19,8 @@ from widgets.timeline.memberships import Membership
 from widgets.timeline.outcome import Probability
 from widgets.timeline.series import Band, Condition, Operation, ServerSeries, TimelineSeries
 
-# Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they changed, the clients if
-# they sent commands, the probability of an outcome if it is known.
+# Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they
+# changed, the clients if they sent commands, the probability of an outcome if it is known.
 FAULTS, LANE, VOTERS, CLIENTS, OUTCOME = 12, 13, 12, 12, 18
 LOWEST_LANE, ROOMY_SERVERS = 11, 5
 CLIENT_ROWS = 3
@@ -28,13 +29,19 @@ Attributes: TypeAlias = dict[str, str]
 
 LOOKS: dict[str, tuple[Attributes, str]] = {
     "follower": ({"fill": "term"}, "soft"),
-    "candidate": ({"fill": "term", "fill-opacity": "0.3", "stroke": "term", "stroke-dasharray": "4 2"}, "ink"),
+    "candidate": (
+        {"fill": "term", "fill-opacity": "0.3", "stroke": "term", "stroke-dasharray": "4 2"},
+        "ink",
+    ),
     "leader": ({"fill": "term"}, "term-ink"),
     "paused": ({"fill": "none", "stroke": "term", "stroke-width": "1.5"}, "ink"),
     "crashed": ({"fill": "soft", "fill-opacity": "0.2"}, "soft"),
     "fault": ({"fill": "bad", "fill-opacity": "0.1"}, "bad"),
     "fault label": ({"fill": "none"}, "bad"),
-    "voters": ({"fill": "soft", "fill-opacity": "0.2", "stroke": "soft", "stroke-opacity": "0.4"}, "ink"),
+    "voters": (
+        {"fill": "soft", "fill-opacity": "0.2", "stroke": "soft", "stroke-opacity": "0.4"},
+        "ink",
+    ),
     "joint": ({"fill": "none", "stroke": "soft", "stroke-width": "1.5"}, "ink"),
     "operation": ({"fill": "soft"}, "soft"),
     "forgotten": ({"fill": "soft", "fill-opacity": "0.1"}, "soft"),
@@ -45,7 +52,10 @@ LOOKS: dict[str, tuple[Attributes, str]] = {
     "ring": ({"fill": "none", "stroke": "soft", "stroke-width": "1.5"}, "soft"),
     "cross": ({"fill": "none", "stroke": "bad", "stroke-width": "2"}, "bad"),
 }
-"""The SVG attributes of a shape and its text's colour. Colours are names: "term" is that of the shape's term, "term-ink" the text on it."""
+"""The SVG attributes of a shape and its text's colour.
+
+Colours are names: "term" is that of the shape's term, "term-ink" the text on it.
+"""
 
 GLYPHS = {
     "disc": "M-2.5 0a2.5 2.5 0 1 0 5 0a2.5 2.5 0 1 0-5 0",
@@ -69,7 +79,10 @@ OUTCOMES = {True: ("mark", "disc"), False: ("cross", "cross"), None: ("cross", "
 
 
 class Bar(Struct, frozen=True, gc=False, array_like=True):
-    """A rectangle from `begin_ms` to `end_ms`, None for one that has not ended. The first of `labels` that fits is written into it."""
+    """A rectangle from `begin_ms` to `end_ms`, None for one that has not ended.
+
+    The first of `labels` that fits is written into it.
+    """
 
     look: str
     begin_ms: float
@@ -106,14 +119,19 @@ class Drawing(Struct, frozen=True):
 NOTHING = Drawing(0.0, [], [], [])
 
 
-def draw(series: TimelineSeries, violations: Iterable[Violation] = (), outcome: Sequence[Probability] = ()) -> Drawing:
+def draw(
+    series: TimelineSeries,
+    violations: Iterable[Violation] = (),
+    outcome: Sequence[Probability] = (),
+) -> Drawing:
     """The shapes of this series, of these violations, and of the probability of an outcome."""
     lane = lane_height(len(series.servers))
     voters = FAULTS + len(series.servers) * lane
     configurations = list(series.memberships.bands()) if series.memberships.has_changed else []
     clients = voters + VOTERS * bool(configurations)
     operations = [(clients + client_row(operation), operation) for operation in series.operations()]
-    bottom = clients + CLIENTS  # also without operations, so that the first one moves nothing below the timeline
+    # also without operations, so that the first one moves nothing below the timeline
+    bottom = clients + CLIENTS
     height = bottom + OUTCOME * bool(outcome)
     rows = {name: FAULTS + (row + 0.5) * lane for row, name in enumerate(series.servers)}
     shared = [("voters", voters + VOTERS / 2)] if configurations else []
@@ -125,16 +143,43 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = (), outcome: 
         names,
         bars=[
             *fault_bars(series, len(rows) * lane, height),
-            *(role_bar(name, band, rows[name], lane) for name, server in series.servers.items() for band in server.bands),
+            *(
+                role_bar(name, band, rows[name], lane)
+                for name, server in series.servers.items()
+                for band in server.bands
+            ),
             *(voter_bar(band, voters + 1) for band in configurations),
-            *(Bar("operation", it.begin_ms, ended(it.end_ms), y - 0.75, 1.5, operation_title(it)) for y, it in operations),
+            *(
+                Bar("operation", it.begin_ms, ended(it.end_ms), y - 0.75, 1.5, operation_title(it))
+                for y, it in operations
+            ),
             *(bar for it in outcome for bar in outcome_bars(it, bottom + 2, OUTCOME - 3)),
-            *(Bar("violation", it.at_ms, it.at_ms, 0, height, f"{it.property} is violated\n{it.at_ms:,.0f} ms") for it in violations),
+            *(
+                Bar(
+                    "violation",
+                    it.at_ms,
+                    it.at_ms,
+                    0,
+                    height,
+                    f"{it.property} is violated\n{it.at_ms:,.0f} ms",
+                )
+                for it in violations
+            ),
         ],
         points=[
-            *(crash_point(name, band, rows[name]) for name, server in series.servers.items() for band in crashes(server)),
             *(
-                Point("mark", it.glyph, it.at_ms, rows[it.server] + 3, f"{it.server} {it.text}\n{it.at_ms:,.0f} ms")
+                crash_point(name, band, rows[name])
+                for name, server in series.servers.items()
+                for band in crashes(server)
+            ),
+            *(
+                Point(
+                    "mark",
+                    it.glyph,
+                    it.at_ms,
+                    rows[it.server] + 3,
+                    f"{it.server} {it.text}\n{it.at_ms:,.0f} ms",
+                )
                 for it in series.markers
             ),
             *(operation_point(y, it) for y, it in operations),
@@ -156,9 +201,20 @@ def period(begin_ms: float, end_ms: float) -> str:
 
 
 def browser_data(drawing: Drawing, begin_ms: float) -> dict[str, Any]:
-    """The drawing as plain data for timeline.js. begin_ms: the moment from which on it shows the run."""
-    looks = {look: [{key: browser_colour(it) for key, it in shape.items()}, browser_colour(ink)] for look, (shape, ink) in LOOKS.items()}
-    return {"begin_ms": begin_ms, "looks": looks, "glyphs": GLYPHS, **cast("dict[str, Any]", to_builtins(drawing))}
+    """The drawing as plain data for timeline.js.
+
+    begin_ms: the moment from which on it shows the run.
+    """
+    looks = {
+        look: [{key: browser_colour(it) for key, it in shape.items()}, browser_colour(ink)]
+        for look, (shape, ink) in LOOKS.items()
+    }
+    return {
+        "begin_ms": begin_ms,
+        "looks": looks,
+        "glyphs": GLYPHS,
+        **cast("dict[str, Any]", to_builtins(drawing)),
+    }
 
 
 def browser_colour(name: str) -> str:
@@ -170,7 +226,9 @@ def browser_colour(name: str) -> str:
 
 
 def fault_bars(series: TimelineSeries, lanes: float, height: float) -> Iterator[Bar]:
-    """A bar over the whole height while something is wrong with the network, a clock or a disk. Its label may be longer than the bar.
+    """A bar over the whole height while something is wrong with the network, a clock or a disk.
+
+    Its label may be longer than the bar.
 
     lanes: the height of all servers' lanes.
     """
@@ -187,7 +245,11 @@ def fault_bars(series: TimelineSeries, lanes: float, height: float) -> Iterator[
 
 def role_bar(server: ServerId, band: Band, middle: float, lane: float) -> Bar:
     """What a server was: its colour is the term, its height and outline the role."""
-    state = "crashed" if band.condition is Condition.CRASHED else f"{band.role.value} · term {band.term}"
+    state = (
+        "crashed"
+        if band.condition is Condition.CRASHED
+        else f"{band.role.value} · term {band.term}"
+    )
     look, height = band.role.value, lane - 1
     labels: tuple[str, ...] = (state, str(band.term))
     if band.condition is not Condition.RUNNING:
@@ -196,7 +258,16 @@ def role_bar(server: ServerId, band: Band, middle: float, lane: float) -> Bar:
     elif band.role is Role.FOLLOWER:
         height, labels = 4.0, ()
     title = f"{server} {state}\n{period(band.begin_ms, band.end_ms)}"
-    return Bar(look, band.begin_ms, ended(band.end_ms), middle - height / 2, height, title, labels, band.term)
+    return Bar(
+        look,
+        band.begin_ms,
+        ended(band.end_ms),
+        middle - height / 2,
+        height,
+        title,
+        labels,
+        band.term,
+    )
 
 
 def crashes(server: ServerSeries) -> Iterator[Band]:
@@ -204,7 +275,13 @@ def crashes(server: ServerSeries) -> Iterator[Band]:
 
 
 def crash_point(server: ServerId, band: Band, middle: float) -> Point:
-    return Point("cross", "cross", band.begin_ms, middle, f"{server} crashed\n{period(band.begin_ms, band.end_ms)}")
+    return Point(
+        "cross",
+        "cross",
+        band.begin_ms,
+        middle,
+        f"{server} crashed\n{period(band.begin_ms, band.end_ms)}",
+    )
 
 
 # ---- voters and clients
@@ -214,11 +291,22 @@ def voter_bar(band: Membership, top: float) -> Bar:
     """A configuration; an outline while it is joint, since two majorities decide then (§6)."""
     look = "joint" if band.configuration.is_joint else "voters"
     title = f"{describe_configuration(band.configuration)}\n{period(band.begin_ms, band.end_ms)}"
-    return Bar(look, band.begin_ms, ended(band.end_ms), top, VOTERS - 2, title, (configuration_label(band.configuration),))
+    return Bar(
+        look,
+        band.begin_ms,
+        ended(band.end_ms),
+        top,
+        VOTERS - 2,
+        title,
+        (configuration_label(band.configuration),),
+    )
 
 
 def client_row(operation: Operation) -> float:
-    """The middle of a client's row. Clients share a few rows; neighbours by name (C1, C2 …) get different ones."""
+    """The middle of a client's row.
+
+    Clients share a few rows; neighbours by name (C1, C2 …) get different ones.
+    """
     return CLIENTS / 2 + (sum(operation.client.encode()) % CLIENT_ROWS - 1) * 3
 
 
@@ -240,6 +328,11 @@ def operation_point(y: float, operation: Operation) -> Point:
 def outcome_bars(it: Probability, top: float, height: float) -> Iterator[Bar]:
     """A bar whose height is the probability, and a pale one of the whole height with the number."""
     share = it.occurred / it.runs
-    title = f"the outcome occurred in {it.occurred} of {it.runs} continuations\nfrom {it.begin_ms:,.0f} ms"
-    yield Bar("probability", it.begin_ms, it.end_ms, top + height * (1 - share), height * share, title)
+    title = (
+        f"the outcome occurred in {it.occurred} of {it.runs} continuations\n"
+        f"from {it.begin_ms:,.0f} ms"
+    )
+    yield Bar(
+        "probability", it.begin_ms, it.end_ms, top + height * (1 - share), height * share, title
+    )
     yield Bar("probability label", it.begin_ms, it.end_ms, top, height, title, (f"{share:.0%}",))

@@ -1,4 +1,6 @@
-"""The part of a timeline's series that concerns membership: configurations, snapshots and leadership transfers."""
+"""The part of a timeline's series that concerns membership: configurations, snapshots and
+leadership transfers.
+"""
 
 from collections import deque
 from collections.abc import Iterator
@@ -7,7 +9,12 @@ from math import inf
 from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.events import ConfigurationChanged, SnapshotInstalled, SnapshotTaken, TransferStarted
+from raftcore.vocabulary.events import (
+    ConfigurationChanged,
+    SnapshotInstalled,
+    SnapshotTaken,
+    TransferStarted,
+)
 from raftcore.vocabulary.membership import Configuration
 
 MAX_KEPT = 400
@@ -15,7 +22,9 @@ MAX_KEPT = 400
 
 
 class Membership(Struct, frozen=True, gc=False):
-    """The cluster's configuration from `begin_ms` to `end_ms`; the end is infinite while it is in use."""
+    """The cluster's configuration from `begin_ms` to `end_ms`; the end is infinite while it is in
+    use.
+    """
 
     begin_ms: float
     end_ms: float
@@ -23,7 +32,9 @@ class Membership(Struct, frozen=True, gc=False):
 
 
 class Memberships:
-    """The cluster's configurations, one after the other: the leader's, or the latest that a server knows."""
+    """The cluster's configurations, one after the other: the leader's, or the latest that a server
+    knows.
+    """
 
     def __init__(self) -> None:
         self.ended: deque[Membership] = deque(maxlen=MAX_KEPT)
@@ -38,7 +49,10 @@ class Memberships:
             self._use(event, event.at_ms)
 
     def set_leader(self, leader: ServerId, at_ms: float) -> None:
-        """Use the new leader's configuration. It may be older than the latest one if that was never committed (§6)."""
+        """Use the new leader's configuration.
+
+        It may be older than the latest one if that was never committed (§6).
+        """
         if leader in self._known:
             self._use(self._known[leader], at_ms)
 
@@ -52,7 +66,9 @@ class Memberships:
 
     @property
     def has_changed(self) -> bool:
-        """Whether the cluster uses or has used another configuration than its first one, which no log entry contains."""
+        """Whether the cluster uses or has used another configuration than its first one, which no
+        log entry contains.
+        """
         return self._index > 0 or bool(self.ended)
 
     def bands(self) -> Iterator[Membership]:
@@ -63,7 +79,10 @@ class Memberships:
 
 
 class TimelineMarker(Struct, frozen=True, gc=False):
-    """A server took or installed a snapshot, or began a leadership transfer. glyph: its name in drawing.GLYPHS."""
+    """A server took or installed a snapshot, or began a leadership transfer.
+
+    glyph: its name in drawing.GLYPHS.
+    """
 
     at_ms: float
     server: ServerId
@@ -75,11 +94,19 @@ def marker_of(event: SnapshotTaken | SnapshotInstalled | TransferStarted) -> Tim
     """The marker of an event."""
     match event:
         case SnapshotTaken():
-            return TimelineMarker(event.at_ms, event.server, "square", f"took a snapshot up to {event.last_included_index:,} (§7)")
+            return TimelineMarker(
+                event.at_ms,
+                event.server,
+                "square",
+                f"took a snapshot up to {event.last_included_index:,} (§7)",
+            )
         case SnapshotInstalled():
             words = f"installed the leader's snapshot up to {event.last_included_index:,} (§7)"
             return TimelineMarker(event.at_ms, event.server, "triangle-down", words)
         case TransferStarted():
             return TimelineMarker(
-                event.at_ms, event.server, "triangle-right", f"began to transfer leadership to {event.target} (thesis 3.10)"
+                event.at_ms,
+                event.server,
+                "triangle-right",
+                f"began to transfer leadership to {event.target} (thesis 3.10)",
             )

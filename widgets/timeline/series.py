@@ -1,7 +1,8 @@
-"""The data of a timeline: bands of role and term, steps of commit indexes and log ends, faults, client operations.
+"""The data of a timeline: bands of role and term, steps of commit indexes and log ends, faults,
+client operations.
 
-An incremental fold over trace events. Each event costs O(1), and memory is bounded however long the run is: what ended before the
-retained period is dropped, and no list exceeds its limit.
+An incremental fold over trace events. Each event costs O(1), and memory is bounded however long the
+run is: what ended before the retained period is dropped, and no list exceeds its limit.
 """
 
 from collections import deque
@@ -59,7 +60,9 @@ LABEL_PARTS = 3
 
 
 class Retention(Struct, frozen=True):
-    """How much of a run a timeline keeps: simulated milliseconds, at most so many bands of a kind, and one step in each `step_ms`."""
+    """How much of a run a timeline keeps: simulated milliseconds, at most so many bands of a kind,
+    and one step in each `step_ms`.
+    """
 
     window_ms: float
     bands: int
@@ -112,11 +115,19 @@ class Operation(Struct, frozen=True, gc=False):
     @property
     def text(self) -> str:
         """The command and its outcome. Few of the operations that a timeline absorbs are drawn."""
-        return outcome_text(self.completed) if self.completed else f"{self.client} {command_text(self.command)} → waiting"
+        return (
+            outcome_text(self.completed)
+            if self.completed
+            else f"{self.client} {command_text(self.command)} → waiting"
+        )
 
 
 class Steps:
-    """An index over time. Of the steps within one `step_ms` only the last is kept, so a step may be shown late, but never early."""
+    """An index over time.
+
+    Of the steps within one `step_ms` only the last is kept, so a step may be shown late, but never
+    early.
+    """
 
     def __init__(self, first: Step, retention: Retention) -> None:
         self._retention = retention
@@ -145,9 +156,17 @@ class Steps:
 
 
 class ServerSeries:
-    """One server: the bands that ended, the one that is `open`, and the steps of its commit index and of its log's last index."""
+    """One server: the bands that ended, the one that is `open`, and the steps of its commit index
+    and of its log's last index.
+    """
 
-    def __init__(self, begin_ms: float, retention: Retention, commit: Index | None = 0, log_end: Index | None = 0) -> None:
+    def __init__(
+        self,
+        begin_ms: float,
+        retention: Retention,
+        commit: Index | None = 0,
+        log_end: Index | None = 0,
+    ) -> None:
         self._retention = retention
         self.ended: deque[Band] = deque(maxlen=retention.bands)
         self.open = Band(begin_ms, inf, Role.FOLLOWER, 0, Condition.RUNNING)
@@ -170,9 +189,13 @@ class ServerSeries:
 
 
 class FaultSeries:
-    """What is wrong with the network, clocks and disks, as one label: faults that overlap share a band, so that bands never overlap."""
+    """What is wrong with the network, clocks and disks, as one label: faults that overlap share a
+    band, so that bands never overlap.
+    """
 
-    def __init__(self, servers: Sequence[ServerId], healthy: Link, retention: Retention = LIVE_RETENTION) -> None:
+    def __init__(
+        self, servers: Sequence[ServerId], healthy: Link, retention: Retention = LIVE_RETENTION
+    ) -> None:
         self._retention = retention
         self.ended: deque[Fault] = deque(maxlen=retention.bands)
         self.open: Fault | None = None
@@ -206,7 +229,9 @@ class FaultSeries:
         self._set_label(at_ms)
 
     def _set_label(self, at_ms: float) -> None:
-        groups = connected_groups(self._servers, {link for link, faults in self._link_faults.items() if CUT in faults})
+        groups = connected_groups(
+            self._servers, {link for link, faults in self._link_faults.items() if CUT in faults}
+        )
         parts = [*partition_texts(groups), *self._server_faults.values(), *self._link_texts(groups)]
         more = len(parts) - LABEL_PARTS
         label = " · ".join(parts[:LABEL_PARTS]) + (f" · {more} more" if more > 0 else "")
@@ -218,10 +243,14 @@ class FaultSeries:
         forget_before(at_ms - self._retention.window_ms, self.ended)
 
     def _link_texts(self, groups: list[list[ServerId]]) -> Iterator[str]:
-        """One text a link, without cuts between groups; a link with the same faults in both directions has one text."""
+        """One text a link, without cuts between groups; a link with the same faults in both
+        directions has one text.
+        """
         group_of = {server: number for number, group in enumerate(groups) for server in group}
         texts = {
-            (source, target): ", ".join(it for it in faults if it != CUT or group_of.get(source) == group_of.get(target))
+            (source, target): ", ".join(
+                it for it in faults if it != CUT or group_of.get(source) == group_of.get(target)
+            )
             for (source, target), faults in self._link_faults.items()
         }
         for (source, target), text in texts.items():
@@ -243,7 +272,10 @@ def partition_texts(groups: list[list[ServerId]]) -> list[str]:
 
 
 class TimelineSeries:
-    """The data of a run's timeline. It must absorb every event, in order. changes: how many of them changed the timeline."""
+    """The data of a run's timeline.
+
+    It must absorb every event, in order. changes: how many of them changed the timeline.
+    """
 
     def __init__(
         self,
@@ -288,7 +320,8 @@ class TimelineSeries:
 
     def absorb(self, *events: Event) -> None:
         """Absorb the next events."""
-        for event in [event for event in events if type(event) in self._fold]:  # messages and timers, most of the events, change nothing
+        # messages and timers, most of the events, change nothing
+        for event in [event for event in events if type(event) in self._fold]:
             self._fold[type(event)](event)
             self.changes += 1
         if events:
@@ -296,10 +329,19 @@ class TimelineSeries:
 
     @property
     def since_ms(self) -> float:
-        """From when on all bands are kept, in simulated milliseconds. Of too many operations, every other one is dropped."""
-        lanes: list[deque[Any]] = [*(server.ended for server in self.servers.values()), self.faults.ended]
+        """From when on all bands are kept, in simulated milliseconds.
+
+        Of too many operations, every other one is dropped.
+        """
+        lanes: list[deque[Any]] = [
+            *(server.ended for server in self.servers.values()),
+            self.faults.ended,
+        ]
         full = [kept for kept in lanes if len(kept) == self.retention.bands]
-        return max((kept[0].begin_ms for kept in full), default=max(self.begin_ms, self.latest_ms - self.retention.window_ms))
+        return max(
+            (kept[0].begin_ms for kept in full),
+            default=max(self.begin_ms, self.latest_ms - self.retention.window_ms),
+        )
 
     def operations(self) -> Iterator[Operation]:
         yield from self.completed
@@ -321,7 +363,9 @@ class TimelineSeries:
         self.servers[event.server].commits.add(event.at_ms, event.index)
 
     def _entries_appended(self, event: EntriesAppended) -> None:
-        self.servers[event.server].log_ends.add(event.at_ms, event.first_index + len(event.entries) - 1)
+        self.servers[event.server].log_ends.add(
+            event.at_ms, event.first_index + len(event.entries) - 1
+        )
 
     def _log_truncated(self, event: LogTruncated) -> None:
         self.servers[event.server].log_ends.add(event.at_ms, event.last_index)
@@ -338,7 +382,9 @@ class TimelineSeries:
         self._mark(event)
 
     def _clock_rate_changed(self, event: ClockRateChanged) -> None:
-        self.faults.set_server_fault(event.at_ms, event.server, "clock", "" if event.rate == 1 else f"clock {event.rate:g}×")
+        self.faults.set_server_fault(
+            event.at_ms, event.server, "clock", "" if event.rate == 1 else f"clock {event.rate:g}×"
+        )
 
     def _disk_changed(self, event: DiskChanged) -> None:
         faults = ", ".join(disk_fault_texts(event.disk, self._healthy_sync_ms))
@@ -358,8 +404,11 @@ class TimelineSeries:
     def _restarted(self, event: Restarted) -> None:
         server = self.servers[event.server]
         server.set_state(event.at_ms, Role.FOLLOWER, event.current_term, Condition.RUNNING)
-        server.commits.add(event.at_ms, event.snapshot_index)  # else the commit index is volatile (Figure 2)
-        server.log_ends.add(event.at_ms, max(event.kept_index, event.snapshot_index) + len(event.entries))
+        # else the commit index is volatile (Figure 2)
+        server.commits.add(event.at_ms, event.snapshot_index)
+        server.log_ends.add(
+            event.at_ms, max(event.kept_index, event.snapshot_index) + len(event.entries)
+        )
 
     def _paused(self, event: Paused) -> None:
         server = self.servers[event.server]
@@ -378,18 +427,27 @@ class TimelineSeries:
     def _invoked(self, event: Invoked) -> None:
         if len(self.pending) >= self.retention.bands:
             self.pending.pop(next(iter(self.pending)))
-        self.pending[event.client, event.sequence_num] = Operation(event.at_ms, inf, event.client, event.command)
+        self.pending[event.client, event.sequence_num] = Operation(
+            event.at_ms, inf, event.client, event.command
+        )
 
     def _completed(self, event: Completed) -> None:
         self.pending.pop((event.client, event.sequence_num), None)
         if len(self.completed) >= self.retention.bands:
             self.completed = deque(islice(self.completed, 0, None, 2))
-        self.completed.append(Operation(event.at_ms - event.latency_ms, event.at_ms, event.client, event.command, event))
+        self.completed.append(
+            Operation(
+                event.at_ms - event.latency_ms, event.at_ms, event.client, event.command, event
+            )
+        )
         forget_before(event.at_ms - self.retention.window_ms, self.completed)
 
 
 def series_of(run: Run, most_steps: int = FULL_STEPS) -> TimelineSeries:
-    """The data of a whole run's timeline, with at most so many steps of each index. Raises ConfigError if the argument is no run."""
+    """The data of a whole run's timeline, with at most so many steps of each index.
+
+    Raises ConfigError if the argument is no run.
+    """
     require_run(run)
     whole = Retention(inf, FULL_BANDS, max(STEP_MS, run.now_ms / most_steps))
     series = TimelineSeries(run.trace.server_ids, run.scenario.config, whole)

@@ -4,7 +4,10 @@ from typing import TypedDict
 
 
 class TimelineState(TypedDict):
-    """The moment shown, the run's end, and the length of time to show. drawing: changes with each new drawing."""
+    """The moment shown, the run's end, and the length of time to show.
+
+    drawing: changes with each new drawing.
+    """
 
     at_ms: float
     end_ms: float

@@ -1,4 +1,6 @@
-"""Paints a timeline as a static SVG, for where no browser code runs: a saved notebook, GitHub, a printed page."""
+"""Paints a timeline as a static SVG, for where no browser code runs: a saved notebook, GitHub, a
+printed page.
+"""
 
 from collections.abc import Iterator
 from html import escape
@@ -28,8 +30,14 @@ class StaticTimeline:
         """The whole picture, with the names of the lanes at the left and the time below."""
         names = (text(LEFT - 6, y + 4, name, size=11, anchor="end") for name, y in drawing.lanes)
         bars = (shape for bar in drawing.bars if self._is_visible(bar) for shape in self._bar(bar))
-        points = (self._point(point) for point in drawing.points if self._begin_ms <= point.at_ms <= self._end_ms)
-        return picture(WIDTH, drawing.height + AXIS, *names, *bars, *points, *self._ticks(drawing.height + 12))
+        points = (
+            self._point(point)
+            for point in drawing.points
+            if self._begin_ms <= point.at_ms <= self._end_ms
+        )
+        return picture(
+            WIDTH, drawing.height + AXIS, *names, *bars, *points, *self._ticks(drawing.height + 12)
+        )
 
     def _x(self, at_ms: float | None) -> float:
         share = 1.0 if at_ms is None else (at_ms - self._begin_ms) / (self._end_ms - self._begin_ms)
@@ -40,14 +48,26 @@ class StaticTimeline:
 
     def _bar(self, bar: Bar) -> Iterator[str]:
         x, width = self._x(bar.begin_ms), max(self._x(bar.end_ms) - self._x(bar.begin_ms), 1)
-        yield f"<g><title>{escape(bar.title)}</title>{box(x, bar.top, width, bar.height, **paint(bar.look, bar.term))}</g>"
+        yield (
+            f"<g><title>{escape(bar.title)}</title>{box(x, bar.top, width, bar.height, **paint(bar.look, bar.term))}</g>"
+        )
         label = next((label for label in bar.labels if len(label) * LETTER + 10 < width), "")
         if label:
-            yield text(x + 6, bar.top + bar.height / 2 + 4, label, size=11, fill=colour(LOOKS[bar.look][1], bar.term), anchor="start")
+            yield text(
+                x + 6,
+                bar.top + bar.height / 2 + 4,
+                label,
+                size=11,
+                fill=colour(LOOKS[bar.look][1], bar.term),
+                anchor="start",
+            )
 
     def _point(self, point: Point) -> str:
         place = f'transform="translate({self._x(point.at_ms):.1f} {point.y:g})"'
-        return f'<path {place} d="{GLYPHS[point.glyph]}"{attributes(paint(point.look))}><title>{escape(point.title)}</title></path>'
+        return (
+            f"<path {place} "
+            f'd="{GLYPHS[point.glyph]}"{attributes(paint(point.look))}><title>{escape(point.title)}</title></path>'
+        )
 
     def _ticks(self, y: float) -> Iterator[str]:
         for number in range(TICKS):

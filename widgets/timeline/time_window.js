@@ -10,7 +10,11 @@ export class TimeWindow {
   span = 1000;
   width = 1;
 
-  /** Keeps `width` equal to the node's, and calls `draw` after each change. If `draw` measured it, the browser would lay out the page for each frame. @param {HTMLElement} node @param {() => void} draw */
+  /**
+   * Keeps `width` equal to the node's, and calls `draw` after each change. If `draw` measured it,
+   * the browser would lay out the page for each frame.
+   * @param {HTMLElement} node @param {() => void} draw
+   */
   measure(node, draw) {
     const observer = new ResizeObserver(() => {
       this.width = node.clientWidth;
@@ -40,10 +44,14 @@ export class TimeWindow {
    * @param {number} ms @param {number} share @param {number} earliest
    */
   follow(ms, share, earliest) {
-    if (!this.shows(ms) || this.begin < earliest) this.begin = Math.max(earliest, ms - share * this.span);
+    if (!this.shows(ms) || this.begin < earliest)
+      this.begin = Math.max(earliest, ms - share * this.span);
   }
 
-  /** Moves, but not out of the run. @param {number} begin @param {number} earliest @param {number} latest */
+  /**
+   * Moves, but not out of the run.
+   * @param {number} begin @param {number} earliest @param {number} latest
+   */
   moveTo(begin, earliest, latest) {
     this.begin = Math.max(earliest, Math.min(begin, latest - 0.1 * this.span));
   }
@@ -54,7 +62,10 @@ export class TimeWindow {
    */
   zoom(factor, x, earliest, latest) {
     const ms = this.ms(x);
-    this.span = Math.max(SHORTEST_MS, Math.min(this.span * factor, Math.max(this.span, latest - earliest)));
+    this.span = Math.max(
+      SHORTEST_MS,
+      Math.min(this.span * factor, Math.max(this.span, latest - earliest)),
+    );
     this.moveTo(ms - (x / this.width) * this.span, earliest, latest);
   }
 
@@ -64,7 +75,10 @@ export class TimeWindow {
   }
 }
 
-/** The round numbers between two numbers, at least `least` apart. @param {number} low @param {number} high @param {number} least */
+/**
+ * The round numbers between two numbers, at least `least` apart.
+ * @param {number} low @param {number} high @param {number} least
+ */
 export function roundNumbers(low, high, least) {
   const power = 10 ** Math.floor(Math.log10(least));
   const step = power * ([1, 2, 5].find((factor) => factor * power >= least) ?? 10);
@@ -73,7 +87,11 @@ export function roundNumbers(low, high, least) {
   return Array.from({ length: count }, (_, number) => Number(((first + number) * step).toFixed(6)));
 }
 
-/** The length of time that shows a growing run: it changes rarely, so that nothing moves under the pointer. @param {number} end_ms */
+/**
+ * The length of time that shows a growing run: it changes rarely, so that nothing moves under the
+ * pointer.
+ * @param {number} end_ms
+ */
 export function roomFor(end_ms) {
   const power = 10 ** Math.floor(Math.log10(Math.max(end_ms, 100)));
   return power * (ROOMS.find((room) => room * power >= end_ms) ?? 10);

@@ -36,22 +36,33 @@ class Timeline {
     this.svg = svg("svg", { width: "100%" }, this.shapes, this.future, this.cursor, this.ticks);
     this.tip = html("div", { class: "rl-timeline-tip", hidden: true });
     const slider = { role: "slider", tabindex: "0", "aria-label": "timeline", "aria-valuemin": 0 };
-    this.track = html("div", { class: "rl-timeline-track", "data-track": true, ...slider }, this.svg, this.tip);
+    this.track = html(
+      "div",
+      { class: "rl-timeline-track", "data-track": true, ...slider },
+      this.svg,
+      this.tip,
+    );
     root.append(this.names, this.track, this.makeButtons());
     this.listen();
     this.resizes = this.time.measure(this.track, () => this.draw());
   }
 
   makeButtons() {
-    const make = (/** @type {string} */ name, /** @type {string} */ text, /** @type {string} */ title, /** @type {() => void} */ onclick) =>
-      button(text, { "data-do": name, "aria-label": title, title, onclick });
+    const make = (
+      /** @type {string} */ name,
+      /** @type {string} */ text,
+      /** @type {string} */ title,
+      /** @type {() => void} */ onclick,
+    ) => button(text, { "data-do": name, "aria-label": title, title, onclick });
     const buttons = html(
       "div",
       { class: "rl-timeline-buttons", role: "group", "aria-label": "timeline's buttons" },
       make("zoom-in", "+", "Timeline: zoom in (+)", () => this.zoom(1 / ZOOM_STEP)),
       make("zoom-out", "−", "Timeline: zoom out (−)", () => this.zoom(ZOOM_STEP)),
       make("fit", "↔", "Timeline: undo zoom and pan (0)", () => this.fit()),
-      make("figure", "⤢", "Open a live plotly figure in the notebook", () => this.send({ type: "OpenFigure" })),
+      make("figure", "⤢", "Open a live plotly figure in the notebook", () =>
+        this.send({ type: "OpenFigure" }),
+      ),
     );
     shareTabStop(buttons, "button")();
     return buttons;
@@ -60,7 +71,8 @@ class Timeline {
   /** @param {TimelineState} state */
   update(state) {
     const drawing = /** @type {Drawing} */ (this.model.get("drawing"));
-    const replaced = drawing.begin_ms !== this.drawing?.begin_ms; // another part of the run, or another run
+    // another part of the run, or another run
+    const replaced = drawing.begin_ms !== this.drawing?.begin_ms;
     const followed = replaced || this.time.shows(this.state.at_ms);
     this.state = state;
     this.drawing = drawing;
@@ -75,7 +87,13 @@ class Timeline {
     const { drawing, time } = this;
     if (!time.width || !this.state) return;
     const now = time.x(this.state.end_ms);
-    const inputs = [drawing, time.begin, time.span, time.width, Math.round(now / (REDRAW_SHARE * time.width))];
+    const inputs = [
+      drawing,
+      time.begin,
+      time.span,
+      time.width,
+      Math.round(now / (REDRAW_SHARE * time.width)),
+    ];
     if (inputs.some((input, place) => input !== this.drawn[place])) this.drawShapes(now);
     this.drawn = inputs;
     this.drawMoment(now);
@@ -89,17 +107,26 @@ class Timeline {
     setAttributes(this.svg, { height: drawing.height + AXIS_PX });
     setAttributes(this.future, { height: drawing.height });
     setAttributes(this.cursor, { y2: drawing.height });
-    const make = (/** @type {[string, number]} */ [name, y]) => html("span", { style: `top: ${y}px` }, name);
+    const make = (/** @type {[string, number]} */ [name, y]) =>
+      html("span", { style: `top: ${y}px` }, name);
     reconcile(this.names, drawing.lanes, (lane) => lane.join(), make);
   }
 
-  /** What changes while nothing happens: the run's end covers what is open up to it, and the cursor moves. @param {number} now */
+  /**
+   * What changes while nothing happens: the run's end covers what is open up to it, and the cursor
+   * moves.
+   * @param {number} now
+   */
   drawMoment(now) {
     const { state, time } = this;
     const end = Math.min(Math.max(0, now), time.width);
-    setAttributes(this.future, { x: end, width: time.width - end + 1 }); // the width is rounded down
+    // the width is rounded down
+    setAttributes(this.future, { x: end, width: time.width - end + 1 });
     setAttributes(this.cursor, { x1: time.x(state.at_ms), x2: time.x(state.at_ms) });
-    const values = { "aria-valuemax": Math.round(state.end_ms), "aria-valuenow": Math.round(state.at_ms) };
+    const values = {
+      "aria-valuemax": Math.round(state.end_ms),
+      "aria-valuenow": Math.round(state.at_ms),
+    };
     setAttributes(this.track, { ...values, "aria-valuetext": clockText(state.at_ms) });
   }
 
@@ -113,12 +140,20 @@ class Timeline {
     this.draw();
   }
 
-  /** The moment shown stays where it is, unless the pointer says what shall. @param {number} factor @param {number} [x] */
+  /**
+   * The moment shown stays where it is, unless the pointer says what shall.
+   * @param {number} factor @param {number} [x]
+   */
   zoom(factor, x) {
     const { state, time } = this;
     this.fitted = false;
     const fixed = x ?? (time.shows(state.at_ms) ? time.x(state.at_ms) : time.width / 2);
-    time.zoom(factor, fixed, this.drawing.begin_ms, Math.max(state.end_ms, this.drawing.begin_ms + state.span_ms));
+    time.zoom(
+      factor,
+      fixed,
+      this.drawing.begin_ms,
+      Math.max(state.end_ms, this.drawing.begin_ms + state.span_ms),
+    );
     this.draw();
   }
 
@@ -149,7 +184,8 @@ class Timeline {
       else if (panned) this.pan(panned.begin - ((x - panned.x) / time.width) * time.span);
       else this.go(x);
     });
-    track.addEventListener("pointerup", () => this.flush()); // so that a key pressed next does not come first
+    // so that a key pressed next does not come first
+    track.addEventListener("pointerup", () => this.flush());
     track.addEventListener("pointerleave", () => setAttributes(this.tip, { hidden: true }));
     track.addEventListener("wheel", (event) => this.turnWheel(event), { passive: false });
     track.addEventListener("keydown", (event) => this.pressKey(event));
@@ -174,7 +210,10 @@ class Timeline {
     this.wanted = undefined;
   }
 
-  /** As on a map: Ctrl and the wheel, or two fingers, zoom. The wheel alone scrolls the notebook. @param {WheelEvent} event */
+  /**
+   * As on a map: Ctrl and the wheel, or two fingers, zoom. The wheel alone scrolls the notebook.
+   * @param {WheelEvent} event
+   */
   turnWheel(event) {
     if (event.ctrlKey || event.metaKey) this.zoom(2 ** (event.deltaY / 200), this.place(event).x);
     else if (Math.abs(event.deltaX) > Math.abs(event.deltaY)) this.pan(this.time.ms(event.deltaX));
@@ -195,8 +234,13 @@ class Timeline {
   showTip(event) {
     const text = /** @type {SVGElement} */ (event.target).dataset.title;
     const { x, y } = this.place(event);
-    const side = x > this.time.width / 2 ? `right: ${this.time.width - x + 12}px` : `left: ${x + 12}px`;
-    setAttributes(this.tip, { text: text ?? "", hidden: !text, style: `${side}; top: ${y + 14}px` });
+    const side =
+      x > this.time.width / 2 ? `right: ${this.time.width - x + 12}px` : `left: ${x + 12}px`;
+    setAttributes(this.tip, {
+      text: text ?? "",
+      hidden: !text,
+      style: `${side}; top: ${y + 14}px`,
+    });
   }
 
   stop() {

@@ -1,18 +1,32 @@
-"""The part of a run that a timeline shows: its latest minute, or the minute around a moment in the past."""
+"""The part of a run that a timeline shows: its latest minute, or the minute around a moment in the
+past.
+"""
 
 from math import inf
 
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.events import ClockRateChanged, ConfigurationChanged, DiskChanged
-from widgets.timeline.series import LIVE_RETENTION, WINDOW_MS, Band, Condition, Operation, ServerSeries, TimelineSeries
+from widgets.timeline.series import (
+    LIVE_RETENTION,
+    WINDOW_MS,
+    Band,
+    Condition,
+    Operation,
+    ServerSeries,
+    TimelineSeries,
+)
 
 MARGIN_MS = 6_000.0
-"""A window reaches at least so far to both sides of its moment, unless the run ends there: the commit plot draws this much."""
+"""A window reaches at least so far to both sides of its moment, unless the run ends there: the
+commit plot draws this much.
+"""
 
 
 class Window:
-    """The series of the part of a run around `at_ms`. A window that reaches the run's end follows it.
+    """The series of the part of a run around `at_ms`.
+
+    A window that reaches the run's end follows it.
 
     What it costs depends on the events in the window, not on the length of the run.
     """
@@ -28,9 +42,17 @@ class Window:
         self.series = series_from(trace, self.begin_ms, self._position)
 
     def covers(self, trace: Trace, at_ms: float, end_ms: float) -> bool:
-        """Whether it contains this moment and its margins, of this run, which has come to `end_ms`."""
-        begin_ms = max(self.begin_ms, end_ms - WINDOW_MS) if self._until_ms == inf else self.begin_ms
-        return trace is self._trace and begin_ms <= max(0.0, at_ms - MARGIN_MS) and at_ms + MARGIN_MS <= self._until_ms
+        """Whether it contains this moment and its margins, of this run, which has
+        come to `end_ms`.
+        """
+        begin_ms = (
+            max(self.begin_ms, end_ms - WINDOW_MS) if self._until_ms == inf else self.begin_ms
+        )
+        return (
+            trace is self._trace
+            and begin_ms <= max(0.0, at_ms - MARGIN_MS)
+            and at_ms + MARGIN_MS <= self._until_ms
+        )
 
     def follow(self, end_ms: float) -> None:
         """Absorb the new events of the window, up to the run's end."""
@@ -64,14 +86,27 @@ def server_series(server: ServerView, at_ms: float) -> ServerSeries:
     """One server's series, which begins with its state at this moment."""
     indexes = (server.commit_index, server.log.last_index) if server.alive else (None, None)
     series = ServerSeries(at_ms, LIVE_RETENTION, *indexes)
-    condition = Condition.CRASHED if not server.alive else Condition.PAUSED if server.paused else Condition.RUNNING
+    condition = (
+        Condition.CRASHED
+        if not server.alive
+        else Condition.PAUSED
+        if server.paused
+        else Condition.RUNNING
+    )
     series.open = Band(at_ms, inf, server.role, server.current_term, condition)
     return series
 
 
 def begin_memberships(series: TimelineSeries, view: ClusterView, at_ms: float) -> None:
-    """Each server's configuration at this moment. The leader's comes last, since the cluster uses that one."""
+    """Each server's configuration at this moment.
+
+    The leader's comes last, since the cluster uses that one.
+    """
     leader = view.leader
-    for server in sorted(view.servers.values(), key=lambda server: (server.id == leader, server.configuration_index)):
-        event = ConfigurationChanged(at_ms, server.id, server.configuration_index, server.configuration)
+    for server in sorted(
+        view.servers.values(), key=lambda server: (server.id == leader, server.configuration_index)
+    ):
+        event = ConfigurationChanged(
+            at_ms, server.id, server.configuration_index, server.configuration
+        )
         series.memberships.absorb(event, leads=server.id == leader)

@@ -1,4 +1,6 @@
-"""The base class of all views: sends its state to the browser for each frame, and passes on the commands that come back."""
+"""The base class of all views: sends its state to the browser for each frame, and passes on the
+commands that come back.
+"""
 
 from abc import abstractmethod
 from collections.abc import Callable, Mapping
@@ -36,22 +38,28 @@ LOADER = read_assets("js/dist/view_loader.js")
 def json_dict() -> "traitlets.Dict[str, Any]":
     """A dict that is sent as one JSON text (view_loader.js).
 
-    In any other dict ipywidgets searches for binary data, which takes longer than to make the state.
+    In any other dict ipywidgets searches for binary data, which takes longer than to make the
+    state.
     """
-    return traitlets.Dict().tag(sync=True, to_json=lambda value, _: msgspec.json.encode(value).decode())
+    return traitlets.Dict().tag(
+        sync=True, to_json=lambda value, _: msgspec.json.encode(value).decode()
+    )
 
 
 class View(FrameObserver, Unsendable, anywidget.AnyWidget):
     """A view of a run: part of a lab, or alone in a notebook cell.
 
     state: what the browser draws. answer: a person's open question and its answer; empty for none.
-    handled: counts the commands that were carried out or refused. ended: why no frame follows, or "".
-    code: the model with the script and the styles, which a subclass has as `_esm` and `_css`. heartbeat: the kernel's (shared_models.py).
+    handled: counts the commands that were carried out or refused. ended: why no frame follows, or
+    "".
+    code: the model with the script and the styles, which a subclass has as `_esm` and `_css`.
+    heartbeat: the kernel's (shared_models.py).
     """
 
     _player: Player | None = None
 
-    layout = traitlets.Any().tag(sync=True)  # none: style sheets place views, and in the browser a shared layout would keep them all
+    # none: style sheets place views, and in the browser a shared layout would keep them all
+    layout = traitlets.Any().tag(sync=True)
     code = anywidget.WidgetTrait().tag(sync=True)
     heartbeat = anywidget.WidgetTrait().tag(sync=True)
     state = json_dict()
@@ -60,22 +68,31 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
     ended = traitlets.Unicode("").tag(sync=True)
 
     def __init__(self, run: Run | None = None) -> None:
-        """run: the run to show and to act on; without one the view shows the frames that it is given."""
+        """run: the run to show and to act on; without one the view shows the frames that it is
+        given.
+        """
         shared = heartbeat()  # before the code, whose styles may change those of all views
         code = view_code(type(self))
-        self.add_traits(_esm=traitlets.Unicode(LOADER).tag(sync=True), _css=traitlets.Unicode("").tag(sync=True))
+        self.add_traits(
+            _esm=traitlets.Unicode(LOADER).tag(sync=True), _css=traitlets.Unicode("").tag(sync=True)
+        )
         super().__init__(code=code, heartbeat=shared)
-        self._lock = RLock()  # a command of the browser and the player may show frames at once, and views keep data from frame to frame
+        # a command of the browser and the player may show frames at once, and views keep data from
+        # frame to frame
+        self._lock = RLock()
         self._latest_frame: Frame | None = None
         self._static_output = StaticOutput(self.static_svg, type(self).__name__)
         self._callbacks: list[Callable[[UiCommand], None]] = []
         self._watchers: list[Callable[[bool], None]] = []
         self._inputs: object = None  # those of the latest state
-        self._open_count: int | None = None  # how often it is open in browsers; None before the first time
-        self._run: Callable[[], Run | None] = lambda: None  # the run of a view that is alone in a cell
+        # how often it is open in browsers; None before the first time
+        self._open_count: int | None = None
+        # the run of a view that is alone in a cell
+        self._run: Callable[[], Run | None] = lambda: None
         self.cells: set[str | None] = set()  # that have displayed it
         self.on_msg(self._on_message)
-        # A comm fires IPython's hooks for cells around each message. With them, matplotlib closes the figure that a cell is drawing.
+        # A comm fires IPython's hooks for cells around each message. With them, matplotlib closes
+        # the figure that a cell is drawing.
         self.comm.handle_msg = self._handle_msg
         if run is not None:
             self._run = _reference(run)
@@ -88,7 +105,9 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
                 raise
 
     def _register_output(self) -> None:
-        """Release the views of an earlier execution of this cell; outside a notebook, those of any other run."""
+        """Release the views of an earlier execution of this cell; outside a notebook, those of any
+        other run.
+        """
         cell, execution = cell_outputs.current_execution()
         if not cell_outputs.has_kernel():
             cell_outputs.register_output(_StandaloneView(self), "alone", self._player)
@@ -117,11 +136,15 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         """Keep no events of the run, which may take much memory, but keep what this view draws."""
         self._static_output.end("")
         if self._latest_frame is not None:
-            self._latest_frame = replace(self._latest_frame, trace=Trace(()), notable_events=NotableEvents(Trace(())))
+            self._latest_frame = replace(
+                self._latest_frame, trace=Trace(()), notable_events=NotableEvents(Trace(()))
+            )
 
     def close(self) -> None:
         """Remove the view from the browser."""
-        if self.comm is None:  # closed already; the garbage collector calls this in any thread, which must not wait for the lock
+        # closed already; the garbage collector calls this in any thread, which must not wait for
+        # the lock
+        if self.comm is None:
             return
         with LIFECYCLE_LOCK:
             if self._open_count:
@@ -138,7 +161,9 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         """An SVG for notebooks without a kernel; "" for none."""
 
     def inputs(self, frame: Frame) -> object:
-        """What `view_state` depends on, if that is little: while it stays equal, the state is not computed again. None: the whole frame."""
+        """What `view_state` depends on, if that is little: while it stays equal, the state is not
+        computed again. None: the whole frame.
+        """
         return None
 
     def show(self, frame: Frame) -> None:
@@ -156,9 +181,14 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
     def is_due(self, frame: Frame, frames_per_update: int, turn: int = 0) -> bool:
         """Whether to show this frame, for a view that is updated more slowly while the run plays.
 
-        turn: which of so many frames it shows. Views that take the browser long to draw take turns, so that messages move smoothly.
+        turn: which of so many frames it shows. Views that take the browser long to draw take turns,
+        so that messages move smoothly.
         """
-        return frame.number % frames_per_update == turn or not frame.lab.playing or self._latest_frame is None
+        return (
+            frame.number % frames_per_update == turn
+            or not frame.lab.playing
+            or self._latest_frame is None
+        )
 
     def beat(self, count: int) -> None:
         """Let the browser know that the kernel is alive."""
@@ -179,7 +209,9 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         self._callbacks.append(callback)
 
     def on_watch(self, callback: Callable[[bool], None]) -> None:
-        """Call this with True when the view is opened in a browser, and with False when it is open in none."""
+        """Call this with True when the view is opened in a browser, and with False when it is open
+        in none.
+        """
         self._watchers.append(callback)
 
     @property
@@ -192,7 +224,10 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         self._open_count = 0
 
     def handle_locally(self, command: UiCommand) -> bool:
-        """Handle a command that concerns only this view, such as scrolling. False if the command is another one."""
+        """Handle a command that concerns only this view, such as scrolling.
+
+        False if the command is another one.
+        """
         return False
 
     def _on_message(self, _widget: object, content: object, _buffers: object) -> None:
@@ -229,7 +264,9 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
                 callback(self._open_count > 0)
 
     def _follow_while_open(self) -> None:
-        """A view that is alone in a cell follows its run only while it is open, so that a closed one needs no thread."""
+        """A view that is alone in a cell follows its run only while it is open, so that a closed
+        one needs no thread.
+        """
         run = self._run()
         if run is None:
             return
@@ -245,7 +282,9 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         return {**bundle[0], "text/plain": NO_KERNEL_TEXT}
 
     def _ipython_display_(self) -> None:
-        """Display the view and then a static picture, which the view's style hides while a kernel runs."""
+        """Display the view and then a static picture, which the view's style hides while a kernel
+        runs.
+        """
         self.cells.add(cell_outputs.current_execution()[0])
         display(self.output_data(), raw=True)
         if self._latest_frame is not None and self.static_svg(self._latest_frame.view):
@@ -263,7 +302,10 @@ class _StandaloneView:
 
 
 class _ViewInCell:
-    """Removes a view when its cell runs again. If another cell or page may show it too, it keeps its last frame."""
+    """Removes a view when its cell runs again.
+
+    If another cell or page may show it too, it keeps its last frame.
+    """
 
     def __init__(self, view: View, cell: str) -> None:
         self._view, self._cell, self._page = view, cell, cell_outputs.current_page()

@@ -9,12 +9,15 @@ INTERVAL_S = 1.0
 
 
 class KernelHeartbeat:
-    """Lets these views know once a second that the kernel is alive, while the first of them is open in a browser."""
+    """Lets these views know once a second that the kernel is alive, while the first of them is open
+    in a browser.
+    """
 
     def __init__(self, *views: View) -> None:
         self._views = views
         self._count = 0
-        self._watching: object = None  # another object each time that a browser opens the view; None while it is open in none
+        # another object each time that a browser opens the view; None while it is open in none
+        self._watching: object = None
         views[0].on_watch(self._watch)
 
     def _watch(self, watched: bool) -> None:

@@ -11,13 +11,31 @@ SMALL_LOG_COLUMNS = 5
 
 
 def lab_svg(view: ClusterView, plot: str = "") -> str:
-    """The ring, beside it the SVG of the commit plot if there is one, and below them each server's log and store."""
-    placed = [(0, 0, ring_svg(view)), (410, 6, plot), (0, RING_HEIGHT, log_svg(view)), (710, RING_HEIGHT, stores_svg(view))]
-    return picture(1120, RING_HEIGHT + rows_height(view), *(f'<g transform="translate({x},{y})">{one}</g>' for x, y, one in placed))
+    """The ring, beside it the SVG of the commit plot if there is one, and below them each server's
+    log and store.
+    """
+    placed = [
+        (0, 0, ring_svg(view)),
+        (410, 6, plot),
+        (0, RING_HEIGHT, log_svg(view)),
+        (710, RING_HEIGHT, stores_svg(view)),
+    ]
+    return picture(
+        1120,
+        RING_HEIGHT + rows_height(view),
+        *(f'<g transform="translate({x},{y})">{one}</g>' for x, y, one in placed),
+    )
 
 
 def moment_svg(view: ClusterView) -> str:
     """A small picture: the ring, and beside it the ends of the logs."""
     ring = f'<g transform="scale({SMALL_RING:g})">{ring_svg(view)}</g>'
-    logs = f'<g transform="translate({400 * SMALL_RING:g},10)">{log_svg(view, SMALL_LOG_COLUMNS)}</g>'
-    return picture(400 * SMALL_RING + 80 + 62 * SMALL_LOG_COLUMNS, max(RING_HEIGHT * SMALL_RING, 16 + rows_height(view)), ring, logs)
+    logs = (
+        f'<g transform="translate({400 * SMALL_RING:g},10)">{log_svg(view, SMALL_LOG_COLUMNS)}</g>'
+    )
+    return picture(
+        400 * SMALL_RING + 80 + 62 * SMALL_LOG_COLUMNS,
+        max(RING_HEIGHT * SMALL_RING, 16 + rows_height(view)),
+        ring,
+        logs,
+    )

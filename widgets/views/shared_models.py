@@ -1,6 +1,8 @@
-"""What all views have in common in the browser: one heartbeat for the kernel, one basic style sheet, and one script for each kind of view.
+"""What all views have in common in the browser: one heartbeat for the kernel, one basic style
+sheet, and one script for each kind of view.
 
-The browser keeps the script of each view that ever was in the page, so a view's own script must be small.
+The browser keeps the script of each view that ever was in the page, so a view's own script must be
+small.
 """
 
 import time
@@ -12,7 +14,10 @@ from widgets.assets import read_assets
 
 
 class Heartbeat(AnyWidget):
-    """Changes once a second while a view is open, which shows that the kernel is alive. Also has the styles that all views share."""
+    """Changes once a second while a view is open, which shows that the kernel is alive.
+
+    Also has the styles that all views share.
+    """
 
     _esm = "export default {}"
     _css = read_assets("js/runtime.css", "js/layout.css")

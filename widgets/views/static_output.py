@@ -1,7 +1,9 @@
-"""The static picture that a notebook shows without a kernel. It is an output of its own after the widget, whose style hides it.
+"""The static picture that a notebook shows without a kernel.
 
-Without a kernel, a reopened notebook shows only "model not found" for a widget. The widget comes first, because JupyterLab shows the first
-line of a collapsed output, and that of an SVG is markup.
+It is an output of its own after the widget, whose style hides it.
+
+Without a kernel, a reopened notebook shows only "model not found" for a widget. The widget comes
+first, because JupyterLab shows the first line of a collapsed output, and that of an SVG is markup.
 """
 
 from collections.abc import Callable
@@ -16,14 +18,25 @@ from widgets.play.player import paused_players
 from widgets.views.svg import output_data
 
 UPDATE_INTERVAL_S = 10
-"""Seconds between two pictures while the run plays. Each is written into the notebook, and has about 100 kB."""
+"""Seconds between two pictures while the run plays.
 
-NO_KERNEL_TEXT = "A live view of a Raft run. It needs a kernel; the picture below, if there is one, shows its last state."
-"""Replaces a widget whose output is collapsed, or whose notebook is read or exported without a kernel."""
+Each is written into the notebook, and has about 100 kB.
+"""
+
+NO_KERNEL_TEXT = (
+    "A live view of a Raft run. It needs a kernel; the picture below, if there is one, "
+    "shows its last state."
+)
+"""Replaces a widget whose output is collapsed, or whose notebook is read or exported without a
+kernel.
+"""
 
 
 class StaticOutput(FrameObserver):
-    """An SVG that is updated from the latest frame, wherever it was displayed. `name` is for its text form."""
+    """An SVG that is updated from the latest frame, wherever it was displayed.
+
+    `name` is for its text form.
+    """
 
     def __init__(self, draw: Callable[[ClusterView], str], name: str) -> None:
         self._draw = draw
@@ -34,7 +47,10 @@ class StaticOutput(FrameObserver):
         self._drawn_at = 0
 
     def display(self, view: ClusterView) -> None:
-        """Display it in the cell that runs. All its outputs have one display id, so one message updates them."""
+        """Display it in the cell that runs.
+
+        All its outputs have one display id, so one message updates them.
+        """
         if self._handle is None:
             self._handle = display(self._bundle(view), raw=True, display_id=True)
         else:
@@ -49,8 +65,12 @@ class StaticOutput(FrameObserver):
         self._latest = frame
 
     def beat(self, count: int) -> None:
-        """Draw the latest frame: at once if the run is paused, otherwise every UPDATE_INTERVAL_S."""
-        if self._latest and (not self._latest.lab.playing or count - self._drawn_at >= UPDATE_INTERVAL_S):
+        """Draw the latest frame: at once if the run is paused, otherwise every
+        UPDATE_INTERVAL_S.
+        """
+        if self._latest and (
+            not self._latest.lab.playing or count - self._drawn_at >= UPDATE_INTERVAL_S
+        ):
             self.flush()
             self._drawn_at = count
 
@@ -68,6 +88,9 @@ class StaticOutput(FrameObserver):
 
 
 def _flush_paused_players(_result: object) -> None:
-    """Let the views show what a cell has done. nbconvert ends the kernel after the last cell, before another frame is due."""
+    """Let the views show what a cell has done.
+
+    nbconvert ends the kernel after the last cell, before another frame is due.
+    """
     for player in paused_players():
         player.guard(player.flush)

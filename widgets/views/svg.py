@@ -1,4 +1,7 @@
-"""The shapes of static pictures, which notebooks show without a kernel. Shapes have the colours of the light theme; text is escaped."""
+"""The shapes of static pictures, which notebooks show without a kernel.
+
+Shapes have the colours of the light theme; text is escaped.
+"""
 
 import re
 from base64 import b64encode
@@ -19,14 +22,22 @@ DARK = {
     "#f1f3f5": "#23282e",
 }
 """What replaces a colour in a dark theme."""
-DARK_RULES = "".join(f'[fill="{light}"]{{fill:{dark}}}[stroke="{light}"]{{stroke:{dark}}}' for light, dark in DARK.items())
+DARK_RULES = "".join(
+    f'[fill="{light}"]{{fill:{dark}}}[stroke="{light}"]{{stroke:{dark}}}'
+    for light, dark in DARK.items()
+)
 STYLE = f"<style>@media (prefers-color-scheme: dark) {{{DARK_RULES}}}</style>"
 FONT = "system-ui, Segoe UI, Roboto, sans-serif"
 LINE_LENGTH = 110
-IMAGE_STYLE = ".rl-static {max-width: 100%} [data-jp-theme-light=false] .rl-static {color-scheme: dark}"
+IMAGE_STYLE = (
+    ".rl-static {max-width: 100%} [data-jp-theme-light=false] .rl-static {color-scheme: dark}"
+)
 
 _NOT_XML = re.compile(r"[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
-"""Characters that XML can't contain, not even escaped (XML 1.0, section 2.2). Keys and values may have them."""
+"""Characters that XML can't contain, not even escaped (XML 1.0, section 2.2).
+
+Keys and values may have them.
+"""
 
 Point = tuple[float, float]
 
@@ -36,16 +47,26 @@ def picture(width: float, height: float, *shapes: str) -> str:
     ground = f'<rect width="{width:g}" height="{height:g}" fill="{PANEL}"/>'
     size = f'width="{width:g}" height="{height:g}" viewBox="0 0 {width:g} {height:g}"'
     content = _NOT_XML.sub("\ufffd", "".join(shapes))
-    return f'<svg xmlns="http://www.w3.org/2000/svg" {size} font-family="{FONT}">{STYLE}{ground}{content}</svg>'
+    return (
+        f'<svg xmlns="http://www.w3.org/2000/svg" {size} '
+        f'font-family="{FONT}">{STYLE}{ground}{content}</svg>'
+    )
 
 
 def html_image(svg: str, description: str) -> str:
-    """The SVG as HTML. A browser draws an image in the colour scheme of its element, which JupyterLab sets for no theme.
+    """The SVG as HTML.
 
-    `lazy`: while a kernel runs, the image is hidden, and the browser would keep each picture of each run of the cell in memory.
+    A browser draws an image in the colour scheme of its element, which JupyterLab sets for no
+    theme.
+
+    `lazy`: while a kernel runs, the image is hidden, and the browser would keep each picture of
+    each run of the cell in memory.
     """
     source = f"data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}"
-    return f'<img class="rl-static" loading="lazy" alt="{escape(description)}" src="{source}">\n<style>{IMAGE_STYLE}</style>'
+    return (
+        f'<img class="rl-static" loading="lazy" alt="{escape(description)}" src="{source}">\n'
+        f"<style>{IMAGE_STYLE}</style>"
+    )
 
 
 class StaticPicture:
@@ -63,12 +84,28 @@ class StaticPicture:
 
 def output_data(svg: str, description: str) -> dict[str, str]:
     """The SVG as the data of a notebook's output."""
-    return {"text/html": html_image(svg, description), "image/svg+xml": svg, "text/plain": description}
+    return {
+        "text/html": html_image(svg, description),
+        "image/svg+xml": svg,
+        "text/plain": description,
+    }
 
 
-def text(x: float, y: float, words: str, *, size: int = 12, fill: str = INK, bold: bool = False, anchor: str = "middle") -> str:
+def text(
+    x: float,
+    y: float,
+    words: str,
+    *,
+    size: int = 12,
+    fill: str = INK,
+    bold: bool = False,
+    anchor: str = "middle",
+) -> str:
     weight = ' font-weight="700"' if bold else ""
-    return f'<text x="{x:.1f}" y="{y:.1f}" font-size="{size}" fill="{fill}" text-anchor="{anchor}"{weight}>{escape(words)}</text>'
+    return (
+        f'<text x="{x:.1f}" y="{y:.1f}" font-size="{size}" fill="{fill}" '
+        f'text-anchor="{anchor}"{weight}>{escape(words)}</text>'
+    )
 
 
 def circle(x: float, y: float, r: float, **paint: object) -> str:
@@ -76,11 +113,16 @@ def circle(x: float, y: float, r: float, **paint: object) -> str:
 
 
 def box(x: float, y: float, width: float, height: float, **paint: object) -> str:
-    return f'<rect x="{x:.1f}" y="{y:.1f}" width="{width:g}" height="{height:g}"{attributes(paint)}/>'
+    return (
+        f'<rect x="{x:.1f}" y="{y:.1f}" width="{width:g}" height="{height:g}"{attributes(paint)}/>'
+    )
 
 
 def stroke(start: Point, end: Point, **paint: object) -> str:
-    return f'<line x1="{start[0]:.1f}" y1="{start[1]:.1f}" x2="{end[0]:.1f}" y2="{end[1]:.1f}"{attributes(paint)}/>'
+    return (
+        f'<line x1="{start[0]:.1f}" y1="{start[1]:.1f}" x2="{end[0]:.1f}" '
+        f'y2="{end[1]:.1f}"{attributes(paint)}/>'
+    )
 
 
 def faded(server: ServerView, *shapes: str) -> str:
@@ -89,11 +131,20 @@ def faded(server: ServerView, *shapes: str) -> str:
 
 
 def attributes(paint: dict[str, object]) -> str:
-    return "".join(f' {name.replace("_", "-")}="{escape(str(value))}"' for name, value in paint.items())
+    return "".join(
+        f' {name.replace("_", "-")}="{escape(str(value))}"' for name, value in paint.items()
+    )
 
 
 def text_svg(lines: Iterable[str]) -> str:
     """Lines of text, wrapped; the first one is bold."""
-    wrapped = [(number == 0, part) for number, line in enumerate(lines) for part in wrap(line, LINE_LENGTH) or [""]]
-    drawn = [text(8, 18 + 18 * row, part, size=13, bold=bold, anchor="start") for row, (bold, part) in enumerate(wrapped)]
+    wrapped = [
+        (number == 0, part)
+        for number, line in enumerate(lines)
+        for part in wrap(line, LINE_LENGTH) or [""]
+    ]
+    drawn = [
+        text(8, 18 + 18 * row, part, size=13, bold=bold, anchor="start")
+        for row, (bold, part) in enumerate(wrapped)
+    ]
     return picture(820, 10 + 18 * len(wrapped), *drawn)

@@ -1,7 +1,10 @@
-"""Situations that a run can reach, such as a split vote, a truncation or Figure 8. What no run has reached is not tested.
+"""Situations that a run can reach, such as a split vote, a truncation or Figure 8.
 
-Each situation is a function whose docstring is its definition; the monitor evaluates them event by event (tracker.py). The premise of
-each property is a situation: a run that has not reached it does not exercise the property (checks/vacuity.py).
+What no run has reached is not tested.
+
+Each situation is a function whose docstring is its definition; the monitor evaluates them event by
+event (tracker.py). The premise of each property is a situation: a run that has not reached it does
+not exercise the property (checks/vacuity.py).
 """
 
 from raftcore.checks.coverage.clients import CLIENTS

@@ -16,7 +16,9 @@ def client_command_applied(run: CoverageState, event: ev.Applied) -> bool:
 
 @situation(ev.Completed)
 def read_completed(run: CoverageState, event: ev.Completed) -> bool:
-    """A client gets the outcome of a read or a compare-and-set, which reveals a value of the store."""
+    """A client gets the outcome of a read or a compare-and-set, which reveals a value
+    of the store.
+    """
     return event.ok is not None and isinstance(event.command, Get | Cas)
 
 
@@ -44,7 +46,9 @@ def read_by_lease(run: CoverageState, event: ev.ReadStarted | ev.ReadServed) -> 
     if isinstance(event, ev.ReadStarted):
         run.awaiting_quorum[event.client] = event.sequence_num
         return False
-    return event.mode is ReadMode.LEASE and run.awaiting_quorum.get(event.client) != event.sequence_num
+    return (
+        event.mode is ReadMode.LEASE and run.awaiting_quorum.get(event.client) != event.sequence_num
+    )
 
 
 @situation(ev.Completed)
@@ -69,7 +73,12 @@ def quorum_heard(run: CoverageState, event: ev.QuorumHeard) -> bool:
 def lease_held(run: CoverageState, event: ev.QuorumHeard) -> bool:
     """A leader of several voters has a lease while Raft guarantees leases (thesis 6.4.1)."""
     others = len(run.servers[event.server].configuration.all_voters) > 1
-    return others and run.state.config.leader_guard and run.state.leases.held_since(event.sent_ms) and event.lease_until_ms > event.at_ms
+    return (
+        others
+        and run.state.config.leader_guard
+        and run.state.leases.held_since(event.sent_ms)
+        and event.lease_until_ms > event.at_ms
+    )
 
 
 @situation(ev.ReadStarted)
@@ -81,7 +90,9 @@ def lease_refused(run: CoverageState, event: ev.ReadStarted) -> bool:
 
 @situation(ev.EntriesAppended)
 def retry_across_leaders(run: CoverageState, event: ev.EntriesAppended) -> bool:
-    """After a retry, a second leader appends a command that another leader has appended before (§8)."""
+    """After a retry, a second leader appends a command that another leader has appended before
+    (§8).
+    """
     if run.servers[event.server].role is not LEADER:
         return False
     for entry in event.entries:

@@ -38,25 +38,39 @@ def leader_elected_after_a_commit(run: CoverageState, event: ev.RoleChanged) -> 
 
 @situation(ev.RoleChanged)
 def leader_with_uncommitted_entries(run: CoverageState, event: ev.RoleChanged) -> bool:
-    """A server becomes leader with uncommitted entries of earlier terms at the end of its log (§5.4.2)."""
+    """A server becomes leader with uncommitted entries of earlier terms at the end of its log
+    (§5.4.2).
+    """
     last = run.servers[event.server].last
-    return event.role is LEADER and last.index > run.state.committed_index and last.term < event.term
+    return (
+        event.role is LEADER and last.index > run.state.committed_index and last.term < event.term
+    )
 
 
 @situation(ev.RoleChanged)
 def contested_election(run: CoverageState, event: ev.RoleChanged) -> bool:
     """Two servers are candidates in the same term (§5.2)."""
-    rivals = (it.term == event.term and it.role is CANDIDATE and it.id != event.server for it in run.servers.values())
+    rivals = (
+        it.term == event.term and it.role is CANDIDATE and it.id != event.server
+        for it in run.servers.values()
+    )
     return event.role is CANDIDATE and any(rivals)
 
 
 @situation(ev.RoleChanged, ev.PreVoteStarted)
 def split_vote(run: CoverageState, event: ev.RoleChanged | ev.PreVoteStarted) -> bool:
-    """Several candidates split the vote, and one starts a new election before any has won (§5.2)."""
+    """Several candidates split the vote, and one starts a new election before any has
+    won (§5.2).
+    """
     server = run.servers[event.server]
-    if server.role is not CANDIDATE or (isinstance(event, ev.RoleChanged) and event.role is not CANDIDATE):
+    if server.role is not CANDIDATE or (
+        isinstance(event, ev.RoleChanged) and event.role is not CANDIDATE
+    ):
         return False
-    rivals = (it.term == server.term and it.role is CANDIDATE and it is not server for it in run.servers.values())
+    rivals = (
+        it.term == server.term and it.role is CANDIDATE and it is not server
+        for it in run.servers.values()
+    )
     return run.state.latest_leader_term < server.term and any(rivals)
 
 
@@ -80,19 +94,27 @@ def pre_vote_refused(run: CoverageState, event: ev.VoteDenied) -> bool:
 
 @situation(ev.VoteDenied)
 def leader_stickiness(run: CoverageState, event: ev.VoteDenied) -> bool:
-    """A server refuses a vote or a pre-vote, since it has just heard from a leader (thesis 4.2.3)."""
+    """A server refuses a vote or a pre-vote, since it has just heard from a leader
+    (thesis 4.2.3).
+    """
     return event.reason is Reason.LEADER_HEARD
 
 
 @situation(ev.RoleChanged)
 def two_leaders_at_once(run: CoverageState, event: ev.RoleChanged) -> bool:
-    """A server becomes leader while another running server still considers itself the leader (§5.2)."""
-    return event.role is LEADER and any(it.role is LEADER and it.id != event.server for it in run.servers.values())
+    """A server becomes leader while another running server still considers itself the leader
+    (§5.2).
+    """
+    return event.role is LEADER and any(
+        it.role is LEADER and it.id != event.server for it in run.servers.values()
+    )
 
 
 @situation(ev.RoleChanged, name="step-down by check-quorum")
 def step_down_by_check_quorum(run: CoverageState, event: ev.RoleChanged) -> bool:
-    """A leader that is a voter steps down within its term, since no majority answers it (thesis 6.2)."""
+    """A leader that is a voter steps down within its term, since no majority answers it
+    (thesis 6.2).
+    """
     server = run.servers[event.server]
     steps_down = server.role is LEADER and event.role is FOLLOWER and event.term == server.term
     return steps_down and event.server in server.configuration.all_voters
@@ -112,7 +134,9 @@ def leadership_transfer_done(run: CoverageState, event: ev.TransferEnded) -> boo
 
 @situation(ev.TransferEnded)
 def leadership_transfer_aborted(run: CoverageState, event: ev.TransferEnded) -> bool:
-    """A transfer of leadership fails: it times out, or another server becomes leader (thesis 3.10)."""
+    """A transfer of leadership fails: it times out, or another server becomes leader
+    (thesis 3.10).
+    """
     return not event.done
 
 

@@ -31,7 +31,9 @@ def unsynced_data_lost(run: CoverageState, event: ev.Restarted) -> bool:
 def unsynced_data_survived(run: CoverageState, event: ev.Restarted) -> bool:
     """A server restarts with a term or entries that were not synced."""
     server = run.servers[event.server]
-    return event.current_term > server.synced_term or _last_index(event) > max(server.synced_index, server.base.index)
+    return event.current_term > server.synced_term or _last_index(event) > max(
+        server.synced_index, server.base.index
+    )
 
 
 def _last_index(event: ev.Restarted) -> int:

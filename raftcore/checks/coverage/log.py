@@ -71,16 +71,29 @@ def truncation(run: CoverageState, event: ev.LogTruncated) -> bool:
 
 @situation(ev.ProgressChanged, name="Figure 8", requires=leader_with_uncommitted_entries)
 def figure_8(run: CoverageState, event: ev.ProgressChanged) -> bool:
-    """An entry of an earlier term is on a majority, and the leader must not commit it by counting (§5.4.2, Figure 8 c)."""
+    """An entry of an earlier term is on a majority, and the leader must not commit it by counting
+    (§5.4.2, Figure 8 c).
+    """
     return _uncommitted_on_majority(run, event) is not None
 
 
-@situation(ev.ProgressChanged, ev.LogTruncated, name="Figure 8, overwritten", requires=leader_with_uncommitted_entries)
+@situation(
+    ev.ProgressChanged,
+    ev.LogTruncated,
+    name="Figure 8, overwritten",
+    requires=leader_with_uncommitted_entries,
+)
 def figure_8_overwritten(run: CoverageState, event: ev.ProgressChanged | ev.LogTruncated) -> bool:
     """An uncommitted entry that was on a majority is deleted (§5.4.2, Figure 8 d)."""
     if isinstance(event, ev.LogTruncated):
-        server, last_index = run.servers[event.server], max(event.last_index, run.state.committed_index)
-        return any(index > last_index and server.node_at(index) is entry for index, entry in run.on_majority.items())
+        server, last_index = (
+            run.servers[event.server],
+            max(event.last_index, run.state.committed_index),
+        )
+        return any(
+            index > last_index and server.node_at(index) is entry
+            for index, entry in run.on_majority.items()
+        )
     node = _uncommitted_on_majority(run, event)
     if node:
         run.on_majority[node.index] = node
@@ -88,14 +101,20 @@ def figure_8_overwritten(run: CoverageState, event: ev.ProgressChanged | ev.LogT
 
 
 def _uncommitted_on_majority(run: CoverageState, event: ev.ProgressChanged) -> EntryNode | None:
-    """The entry at the new matchIndex, if it is uncommitted, of an earlier term, and on a majority."""
+    """The entry at the new matchIndex, if it is uncommitted, of an earlier term, and
+    on a majority.
+    """
     leader, index = run.servers[event.server], event.match_index
     if index <= run.state.committed_index or leader.role is not LEADER:
         return None
     node = leader.node_at(index)
     if node is None or node.term >= leader.term:
         return None
-    holders = {name for name in leader.configuration.all_voters if run.state.contains(run.servers[name], node)}
+    holders = {
+        name
+        for name in leader.configuration.all_voters
+        if run.state.contains(run.servers[name], node)
+    }
     return node if is_quorum(leader.configuration, holders) else None
 
 

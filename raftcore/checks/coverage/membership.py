@@ -19,7 +19,9 @@ def joint_configuration(run: CoverageState, event: ev.ConfigurationChanged) -> b
 
 @situation(ev.RoleChanged, ev.Committed, requires=joint_configuration)
 def joint_decision(run: CoverageState, event: ev.RoleChanged | ev.Committed) -> bool:
-    """A leader is elected or commits an entry with the two majorities of a joint configuration (§6)."""
+    """A leader is elected or commits an entry with the two majorities of a joint configuration
+    (§6).
+    """
     server = run.servers[event.server]
     leads = event.role is LEADER if isinstance(event, ev.RoleChanged) else server.role is LEADER
     return server.configuration.is_joint and leads

@@ -12,12 +12,15 @@ from raftcore.vocabulary.disk_state import DiskState
 
 
 class CoverageState:
-    """The run before the event at hand. state: as for the invariants. The rest is updated by the situations themselves.
+    """The run before the event at hand.
 
-    writers: by client, the sequence number and the leader that last appended a command. awaiting_quorum: by client, the last read that
-    waited for a majority. snapshot_started: by leader and follower, the last index of the leader's log when it started to send a snapshot.
-    on_majority: entries of earlier terms that were uncommitted then. cut_links: between servers. latest_delivered: by link, the highest
-    message id. disks: those that were changed.
+    state: as for the invariants. The rest is updated by the situations themselves.
+
+    writers: by client, the sequence number and the leader that last appended a command.
+    awaiting_quorum: by client, the last read that waited for a majority. snapshot_started: by
+    leader and follower, the last index of the leader's log when it started to send a snapshot.
+    on_majority: entries of earlier terms that were uncommitted then. cut_links: between servers.
+    latest_delivered: by link, the highest message id. disks: those that were changed.
     """
 
     def __init__(self, state: RunState) -> None:
@@ -39,8 +42,8 @@ Occurs: TypeAlias = Callable[[CoverageState, Any], bool]
 class Situation(Struct, frozen=True, eq=False):
     """Something that can happen in a run and that tests of Raft should cover.
 
-    about: its definition, a sentence. event_types: those that can bring it about; they are named as in
-    checks/dispatch.py. requires: another situation that must have occurred before.
+    about: its definition, a sentence. event_types: those that can bring it about; they are named as
+    in checks/dispatch.py. requires: another situation that must have occurred before.
     """
 
     name: str
@@ -50,11 +53,17 @@ class Situation(Struct, frozen=True, eq=False):
     requires: "Situation | None" = None
 
 
-def situation(*event_types: type, name: str = "", requires: Situation | None = None) -> Callable[[Occurs], Situation]:
-    """Make a situation from a function, with the function's name, unless `name` is given, and its docstring."""
+def situation(
+    *event_types: type, name: str = "", requires: Situation | None = None
+) -> Callable[[Occurs], Situation]:
+    """Make a situation from a function, with the function's name, unless `name` is given, and its
+    docstring.
+    """
 
     def make(occurs: Occurs) -> Situation:
         about = " ".join((occurs.__doc__ or "").split())
-        return Situation(name or occurs.__name__.replace("_", " "), about, event_types, occurs, requires)
+        return Situation(
+            name or occurs.__name__.replace("_", " "), about, event_types, occurs, requires
+        )
 
     return make

@@ -1,4 +1,7 @@
-"""Tracks the situations that a run has reached. Situations that have occurred cost nothing any more."""
+"""Tracks the situations that a run has reached.
+
+Situations that have occurred cost nothing any more.
+"""
 
 from collections.abc import Iterable
 
@@ -8,10 +11,12 @@ from raftcore.checks.run_state import RunState
 
 
 class CoverageTracker:
-    """Tracks the situations of a run. The monitor asks those in `pending` about each event, before the run state handles it.
+    """Tracks the situations of a run.
 
-    first_seen: the positions in the trace where situations first occurred, by name. pending: the other situations, by event type. state:
-    what they are asked with.
+    The monitor asks those in `pending` about each event, before the run state handles it.
+
+    first_seen: the positions in the trace where situations first occurred, by name. pending: the
+    other situations, by event type. state: what they are asked with.
     """
 
     def __init__(self, state: RunState) -> None:
@@ -24,7 +29,9 @@ class CoverageTracker:
         """Record that a pending situation has occurred at this position."""
         self.first_seen[situation.name] = position
         for event_type in situation.event_types:
-            self.pending[event_type] = tuple(it for it in self.pending[event_type] if it is not situation)
+            self.pending[event_type] = tuple(
+                it for it in self.pending[event_type] if it is not situation
+            )
             if not self.pending[event_type]:
                 del self.pending[event_type]
         self._add_pending(it for it in SITUATIONS if it.requires is situation)

@@ -1,7 +1,8 @@
-"""Answers "why?" questions of users in a sentence that names the rule, the missing condition and the section of the paper.
+"""Answers "why?" questions of users in a sentence that names the rule, the missing condition and
+the section of the paper.
 
-All functions are pure and take a view or an event: why_no_leader, why_not_committed, why_pending (a client without an answer) and
-why_refused (a vote, an append, a request or a dropped message).
+All functions are pure and take a view or an event: why_no_leader, why_not_committed, why_pending (a
+client without an answer) and why_refused (a vote, an append, a request or a dropped message).
 """
 
 from raftcore.checks.explain.commit import why_not_committed

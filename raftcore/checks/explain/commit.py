@@ -25,13 +25,16 @@ from raftcore.vocabulary.scalars import as_int
 def why_not_committed(view: ClusterView, index: Index, server: ServerId | None = None) -> str:
     """Why the entry at `index` of a server's log is not committed, in a sentence; or that it is.
 
-    server: whose log; None: the latest leader's, or without a leader, the log with the entry of the latest term. Raises ServerNotFound
-    for an unknown server, and ConfigError if that log has no such entry or `view` is no view.
+    server: whose log; None: the latest leader's, or without a leader, the log with the entry of the
+    latest term. Raises ServerNotFound for an unknown server, and ConfigError if that log has no
+    such entry or `view` is no view.
     """
     require_view(view)
     valid_index = as_int(index)
     if valid_index is None or valid_index < 1:
-        raise ConfigError(f"index={short_repr(index)} is not a log index; the first entry has index 1")
+        raise ConfigError(
+            f"index={short_repr(index)} is not a log index; the first entry has index 1"
+        )
     return _why_not_committed(view, valid_index, server)
 
 
@@ -39,7 +42,14 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
     holder = _holder(view, index, server)
     if holder.alive and holder.commit_index >= index:
         return f"Entry {index} is committed, and {holder.id} knows it. §5.3"
-    informed = next((it for it in view.servers.values() if it.alive and index <= min(it.commit_index, it.log.last_index)), None)
+    informed = next(
+        (
+            it
+            for it in view.servers.values()
+            if it.alive and index <= min(it.commit_index, it.log.last_index)
+        ),
+        None,
+    )
     if informed:
         return _committed_elsewhere(view, holder, informed, index)
     if holder.alive and holder in view.leaders:
@@ -47,19 +57,22 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
     leader, term = view.latest_leader, _term(holder, index)
     if (leader is None or leader.current_term < term) and _may_be_committed(view, holder, index):
         return (
-            f"No running server knows whether entry {index} of {holder.id} is committed: commitIndex is volatile and lost in a crash "
+            f"No running server knows whether entry {index} of {holder.id} is committed: "
+            "commitIndex is volatile and lost in a crash "
             f"(Figure 2). The next leader will find out. {why_no_leader(view)}"
         )
     if leader is None:
         return f"Entry {index} waits for a leader to commit it. {why_no_leader(view)}"
     if leader.current_term < term:
         return (
-            f"Entry {index} of {holder.id} needs a leader of term {term} or later to commit it; {leader.id} leads term "
+            f"Entry {index} of {holder.id} needs a leader of term {term} or later to commit it; "
+            f"{leader.id} leads term "
             f"{leader.current_term}. §5.3"
         )
     if not _holds_same(leader, holder, index):
         return (
-            f"{paused_prefix(leader)}Entry {index} of {holder.id} (term {term}) is not in the log of {leader.id}, the leader of term "
+            f"{paused_prefix(leader)}Entry {index} of {holder.id} (term {term}) is not in the log "
+            f"of {leader.id}, the leader of term "
             f"{leader.current_term}; {holder.id} will delete it. §5.3"
         )
     return _not_counted_by_leader(view, leader, index)
@@ -69,12 +82,17 @@ def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerV
     """The server whose log the question is about."""
     name: object = server
     if name is not None and not (isinstance(name, str) and name in view.servers):
-        raise ServerNotFound(f"there is no server {short_repr(server)}; the servers are {', '.join(view.servers)}")
+        raise ServerNotFound(
+            f"there is no server {short_repr(server)}; the servers are {', '.join(view.servers)}"
+        )
     asked = [view.servers[server]] if server is not None else list(view.servers.values())
     holders = [it for it in asked if index <= it.log.last_index]
     if not holders:
         longest = max(asked, key=lambda it: it.log.last_index)
-        raise ConfigError(f"there is no entry {short_repr(index)}: the log of {longest.id} ends at {longest.log.last_index}")
+        raise ConfigError(
+            f"there is no entry {short_repr(index)}: the log of {longest.id} ends at "
+            f"{longest.log.last_index}"
+        )
     leader = view.latest_leader
     return leader if leader in holders else max(holders, key=lambda it: _term(it, index))
 
@@ -85,23 +103,34 @@ def _term(server: ServerView, index: Index) -> int:
 
 
 def _holds_same(one: ServerView, other: ServerView, index: Index) -> bool:
-    """Whether both logs have the same entry at an index. Compacted entries are committed, so they are the same everywhere."""
+    """Whether both logs have the same entry at an index.
+
+    Compacted entries are committed, so they are the same everywhere.
+    """
     if index > one.log.last_index or index > other.log.last_index:
         return False
-    return not _term(one, index) or not _term(other, index) or _term(one, index) == _term(other, index)
+    return (
+        not _term(one, index) or not _term(other, index) or _term(one, index) == _term(other, index)
+    )
 
 
 def _may_be_committed(view: ClusterView, holder: ServerView, index: Index) -> bool:
-    """Whether the entry is on a majority by any server's configuration: a leader that has crashed since may have committed it."""
+    """Whether the entry is on a majority by any server's configuration: a leader that has crashed
+    since may have committed it.
+    """
     holding = {it.id for it in view.servers.values() if _holds_same(it, holder, index)}
     groups = [voters for it in view.servers.values() for voters in it.configuration.voter_groups]
-    return not groups or any(has_majority(voters, holding) for voters in groups)  # a restarting sole server has no configuration yet
+    # a restarting sole server has no configuration yet
+    return not groups or any(has_majority(voters, holding) for voters in groups)
 
 
-def _committed_elsewhere(view: ClusterView, holder: ServerView, informed: ServerView, index: Index) -> str:
+def _committed_elsewhere(
+    view: ClusterView, holder: ServerView, informed: ServerView, index: Index
+) -> str:
     if not _holds_same(holder, informed, index):
         return (
-            f"Never: index {index} is already committed with an entry of term {_term(informed, index)}. {holder.id} will delete its own "
+            f"Never: index {index} is already committed with an entry of term "
+            f"{_term(informed, index)}. {holder.id} will delete its own "
             f"entry. §5.3"
         )
     committed = f"Entry {index} is committed, and {informed.id} knows it"
@@ -110,9 +139,13 @@ def _committed_elsewhere(view: ClusterView, holder: ServerView, informed: Server
         return f"{committed}. {holder.id} will learn it from the next leader. {why_no_leader(view)}"
     if leader.commit_index < index:
         return (
-            f"{committed}; {leader.id}, the leader of term {leader.current_term}, does not. {_not_counted_by_leader(view, leader, index)}"
+            f"{committed}; {leader.id}, the leader of term {leader.current_term}, does not. "
+            f"{_not_counted_by_leader(view, leader, index)}"
         )
-    return f"{committed}. {holder.id} learns it from the leader's next message{_but_unreachable(view, leader, holder)}. §5.3"
+    return (
+        f"{committed}. {holder.id} learns it from the leader's next "
+        f"message{_but_unreachable(view, leader, holder)}. §5.3"
+    )
 
 
 def _but_unreachable(view: ClusterView, leader: ServerView, holder: ServerView) -> str:
@@ -133,11 +166,15 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     if leader.log.term_at(index) < leader.current_term:
         return f"{paused}{_of_an_earlier_term(view, leader, index)}"
     if not groups_without_majority(leader.configuration, counted):
-        return f"{leader.id} has just learned that a majority has stored entry {index}, and is about to commit it. §5.3"
+        return (
+            f"{leader.id} has just learned that a majority has stored entry {index}, "
+            "and is about to commit it. §5.3"
+        )
     missing = f"{_missing(view, leader, index, counted)}{_also_relevant(view, leader, index)}"
     section = "§6" if leader.configuration.is_joint else "§5.3"
     return (
-        f"{paused}{leader.id} commits entry {index} once it knows that {majority_needed(leader.configuration)} servers have stored it. "
+        f"{paused}{leader.id} commits entry {index} once it knows that "
+        f"{majority_needed(leader.configuration)} servers have stored it. "
         f"{_known_so_far(counted)}; {missing}. {section}"
     )
 
@@ -154,15 +191,23 @@ def _has_stored(leader: ServerView, name: ServerId, index: Index) -> bool:
 
 
 def _of_an_earlier_term(view: ClusterView, leader: ServerView, index: Index) -> str:
-    """Figure 8: a leader does not commit an entry of an earlier term by counting replicas; a later leader may still overwrite it."""
+    """Figure 8: a leader does not commit an entry of an earlier term by counting replicas; a later
+    leader may still overwrite it.
+    """
     own = index
     while own <= leader.log.last_index and leader.log.term_at(own) < leader.current_term:
         own += 1
     own_counted = _counted(leader, own)
-    missing = f"; {_missing(view, leader, own, own_counted)}" if groups_without_majority(leader.configuration, own_counted) else ""
+    missing = (
+        f"; {_missing(view, leader, own, own_counted)}"
+        if groups_without_majority(leader.configuration, own_counted)
+        else ""
+    )
     return (
-        f"{leader.id} leads term {leader.current_term}, and counts servers only for entries of that term. It commits entry {index}, of "
-        f"term {leader.log.term_at(index)}, together with entry {own}, once it knows that {majority_needed(leader.configuration)} servers "
+        f"{leader.id} leads term {leader.current_term}, and counts servers only for entries of "
+        f"that term. It commits entry {index}, of "
+        f"term {leader.log.term_at(index)}, together with entry {own}, "
+        f"once it knows that {majority_needed(leader.configuration)} servers "
         f"have stored that. {_known_so_far(own_counted)}{missing}. §5.4.2, Figure 8"
     )
 
@@ -173,9 +218,14 @@ def _known_so_far(counted: list[ServerId]) -> str:
 
 def _missing(view: ClusterView, leader: ServerView, index: Index, counted: list[ServerId]) -> str:
     """Why the other voters do not count yet."""
-    why = clauses_by_server(missing_voters(leader.configuration, counted), lambda name: _why_not_counted(view, leader, name, index))
+    why = clauses_by_server(
+        missing_voters(leader.configuration, counted),
+        lambda name: _why_not_counted(view, leader, name, index),
+    )
     heard_ms = leader.quorum_heard_ms
-    if heard_ms is not None and groups_without_majority(leader.configuration, reachable_voters(view, leader, leader.configuration)):
+    if heard_ms is not None and groups_without_majority(
+        leader.configuration, reachable_voters(view, leader, leader.configuration)
+    ):
         why += f"; no majority has answered anything that {leader.id} sent after {heard_ms:,.0f} ms"
     return why
 
@@ -191,18 +241,33 @@ def _why_not_counted(view: ClusterView, leader: ServerView, name: ServerId, inde
         carrier = _carrier(view, leader.id, name, index)
         if carrier is None:
             return "has not received it"
-        return f"has not received it, since message {carrier.id} is held" if carrier.id in view.held_ms else "is about to receive it"
+        return (
+            f"has not received it, since message {carrier.id} is held"
+            if carrier.id in view.held_ms
+            else "is about to receive it"
+        )
     if server.synced_index < index:
         return "has not synced it to disk"
     reply = _carrier(view, name, leader.id, index)
     if reply is None:
         return f"has stored it, but {leader.id} does not know that yet"
-    return f"has stored it (reply {f'held as message {reply.id}' if reply.id in view.held_ms else 'in flight'})"
+    return (
+        "has stored it (reply "
+        f"{f'held as message {reply.id}' if reply.id in view.held_ms else 'in flight'})"
+    )
 
 
-def _carrier(view: ClusterView, source: ServerId, target: ServerId, index: Index) -> MessageSent | None:
-    """A message on its way that carries the entry, or acknowledges it; a held one only if there is no other."""
-    carriers = [sent for sent in view.messages.values() if (sent.source, sent.target) == (source, target) and _concerns(sent, index)]
+def _carrier(
+    view: ClusterView, source: ServerId, target: ServerId, index: Index
+) -> MessageSent | None:
+    """A message on its way that carries the entry, or acknowledges it; a held one only if there is
+    no other.
+    """
+    carriers = [
+        sent
+        for sent in view.messages.values()
+        if (sent.source, sent.target) == (source, target) and _concerns(sent, index)
+    ]
     return min(carriers, key=lambda sent: (sent.id in view.held_ms, sent.id), default=None)
 
 
@@ -218,7 +283,11 @@ def _concerns(sent: MessageSent, index: Index) -> bool:
 def _also_relevant(view: ClusterView, leader: ServerView, index: Index) -> str:
     """Servers that have the entry but no vote, and a leader of a later term."""
     now = leader.configuration
-    learners = [name for name in now.learners if name not in now.all_voters and _has_stored(leader, name, index)]
+    learners = [
+        name
+        for name in now.learners
+        if name not in now.all_voters and _has_stored(leader, name, index)
+    ]
     also = f"; {clause(learners, 'has it too, but learners do not count')}" if learners else ""
     if leader.id not in now.all_voters:
         also += f"; {leader.id} itself is no longer a voter and does not count"

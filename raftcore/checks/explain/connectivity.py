@@ -26,11 +26,15 @@ def clause(names: Collection[str], predicate: str) -> str:
 def clauses_by_server(names: Iterable[ServerId], predicate_of: Callable[[ServerId], str]) -> str:
     """One clause for each distinct predicate, with all servers that share it.
 
-    >>> clauses_by_server(["S1", "S2", "S3"], lambda name: "is paused" if name == "S2" else "is crashed")
+    >>> clauses_by_server(
+    ...     ["S1", "S2", "S3"], lambda name: "is paused" if name == "S2" else "is crashed"
+    ... )
     'S1 and S3 are crashed, and S2 is paused'
     """
     ordered = sorted(names, key=lambda name: (predicate_of(name), name))
-    *most, last = [clause(list(group), predicate) for predicate, group in groupby(ordered, key=predicate_of)]
+    *most, last = [
+        clause(list(group), predicate) for predicate, group in groupby(ordered, key=predicate_of)
+    ]
     return f"{', '.join(most)}, and {last}" if most else last
 
 
@@ -54,20 +58,37 @@ def paused_prefix(server: ServerView) -> str:
 
 
 def why_unreachable(view: ClusterView, server: ServerView, peer: ServerId) -> str:
-    """Why a request of a server to its peer gets no reply, as a predicate of the peer; "" if it gets one."""
-    request_cut_ms, reply_cut_ms = view.cut_ms.get((server.id, peer)), view.cut_ms.get((peer, server.id))
+    """Why a request of a server to its peer gets no reply, as a predicate of the peer; "" if it
+    gets one.
+    """
+    request_cut_ms, reply_cut_ms = (
+        view.cut_ms.get((server.id, peer)),
+        view.cut_ms.get((peer, server.id)),
+    )
     if why_stopped(view.servers[peer]):
         return why_stopped(view.servers[peer])
     if request_cut_ms is not None and reply_cut_ms is not None:
-        return f"has been cut off from {server.id} since {max(request_cut_ms, reply_cut_ms):,.0f} ms"
+        return (
+            f"has been cut off from {server.id} since {max(request_cut_ms, reply_cut_ms):,.0f} ms"
+        )
     if request_cut_ms is not None:
         return f"has received nothing from {server.id} since {request_cut_ms:,.0f} ms (cut link)"
-    return f"has been unable to reach {server.id} since {reply_cut_ms:,.0f} ms (cut link)" if reply_cut_ms is not None else ""
+    return (
+        f"has been unable to reach {server.id} since {reply_cut_ms:,.0f} ms (cut link)"
+        if reply_cut_ms is not None
+        else ""
+    )
 
 
-def reachable_voters(view: ClusterView, server: ServerView, configuration: Configuration) -> list[ServerId]:
+def reachable_voters(
+    view: ClusterView, server: ServerView, configuration: Configuration
+) -> list[ServerId]:
     """The voters that can answer a server's requests, and the server itself."""
-    return [name for name in configuration.all_voters if name == server.id or not why_unreachable(view, server, name)]
+    return [
+        name
+        for name in configuration.all_voters
+        if name == server.id or not why_unreachable(view, server, name)
+    ]
 
 
 def somebody_can_win(view: ClusterView) -> bool:
@@ -76,22 +97,43 @@ def somebody_can_win(view: ClusterView) -> bool:
 
 
 def can_win(view: ClusterView, server: ServerView) -> bool:
-    """Whether a server can be elected. Each server counts votes by the latest configuration in its own log (§6)."""
+    """Whether a server can be elected.
+
+    Each server counts votes by the latest configuration in its own log (§6).
+    """
     configuration = server.configuration
-    voters = [name for name in reachable_voters(view, server, configuration) if view.servers[name].log.end <= server.log.end]  # §5.4.1
-    return is_running(server) and server.id in configuration.all_voters and is_quorum(configuration, voters)
+    voters = [
+        name
+        for name in reachable_voters(view, server, configuration)
+        if view.servers[name].log.end <= server.log.end
+    ]  # §5.4.1
+    return (
+        is_running(server)
+        and server.id in configuration.all_voters
+        and is_quorum(configuration, voters)
+    )
 
 
 def missing_voters(configuration: Configuration, agreeing: Collection[ServerId]) -> list[ServerId]:
-    """The voters whose agreement could still complete a quorum: those that do not agree, in groups without a majority (§6)."""
+    """The voters whose agreement could still complete a quorum: those that do not agree, in groups
+    without a majority (§6).
+    """
     groups = groups_without_majority(configuration, agreeing)
-    return [name for name in configuration.all_voters if name not in agreeing and any(name in voters for voters in groups)]
+    return [
+        name
+        for name in configuration.all_voters
+        if name not in agreeing and any(name in voters for voters in groups)
+    ]
 
 
 def majority_needed(configuration: Configuration) -> str:
-    """The size of a quorum: "3 of 5", or while the configuration is joint, the majority of each group (§6)."""
+    """The size of a quorum: "3 of 5", or while the configuration is joint, the majority of each
+    group (§6).
+    """
     groups = configuration.voter_groups
     counts = [f"{majority(len(voters))} of {len(voters)}" for voters in groups]
     if len(groups) < 2:
         return counts[0] if counts else "a configuration"
-    return " and ".join(f"{count} ({' '.join(voters)})" for count, voters in zip(counts, groups, strict=True))
+    return " and ".join(
+        f"{count} ({' '.join(voters)})" for count, voters in zip(counts, groups, strict=True)
+    )

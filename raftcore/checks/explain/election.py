@@ -21,7 +21,10 @@ from raftcore.vocabulary.quorum import groups_without_majority
 
 
 def why_no_leader(view: ClusterView) -> str:
-    """Why no leader has a majority of followers, in a sentence; or which server leads. Raises ConfigError if `view` is no view."""
+    """Why no leader has a majority of followers, in a sentence; or which server leads.
+
+    Raises ConfigError if `view` is no view.
+    """
     require_view(view)
     if view.leader is not None:
         return _has_leader(view, view.servers[view.leader])
@@ -30,28 +33,55 @@ def why_no_leader(view: ClusterView) -> str:
     impossible = "" if somebody_can_win(view) else _too_few_run(view) or _links_forbid(view)
     if impossible:
         return impossible
-    now = _election(view) or _pre_vote_round(view) or _leader_without_majority(view) or _waiting(view)
+    now = (
+        _election(view) or _pre_vote_round(view) or _leader_without_majority(view) or _waiting(view)
+    )
     return f"{timing_problem(view.config)} {now}".lstrip()
 
 
 def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
-    """When the next election timer of a voter runs out, and whose; None if none runs. Only voters become candidates (§6)."""
-    voters = [it for it in view.servers.values() if it.id in view.configuration.all_voters or can_win(view, it)]
-    able = [it for it in voters if is_running(it) and it.role is not Role.LEADER and it.id in it.configuration.all_voters]
+    """When the next election timer of a voter runs out, and whose; None if none runs.
+
+    Only voters become candidates (§6).
+    """
+    voters = [
+        it
+        for it in view.servers.values()
+        if it.id in view.configuration.all_voters or can_win(view, it)
+    ]
+    able = [
+        it
+        for it in voters
+        if is_running(it) and it.role is not Role.LEADER and it.id in it.configuration.all_voters
+    ]
     return min(((it.timer_ms[1], it.id) for it in able if it.timer_ms), default=None)
 
 
 def _has_leader(view: ClusterView, leader: ServerView) -> str:
     if is_running(leader):
-        followed = f"There is a leader: {leader.id} leads term {leader.current_term}, and a majority follows it"
+        followed = (
+            f"There is a leader: {leader.id} leads term {leader.current_term}, "
+            "and a majority follows it"
+        )
         return f"{followed}{_unreachable_followers(view, leader)}. §5.2"
-    return f"{leader.id} leads term {leader.current_term} but is paused. A majority still follows it{_first_timeout(view)}. §5.2"
+    return (
+        f"{leader.id} leads term {leader.current_term} but is paused. "
+        f"A majority still follows it{_first_timeout(view)}. §5.2"
+    )
 
 
 def _unreachable_followers(view: ClusterView, leader: ServerView) -> str:
-    """Why a leader will lose its majority, if followers have not noticed yet that they can't reach it."""
-    lost = missing_voters(leader.configuration, reachable_voters(view, leader, leader.configuration))
-    return f" for now, but {clauses_by_server(lost, lambda name: why_unreachable(view, leader, name))}" if lost else ""
+    """Why a leader will lose its majority, if followers have not noticed yet that they can't reach
+    it.
+    """
+    lost = missing_voters(
+        leader.configuration, reachable_voters(view, leader, leader.configuration)
+    )
+    return (
+        f" for now, but {clauses_by_server(lost, lambda name: why_unreachable(view, leader, name))}"
+        if lost
+        else ""
+    )
 
 
 def _first_timeout(view: ClusterView) -> str:
@@ -63,23 +93,36 @@ def _too_few_run(view: ClusterView) -> str:
     running = [name for name in view.configuration.all_voters if is_running(view.servers[name])]
     if not groups_without_majority(view.configuration, running):
         return ""
-    why = clauses_by_server(missing_voters(view.configuration, running), lambda name: why_stopped(view.servers[name]))
+    why = clauses_by_server(
+        missing_voters(view.configuration, running), lambda name: why_stopped(view.servers[name])
+    )
     return f"A leader needs votes from {majority_needed(view.configuration)}, but {why}. §5.2"
 
 
 def _links_forbid(view: ClusterView) -> str:
     """No server can exchange messages with a majority."""
     voters = [view.servers[name] for name in view.configuration.all_voters]
-    sides = [reachable_voters(view, server, view.configuration) for server in voters if is_running(server)]
+    sides = [
+        reachable_voters(view, server, view.configuration)
+        for server in voters
+        if is_running(server)
+    ]
     if not all(groups_without_majority(view.configuration, side) for side in sides):
         return ""
     named = join_with_and(list(dict.fromkeys(f"({' '.join(side)})" for side in sides)))
-    return f"A leader needs votes from {majority_needed(view.configuration)}, but cut links leave only these groups: {named}. §5.2"
+    return (
+        f"A leader needs votes from {majority_needed(view.configuration)}, "
+        f"but cut links leave only these groups: {named}. §5.2"
+    )
 
 
 def _candidates(view: ClusterView) -> list[ServerView]:
     """The running candidates and pre-candidates."""
-    return [server for server in view.servers.values() if is_running(server) and (server.role is Role.CANDIDATE or server.pre_votes)]
+    return [
+        server
+        for server in view.servers.values()
+        if is_running(server) and (server.role is Role.CANDIDATE or server.pre_votes)
+    ]
 
 
 def _viable_candidates(view: ClusterView) -> list[ServerView]:
@@ -88,7 +131,12 @@ def _viable_candidates(view: ClusterView) -> list[ServerView]:
         server
         for server in _candidates(view)
         if not groups_without_majority(
-            server.configuration, {*server.votes, *server.pre_votes, *reachable_voters(view, server, server.configuration)}
+            server.configuration,
+            {
+                *server.votes,
+                *server.pre_votes,
+                *reachable_voters(view, server, server.configuration),
+            },
         )
     ]
 
@@ -105,18 +153,27 @@ def _election(view: ClusterView) -> str:
     ends_ms = min(server.timer_ms[1] for server in rivals if server.timer_ms)
     votes = join_with_and(f"{candidate.id} has {_count_votes(candidate)}" for candidate in rivals)
     return (
-        f"The vote in term {term} is split: {votes}, and a leader needs {majority_needed(view.configuration)}. "
+        f"The vote in term {term} is split: {votes}, and a leader needs "
+        f"{majority_needed(view.configuration)}. "
         f"The next election starts when a candidate's timer runs out, at {ends_ms:,.0f} ms. §5.2"
     )
 
 
 def is_split(view: ClusterView, rivals: list[ServerView]) -> bool:
-    """Whether no candidate of a term can win any more. Votes that are still in flight count as given."""
+    """Whether no candidate of a term can win any more.
+
+    Votes that are still in flight count as given.
+    """
     term = rivals[0].current_term
-    given = {voter.id: voter.voted_for for voter in view.servers.values() if voter.current_term == term}
+    given = {
+        voter.id: voter.voted_for for voter in view.servers.values() if voter.current_term == term
+    }
     given |= {name: candidate.id for candidate in rivals for name in candidate.votes}
     return all(
-        groups_without_majority(candidate.configuration, [name for name in view.servers if given.get(name) in (None, candidate.id)])
+        groups_without_majority(
+            candidate.configuration,
+            [name for name in view.servers if given.get(name) in (None, candidate.id)],
+        )
         for candidate in rivals
     )
 
@@ -125,10 +182,19 @@ def _candidacy(view: ClusterView, candidate: ServerView) -> str:
     """The votes that a candidate has, and why it lacks the others."""
     agreeing = {*candidate.votes, candidate.id}
     if not groups_without_majority(candidate.configuration, agreeing):
-        return f"{candidate.id} has the votes of a majority in term {candidate.current_term} and is about to become leader"
-    why = clauses_by_server(missing_voters(candidate.configuration, agreeing), lambda name: _no_vote(view, candidate, name))
+        return (
+            f"{candidate.id} has the votes of a majority in term {candidate.current_term} and is "
+            "about to become leader"
+        )
+    why = clauses_by_server(
+        missing_voters(candidate.configuration, agreeing),
+        lambda name: _no_vote(view, candidate, name),
+    )
     needed = majority_needed(candidate.configuration)
-    return f"{candidate.id} is a candidate in term {candidate.current_term}, has {_count_votes(candidate)} and needs {needed}: {why}"
+    return (
+        f"{candidate.id} is a candidate in term {candidate.current_term}, "
+        f"has {_count_votes(candidate)} and needs {needed}: {why}"
+    )
 
 
 def _count_votes(candidate: ServerView) -> str:
@@ -142,10 +208,16 @@ def _pre_vote_round(view: ClusterView) -> str:
         return ""
     best = max(asking, key=lambda server: (server.current_term, len(server.pre_votes)))
     if not groups_without_majority(best.configuration, best.pre_votes):
-        return f"{best.id} has the pre-votes of a majority and is about to become a candidate. Thesis 9.6"
-    why = clauses_by_server(missing_voters(best.configuration, best.pre_votes), lambda name: _no_vote(view, best, name))
+        return (
+            f"{best.id} has the pre-votes of a majority and is about to become a candidate. "
+            "Thesis 9.6"
+        )
+    why = clauses_by_server(
+        missing_voters(best.configuration, best.pre_votes), lambda name: _no_vote(view, best, name)
+    )
     return (
-        f"{best.id} asks for pre-votes for term {best.current_term + 1}, has {len(best.pre_votes)} and needs "
+        f"{best.id} asks for pre-votes for term {best.current_term + 1}, "
+        f"has {len(best.pre_votes)} and needs "
         f"{majority_needed(best.configuration)}: {why}. Thesis 9.6"
     )
 
@@ -162,7 +234,11 @@ def _no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
     wants_vote = not candidate.pre_votes
     if wants_vote and voter.current_term > candidate.current_term:
         return "is in a later term"
-    if wants_vote and voter.current_term == candidate.current_term and voter.voted_for not in (None, candidate.id):
+    if (
+        wants_vote
+        and voter.current_term == candidate.current_term
+        and voter.voted_for not in (None, candidate.id)
+    ):
         return "voted for another candidate"
     return "has not answered yet"
 
@@ -175,8 +251,13 @@ def _leader_without_majority(view: ClusterView) -> str:
     others = missing_voters(leader.configuration, {leader.id, *view.followers_of(leader)})
     if not others:
         return f"{leader.id} has just become leader of term {leader.current_term}. §5.2"
-    why = clauses_by_server(others, lambda name: why_unreachable(view, leader, name) or "has not heard from it yet")
-    return f"{leader.id} leads term {leader.current_term}, but {majority_needed(leader.configuration)} must follow it: {why}. §5.2"
+    why = clauses_by_server(
+        others, lambda name: why_unreachable(view, leader, name) or "has not heard from it yet"
+    )
+    return (
+        f"{leader.id} leads term {leader.current_term}, but "
+        f"{majority_needed(leader.configuration)} must follow it: {why}. §5.2"
+    )
 
 
 def _waiting(view: ClusterView) -> str:
@@ -184,5 +265,7 @@ def _waiting(view: ClusterView) -> str:
     timeout, leader = _first_timeout(view), view.latest_leader
     if not timeout:
         return "No running server can become a candidate. §5.2"
-    nobody = "No candidate can reach a majority" if _candidates(view) else "No server is a candidate yet"
+    nobody = (
+        "No candidate can reach a majority" if _candidates(view) else "No server is a candidate yet"
+    )
     return f"{paused_prefix(leader) if leader else ''}{nobody}{timeout}. §5.2"

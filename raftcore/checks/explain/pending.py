@@ -24,18 +24,23 @@ from raftcore.vocabulary.messages import ClientReply, ClientRequest
 def why_pending(view: ClusterView, operation: OperationView) -> str:
     """Why a client has no answer to its operation yet, in a sentence.
 
-    operation: one of `view.pending`, or the same operation from an earlier view. Raises ClientNotFound if it is not pending in this view,
-    and ConfigError if it is no operation or `view` is no view.
+    operation: one of `view.pending`, or the same operation from an earlier view. Raises
+    ClientNotFound if it is not pending in this view, and ConfigError if it is no operation or
+    `view` is no view.
     """
     require_view(view)
     if not isinstance(operation, OperationView):
         raise ConfigError(
-            f"{short_repr(operation)} is not a pending operation; give one of view.pending, by client: {', '.join(view.pending) or 'none'}"
+            f"{short_repr(operation)} is not a pending operation; give one of view.pending, "
+            f"by client: {', '.join(view.pending) or 'none'}"
         )
     now = view.pending.get(operation.client)
     if now is None or now.sequence_num != operation.sequence_num:
         waiting = ", ".join(view.pending) or "none"
-        raise ClientNotFound(f"{operation.client} does not wait for this operation at {view.at_ms:,.0f} ms; waiting clients: {waiting}")
+        raise ClientNotFound(
+            f"{operation.client} does not wait for this operation at {view.at_ms:,.0f} ms; "
+            f"waiting clients: {waiting}"
+        )
     return (
         _reply_in_flight(view, now)
         or _read_waits(view, now)
@@ -51,37 +56,59 @@ def why_pending(view: ClusterView, operation: OperationView) -> str:
 def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
     for sent in view.messages.values():
         reply = sent.message
-        if isinstance(reply, ClientReply) and sent.target == operation.client and operation.needs(reply.sequence_num):
+        if (
+            isinstance(reply, ClientReply)
+            and sent.target == operation.client
+            and operation.needs(reply.sequence_num)
+        ):
             if reply.is_answer or reply.is_unknown:
                 return f"{sent.source}'s answer to {operation.client} {_arrival(view, sent)}. §8"
             assert reply.reason  # a refusal has one
             redirect = f"ask {reply.leader_id}" if reply.leader_id else "ask again later"
             where = "held" if sent.id in view.held_ms else "in flight"
-            return f"{sent.source} refused ({reply.reason.value}); its reply, which tells {operation.client} to {redirect}, is {where}. §8"
+            return (
+                f"{sent.source} refused ({reply.reason.value}); its reply, "
+                f"which tells {operation.client} to {redirect}, is {where}. §8"
+            )
     return ""
 
 
 def _request_in_flight(view: ClusterView, operation: OperationView) -> str:
     for sent in view.messages.values():
         if sent.source == operation.client and isinstance(sent.message, ClientRequest):
-            what = "request for a session" if isinstance(sent.message.command, OpenSession) else "request"
+            what = (
+                "request for a session"
+                if isinstance(sent.message.command, OpenSession)
+                else "request"
+            )
             stopped = why_stopped(view.servers[sent.target])
-            but = f", but {sent.target} {stopped}; {operation.client} will try another server" if stopped else ""
+            but = (
+                f", but {sent.target} {stopped}; {operation.client} will try another server"
+                if stopped
+                else ""
+            )
             return f"The {what} to {sent.target} {_arrival(view, sent)}{but}. §8"
     return ""
 
 
 def _arrival(view: ClusterView, sent: MessageSent) -> str:
-    return f"is held as message {sent.id}" if sent.id in view.held_ms else f"is in flight and arrives at {sent.deliver_at_ms:,.0f} ms"
+    return (
+        f"is held as message {sent.id}"
+        if sent.id in view.held_ms
+        else f"is in flight and arrives at {sent.deliver_at_ms:,.0f} ms"
+    )
 
 
 def _read_waits(view: ClusterView, operation: OperationView) -> str:
-    """A leader must confirm with a majority that it still leads before it answers a read (thesis 6.4)."""
+    """A leader must confirm with a majority that it still leads before it answers a read
+    (thesis 6.4).
+    """
     for leader in view.leaders:
         read = leader.reads.get((operation.client, operation.sequence_num))
         if read is not None:
             return (
-                f"{paused_prefix(leader)}{leader.id} answers the read once a majority has answered its heartbeat round {read.round}, which "
+                f"{paused_prefix(leader)}{leader.id} answers the read once a majority has answered "
+                f"its heartbeat round {read.round}, which "
                 f"confirms that it still leads{_why_round_unanswered(view, leader)}. Thesis 6.4"
             )
     return ""
@@ -89,7 +116,9 @@ def _read_waits(view: ClusterView, operation: OperationView) -> str:
 
 def _why_round_unanswered(view: ClusterView, leader: ServerView) -> str:
     """Why a majority can't answer the leader; "" if it can."""
-    missing = missing_voters(leader.configuration, reachable_voters(view, leader, leader.configuration))
+    missing = missing_voters(
+        leader.configuration, reachable_voters(view, leader, leader.configuration)
+    )
     if not missing:
         return ""
     why = clauses_by_server(missing, lambda name: why_unreachable(view, leader, name))
@@ -102,21 +131,34 @@ def _entry_waits(view: ClusterView, operation: OperationView) -> str:
         index = _uncommitted_index(leader, operation)
         if index:
             is_session = isinstance(leader.log[index].command, OpenSession)
-            what = f"the session that {operation.client} needs first" if is_session else "the command"
+            what = (
+                f"the session that {operation.client} needs first" if is_session else "the command"
+            )
             why = why_not_committed(view, index, leader.id)
-            return f"{leader.id} has {what} in its log at index {index}, and answers once it is committed and applied. {why}"
-        if any((it.client, it.sequence_num) == (operation.client, operation.sequence_num) for it in leader.sessions.values()):
             return (
-                f"{leader.id} has applied it, but the answer was lost; the session repeats it when {operation.client} retries. Thesis 6.3"
+                f"{leader.id} has {what} in its log at index {index}, "
+                f"and answers once it is committed and applied. {why}"
+            )
+        if any(
+            (it.client, it.sequence_num) == (operation.client, operation.sequence_num)
+            for it in leader.sessions.values()
+        ):
+            return (
+                f"{leader.id} has applied it, but the answer was lost; "
+                f"the session repeats it when {operation.client} retries. Thesis 6.3"
             )
     return ""
 
 
 def _uncommitted_index(leader: ServerView, operation: OperationView) -> Index:
-    """The index of the client's latest request in the uncommitted part of a leader's log; 0 if it is not there."""
+    """The index of the client's latest request in the uncommitted part of a leader's log; 0 if it
+    is not there.
+    """
     for index in range(leader.log.last_index, leader.commit_index, -1):
         entry = leader.log[index]
-        if entry.client_id == operation.client and (entry.sequence_num == operation.sequence_num or isinstance(entry.command, OpenSession)):
+        if entry.client_id == operation.client and (
+            entry.sequence_num == operation.sequence_num or isinstance(entry.command, OpenSession)
+        ):
             return index
     return 0
 
@@ -125,7 +167,10 @@ def _refused(view: ClusterView, operation: OperationView) -> str:
     """The client has received a refusal and has not retried yet."""
     match operation.latest:
         case MessageDelivered(message=ClientReply(is_answer=False)) if view.leader is not None:
-            return f"{operation.client} was refused and is about to retry. {why_refused(operation.latest)}"
+            return (
+                f"{operation.client} was refused and is about to retry. "
+                f"{why_refused(operation.latest)}"
+            )
     return ""
 
 
@@ -136,9 +181,14 @@ def _read_before_first_commit(view: ClusterView, operation: OperationView) -> st
     if leader.log.term_at(leader.commit_index) == leader.current_term:
         return ""
     last = leader.log.last_index
-    why = why_not_committed(view, last) if last > leader.commit_index else "It is about to append one. §8"
+    why = (
+        why_not_committed(view, last)
+        if last > leader.commit_index
+        else "It is about to append one. §8"
+    )
     return (
-        f"{leader.id} answers no read before it has committed an entry of its own term {leader.current_term}, since only then it knows "
+        f"{leader.id} answers no read before it has committed an entry of its own term "
+        f"{leader.current_term}, since only then it knows "
         f"which entries are committed (thesis 6.4, step 1). {why}"
     )
 
@@ -146,7 +196,10 @@ def _read_before_first_commit(view: ClusterView, operation: OperationView) -> st
 def _no_leader(view: ClusterView, operation: OperationView) -> str:
     if view.leader is not None or operation.mode is ReadMode.STALE:
         return ""
-    return f"There is no leader with a majority, and {operation.client} keeps retrying. {why_no_leader(view)}"
+    return (
+        f"There is no leader with a majority, and {operation.client} keeps retrying. "
+        f"{why_no_leader(view)}"
+    )
 
 
 def _unanswered(view: ClusterView, operation: OperationView) -> str:
@@ -162,7 +215,10 @@ def _unanswered(view: ClusterView, operation: OperationView) -> str:
         case MessageDropped(target=target, reason=reason):
             return f"The request to {target} was dropped ({reason.value}). {retries}"
         case MessageDelivered(target=target, message=ClientRequest()):
-            return f"{target} has received the request, but {_why_not_answered(view.servers[target])}. {retries}"
+            return (
+                f"{target} has received the request, but "
+                f"{_why_not_answered(view.servers[target])}. {retries}"
+            )
         case MessageDelivered(source=source):
             return f"{source}'s answer has just arrived. §8"
     return f"{operation.client} is about to send its request. §8"
@@ -171,4 +227,6 @@ def _unanswered(view: ClusterView, operation: OperationView) -> str:
 def _why_not_answered(server: ServerView) -> str:
     if why_stopped(server):
         return why_stopped(server)
-    return "waits for its disk" if server.synced_index < server.log.last_index else "has not answered"
+    return (
+        "waits for its disk" if server.synced_index < server.log.last_index else "has not answered"
+    )

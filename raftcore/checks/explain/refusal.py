@@ -5,78 +5,164 @@ from collections.abc import Mapping
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.events import AppendRefused, Event, MessageDelivered, MessageDropped, MessageSent, VoteDenied
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply
+from raftcore.vocabulary.events import (
+    AppendRefused,
+    Event,
+    MessageDelivered,
+    MessageDropped,
+    MessageSent,
+    VoteDenied,
+)
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientReply,
+    InstallSnapshotReply,
+    PreVoteReply,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
 
 _VOTES = {
     Reason.STALE_TERM: "{server} is in a later term than the election. §5.1",
-    Reason.ALREADY_VOTED: "{server} has already voted for another candidate in term {term}; a second vote could elect two leaders. §5.2",
-    Reason.LOG_BEHIND: "{server}'s log is more up to date than {candidate}'s: its last entry has a later term, or the same term and a "
-    "higher index. {candidate} may lack committed entries. §5.4.1",
-    Reason.LEADER_HEARD: "{server} led with a majority, heard from a leader or started within the shortest election timeout, so a leader "
-    "may still be alive. §6, thesis 4.2.3",
+    Reason.ALREADY_VOTED: (
+        "{server} has already voted for another candidate in term {term}; "
+        "a second vote could elect two leaders. §5.2"
+    ),
+    Reason.LOG_BEHIND: (
+        "{server}'s log is more up to date than {candidate}'s: its last entry has a later term, "
+        "or the same term and a "
+        "higher index. {candidate} may lack committed entries. §5.4.1"
+    ),
+    Reason.LEADER_HEARD: (
+        "{server} led with a majority, heard from a leader or started within the shortest election "
+        "timeout, so a leader "
+        "may still be alive. §6, thesis 4.2.3"
+    ),
 }
 _VOTES_BRIEFLY = {
     Reason.STALE_TERM: "refused because of a later term (§5.1)",
     Reason.ALREADY_VOTED: "refused after voting for another candidate (§5.2)",
     Reason.LOG_BEHIND: "refused because of a more up-to-date log (§5.4.1)",
-    Reason.LEADER_HEARD: "refused after {activity} within the shortest election timeout (thesis 4.2.3)",
+    Reason.LEADER_HEARD: (
+        "refused after {activity} within the shortest election timeout (thesis 4.2.3)"
+    ),
 }
 _APPENDS = {
-    Reason.STALE_TERM: "{server} is in a later term than {leader}, which steps down when it learns that. §5.1",
-    Reason.LOG_GAP: "{server}'s log ends before index {prev}, which the new entries must follow; {leader} retries from an earlier index. "
-    "§5.3",
-    Reason.LOG_CONFLICT: "{server}'s entry at index {prev}, which the new entries must follow, has another term than {leader}'s; {leader} "
-    "retries from an earlier index. §5.3",
+    Reason.STALE_TERM: (
+        "{server} is in a later term than {leader}, which steps down when it learns that. §5.1"
+    ),
+    Reason.LOG_GAP: (
+        "{server}'s log ends before index {prev}, which the new entries must follow; "
+        "{leader} retries from an earlier index. "
+        "§5.3"
+    ),
+    Reason.LOG_CONFLICT: (
+        "{server}'s entry at index {prev}, which the new entries must follow, "
+        "has another term than {leader}'s; {leader} "
+        "retries from an earlier index. §5.3"
+    ),
 }
 _DROPS = {
-    Reason.LOST: "The network lost this message from {source} to {target}. Raft retries requests that get no reply. §5.5",
-    Reason.LINK_CUT: "The link from {source} to {target} was cut. Raft retries requests that get no reply. §5.5",
-    Reason.SERVER_FULL: "{target} was paused or waited for its disk, and its inbox is full. Raft retries requests that get no reply. §5.5",
+    Reason.LOST: (
+        "The network lost this message from {source} to {target}. "
+        "Raft retries requests that get no reply. §5.5"
+    ),
+    Reason.LINK_CUT: (
+        "The link from {source} to {target} was cut. Raft retries requests that get no reply. §5.5"
+    ),
+    Reason.SERVER_FULL: (
+        "{target} was paused or waited for its disk, and its inbox is full. "
+        "Raft retries requests that get no reply. §5.5"
+    ),
     Reason.SERVER_DOWN: "{target} is down. Raft retries requests that get no reply. §5.5",
 }
 _CLIENTS = {
-    Reason.NOT_LEADER: "{server} is not the leader, and only a leader accepts commands; it names the leader that it knows. §8",
-    Reason.TRANSFERRING: "{server} is transferring its leadership and accepts no new commands, so that its successor can catch up. "
-    "Thesis 3.10",
-    Reason.TOO_MANY_REQUESTS: "{server} already has as many reads waiting for a majority as it can hold; the client retries. Thesis 6.4",
-    Reason.OVERTAKEN: "{server} has applied a later command of the client's session, which keeps only its latest answer. Thesis 6.3",
-    Reason.SESSION_EXPIRED: "The client's session has expired, so {server} can't know whether an earlier attempt was applied. Thesis 6.3",
-    Reason.MISMATCH: "The command was carried out: the key does not hold the expected value, so nothing changed. This is the final answer. "
-    "§8",
-    Reason.TOO_LARGE: "The command was carried out: the appended value would exceed the size limit, so nothing changed. This is the final "
-    "answer. §8",
+    Reason.NOT_LEADER: (
+        "{server} is not the leader, and only a leader accepts commands; "
+        "it names the leader that it knows. §8"
+    ),
+    Reason.TRANSFERRING: (
+        "{server} is transferring its leadership and accepts no new commands, "
+        "so that its successor can catch up. "
+        "Thesis 3.10"
+    ),
+    Reason.TOO_MANY_REQUESTS: (
+        "{server} already has as many reads waiting for a majority as it can hold; "
+        "the client retries. Thesis 6.4"
+    ),
+    Reason.OVERTAKEN: (
+        "{server} has applied a later command of the client's session, "
+        "which keeps only its latest answer. Thesis 6.3"
+    ),
+    Reason.SESSION_EXPIRED: (
+        "The client's session has expired, so {server} can't know whether an earlier attempt was "
+        "applied. Thesis 6.3"
+    ),
+    Reason.MISMATCH: (
+        "The command was carried out: the key does not hold the expected value, "
+        "so nothing changed. This is the final answer. "
+        "§8"
+    ),
+    Reason.TOO_LARGE: (
+        "The command was carried out: the appended value would exceed the size limit, "
+        "so nothing changed. This is the final "
+        "answer. §8"
+    ),
 }
 
 
 def why_refused(event: Event) -> str:
-    """Why a vote, entries or a request were refused, or a message was dropped. Raises ConfigError for any other event."""
+    """Why a vote, entries or a request were refused, or a message was dropped.
+
+    Raises ConfigError for any other event.
+    """
     match event:
         case VoteDenied():
-            return _sentence(_VOTES, event.reason, server=event.server, candidate=event.candidate, term=event.term)
+            return _sentence(
+                _VOTES,
+                event.reason,
+                server=event.server,
+                candidate=event.candidate,
+                term=event.term,
+            )
         case AppendRefused():
-            return _sentence(_APPENDS, event.reason, server=event.server, leader=event.leader, prev=event.prev_log_index)
+            return _sentence(
+                _APPENDS,
+                event.reason,
+                server=event.server,
+                leader=event.leader,
+                prev=event.prev_log_index,
+            )
         case MessageDropped():
             return _DROPS[event.reason].format(source=event.source, target=event.target)
         case MessageSent() | MessageDelivered():
             return _reply_refused(event)
     raise ConfigError(
-        f"{type(event).__name__} refuses nothing; ask about a VoteDenied, an AppendRefused, a MessageDropped or a refusing reply"
+        f"{type(event).__name__} refuses nothing; ask about a VoteDenied, an AppendRefused, "
+        "a MessageDropped or a refusing reply"
     )
 
 
 def vote_refused(voter: ServerView, reason: Reason) -> str:
     """Why this server refused a vote or a pre-vote, as a predicate."""
-    activity = f"hearing from {voter.leader}" if voter.leader else "hearing from a leader or starting"
+    activity = (
+        f"hearing from {voter.leader}" if voter.leader else "hearing from a leader or starting"
+    )
     if voter.role is Role.LEADER:
         activity = "leading with a majority"
     return _VOTES_BRIEFLY.get(reason, f"refused: {reason.value}").format(activity=activity)
 
 
-def _sentence(sentences: Mapping[Reason, str], reason: Reason, server: ServerId, **others: object) -> str:
-    """The sentence for this reason. A custom rule may refuse for a reason that Raft does not use there."""
-    return sentences.get(reason, f"{{server}} refused: {reason.value}.").format(server=server, **others)
+def _sentence(
+    sentences: Mapping[Reason, str], reason: Reason, server: ServerId, **others: object
+) -> str:
+    """The sentence for this reason.
+
+    A custom rule may refuse for a reason that Raft does not use there.
+    """
+    return sentences.get(reason, f"{{server}} refused: {reason.value}.").format(
+        server=server, **others
+    )
 
 
 def _reply_refused(event: MessageSent | MessageDelivered) -> str:
@@ -84,13 +170,36 @@ def _reply_refused(event: MessageSent | MessageDelivered) -> str:
     if reason is not None:
         match reply:
             case RequestVoteReply():
-                return _sentence(_VOTES, reason, server=event.source, candidate=event.target, term=reply.term)
+                return _sentence(
+                    _VOTES, reason, server=event.source, candidate=event.target, term=reply.term
+                )
             case PreVoteReply():
-                return _sentence(_VOTES, reason, server=event.source, candidate=event.target, term=reply.next_term)
+                return _sentence(
+                    _VOTES,
+                    reason,
+                    server=event.source,
+                    candidate=event.target,
+                    term=reply.next_term,
+                )
             case AppendEntriesReply():
-                return _sentence(_APPENDS, reason, server=event.source, leader=event.target, prev=reply.prev_log_index)
+                return _sentence(
+                    _APPENDS,
+                    reason,
+                    server=event.source,
+                    leader=event.target,
+                    prev=reply.prev_log_index,
+                )
             case InstallSnapshotReply():
-                return _sentence(_APPENDS, reason, server=event.source, leader=event.target, prev=reply.last_included_index)
+                return _sentence(
+                    _APPENDS,
+                    reason,
+                    server=event.source,
+                    leader=event.target,
+                    prev=reply.last_included_index,
+                )
             case ClientReply():
                 return _sentence(_CLIENTS, reason, server=event.source)
-    raise ConfigError(f"{type(reply).__name__} from {event.source} refuses nothing; ask about a reply with a reason")
+    raise ConfigError(
+        f"{type(reply).__name__} from {event.source} refuses nothing; "
+        "ask about a reply with a reason"
+    )

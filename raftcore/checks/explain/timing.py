@@ -1,4 +1,6 @@
-"""The timing requirements: broadcastTime ≪ electionTimeout (§5.6), and random timeouts that differ enough (§9.3)."""
+"""The timing requirements: broadcastTime ≪ electionTimeout (§5.6), and random timeouts that differ
+enough (§9.3).
+"""
 
 from math import ceil
 
@@ -7,16 +9,24 @@ from raftcore.vocabulary.config import Config
 
 def round_trip_ms(config: Config) -> float:
     """The longest time that a request and its reply spend on healthy links."""
-    return config.delay_ms[1] + max(config.reply_delays_ms, default=config.delay_ms[1]) + max(config.late_replies_ms, default=0.0)
+    return (
+        config.delay_ms[1]
+        + max(config.reply_delays_ms, default=config.delay_ms[1])
+        + max(config.late_replies_ms, default=0.0)
+    )
 
 
 def broadcast_ms(config: Config) -> float:
-    """The longest time that a server needs to save and send a request to all others and to receive their replies, without loss."""
+    """The longest time that a server needs to save and send a request to all others and to receive
+    their replies, without loss.
+    """
     return round_trip_ms(config) + 2 * config.sync_ms
 
 
 def timeouts_differ(config: Config) -> bool:
-    """Whether election timeouts are random enough that one candidate soon comes before all others (§9.3)."""
+    """Whether election timeouts are random enough that one candidate soon comes before all others
+    (§9.3).
+    """
     shortest_ms, longest_ms = config.election_timeout_ms
     return longest_ms - shortest_ms > broadcast_ms(config)
 
@@ -24,9 +34,10 @@ def timeouts_differ(config: Config) -> bool:
 def timing_problem(config: Config) -> str:
     """How the configuration violates the timing requirements, as a sentence; "" if it does not.
 
-    The paper asks for an order of magnitude between the two times. This reports values with which elections or leaders fail by themselves.
-    With pre-vote, timeouts may be equal, since a server withdraws in favour of another one. Only in a joint configuration, two candidates
-    can each keep the other from one of its majorities, again and again.
+    The paper asks for an order of magnitude between the two times. This reports values with which
+    elections or leaders fail by themselves. With pre-vote, timeouts may be equal, since a server
+    withdraws in favour of another one. Only in a joint configuration, two candidates can each keep
+    the other from one of its majorities, again and again.
 
     >>> timing_problem(Config()), timing_problem(Config(delay_ms=(10, 100))).partition(",")[0]
     ('', 'Votes may take 202 ms to arrive')
@@ -34,15 +45,29 @@ def timing_problem(config: Config) -> str:
     shortest_ms, longest_ms = config.election_timeout_ms
     timeout = f"but the shortest election timeout is {shortest_ms:g} ms"
     if broadcast_ms(config) >= shortest_ms:
-        return f"Votes may take {broadcast_ms(config):g} ms to arrive, {timeout}, so elections may end without a leader (§5.6)."
+        return (
+            f"Votes may take {broadcast_ms(config):g} ms to arrive, {timeout}, "
+            "so elections may end without a leader (§5.6)."
+        )
     if not config.pre_vote and not timeouts_differ(config):
-        late = f"votes may take {broadcast_ms(config):g} ms to arrive, so candidates may split them again and again (§9.3)"
+        late = (
+            f"votes may take {broadcast_ms(config):g} ms to arrive, "
+            "so candidates may split them again and again (§9.3)"
+        )
         return f"Election timeouts differ by at most {longest_ms - shortest_ms:g} ms, but {late}."
-    gap_ms = config.heartbeat_ms + config.sync_ms + config.delay_ms[1] - config.delay_ms[0]  # a leader may be waiting for its disk
+    # a leader may be waiting for its disk
+    gap_ms = config.heartbeat_ms + config.sync_ms + config.delay_ms[1] - config.delay_ms[0]
     if gap_ms >= shortest_ms:
-        return f"Heartbeats may arrive {gap_ms:g} ms apart, {timeout}, so followers may depose a healthy leader (§5.6)."
-    answered_ms = ceil(broadcast_ms(config) / config.heartbeat_ms) * config.heartbeat_ms  # the age of the latest heartbeat with answers
+        return (
+            f"Heartbeats may arrive {gap_ms:g} ms apart, {timeout}, "
+            "so followers may depose a healthy leader (§5.6)."
+        )
+    # the age of the latest heartbeat with answers
+    answered_ms = ceil(broadcast_ms(config) / config.heartbeat_ms) * config.heartbeat_ms
     if config.check_quorum and answered_ms >= longest_ms:
         late = f"The latest heartbeat that a majority has answered may be {answered_ms:g} ms old"
-        return f"{late}, but the longest election timeout is {longest_ms:g} ms, so a healthy leader may step down (thesis 6.2)."
+        return (
+            f"{late}, but the longest election timeout is {longest_ms:g} ms, "
+            "so a healthy leader may step down (thesis 6.2)."
+        )
     return ""

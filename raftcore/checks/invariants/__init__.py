@@ -1,15 +1,32 @@
 """The safety properties of Raft, checked event by event over the trace: one class each.
 
-Each class registers handlers for the event types that can violate it (checks/dispatch.py). The Monitor (checks/monitor.py) creates all
-INVARIANTS and passes them the events. Properties of servers' internal states, which no event shows, are in checks/state_invariants.
+Each class registers handlers for the event types that can violate it (checks/dispatch.py). The
+Monitor (checks/monitor.py) creates all INVARIANTS and passes them the events. Properties of
+servers' internal states, which no event shows, are in checks/state_invariants.
 """
 
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.clients import ClientIntegrity
-from raftcore.checks.invariants.commitment import CommitOnlyOwnTerm, CommittedIsDurable, JointQuorum, LeaderCompleteness
-from raftcore.checks.invariants.elections import ElectedByMajority, ElectionSafety, LegalTransitions, MonotonicTerm, VoteOnce
+from raftcore.checks.invariants.commitment import (
+    CommitOnlyOwnTerm,
+    CommittedIsDurable,
+    JointQuorum,
+    LeaderCompleteness,
+)
+from raftcore.checks.invariants.elections import (
+    ElectedByMajority,
+    ElectionSafety,
+    LegalTransitions,
+    MonotonicTerm,
+    VoteOnce,
+)
 from raftcore.checks.invariants.indexes import MonotonicCommit, MonotonicMatch
-from raftcore.checks.invariants.log import ConfigurationFollowsLog, LeaderAppendOnly, LogMatching, TermsOrdered
+from raftcore.checks.invariants.log import (
+    ConfigurationFollowsLog,
+    LeaderAppendOnly,
+    LogMatching,
+    TermsOrdered,
+)
 from raftcore.checks.invariants.state_machine import StateMachineSafety
 
 INVARIANTS: tuple[type[Invariant], ...] = (

@@ -10,12 +10,14 @@ from raftcore.vocabulary.events import Event
 
 
 class Invariant:
-    """A property that holds at every event. Handlers (checks/dispatch.py) return a Violation, or None.
+    """A property that holds at every event.
+
+    Handlers (checks/dispatch.py) return a Violation, or None.
 
     A handler sees the run state as it was before the event.
 
-    name, section: in the paper or the thesis. premise: the situation without which a run can't violate the property; until it has
-    occurred, the property is not exercised (checks/vacuity.py).
+    name, section: in the paper or the thesis. premise: the situation without which a run can't
+    violate the property; until it has occurred, the property is not exercised (checks/vacuity.py).
     """
 
     name: ClassVar[str]
@@ -26,7 +28,17 @@ class Invariant:
         self.state = state
         self.servers = state.servers
 
-    def violation(self, position: int, event: Event, sentence: str, servers: tuple[ServerId, ...], *earlier: int) -> Violation:
-        """The violation by the event at this position. earlier: positions of other events that show it, or NO_POSITION."""
+    def violation(
+        self,
+        position: int,
+        event: Event,
+        sentence: str,
+        servers: tuple[ServerId, ...],
+        *earlier: int,
+    ) -> Violation:
+        """The violation by the event at this position.
+
+        earlier: positions of other events that show it, or NO_POSITION.
+        """
         evidence = (*sorted({other for other in earlier if 0 <= other < position}), position)
         return Violation(self.name, event.at_ms, sentence, servers, evidence, self.section)

@@ -16,10 +16,12 @@ from raftcore.vocabulary.messages import Entry
 
 
 class ClientIntegrity(Invariant):
-    """Logs contain only commands that clients sent, each takes effect once, answers match the log, and no read is stale.
+    """Logs contain only commands that clients sent, each takes effect once, answers match the log,
+    and no read is stale.
 
-    With `Config.client_sessions` off, a retry may take effect twice, which violates this. A read is stale if it misses an entry that was
-    answered before the read was sent. Reads with ReadMode.STALE may be stale, and so may lease reads that LeasePolicy exempts.
+    With `Config.client_sessions` off, a retry may take effect twice, which violates this. A read is
+    stale if it misses an entry that was answered before the read was sent. Reads with
+    ReadMode.STALE may be stale, and so may lease reads that LeasePolicy exempts.
     """
 
     name = "Client Integrity"
@@ -35,7 +37,10 @@ class ClientIntegrity(Invariant):
         for node in self.state.new_nodes:
             if not is_requested(self.state, node.entry):
                 how = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
-                sentence = f"{event.server} {how} {describe_entry(node.entry)} at index {node.index}, which no client has sent"
+                sentence = (
+                    f"{event.server} {how} {describe_entry(node.entry)} at index {node.index}, "
+                    "which no client has sent"
+                )
                 return self.violation(position, event, sentence, (event.server,))
         return None
 
@@ -46,14 +51,33 @@ class ClientIntegrity(Invariant):
             return None
         if index in state.duplicates:
             first, entry = state.duplicates[index], state.committed[index].entry
-            sentence = f"{event.server} applied {describe_entry(entry)} of {entry.client_id} twice, at index {first} and at index {index}"
+            sentence = (
+                f"{event.server} applied {describe_entry(entry)} of {entry.client_id} twice, "
+                f"at index {first} and at index {index}"
+            )
             if not self.has_sessions:
-                sentence += "; without client sessions, a command that is sent again counts as a new one"
-            return self.violation(position, event, sentence, (event.server,), state.commitments[first].at, state.commitments[index].at)
+                sentence += (
+                    "; without client sessions, a command that is sent again counts as a new one"
+                )
+            return self.violation(
+                position,
+                event,
+                sentence,
+                (event.server,),
+                state.commitments[first].at,
+                state.commitments[index].at,
+            )
         node, reference = self.servers[event.server].node_at(index), state.reference_kv
-        if node is None or index != len(reference.applied) or reference.matches(node.entry.command, event):
+        if (
+            node is None
+            or index != len(reference.applied)
+            or reference.matches(node.entry.command, event)
+        ):
             return None
-        sentence = f"{event.server} applied {describe_entry(node.entry)} at index {index}, and it wrongly {describe_effect(event)}"
+        sentence = (
+            f"{event.server} applied {describe_entry(node.entry)} at index {index}, "
+            f"and it wrongly {describe_effect(event)}"
+        )
         return self.violation(position, event, sentence, (event.server,), node.at)
 
     # ---- answers
@@ -67,7 +91,9 @@ class ClientIntegrity(Invariant):
         if request is None:
             return self._wrong_answer(position, event, NO_POSITION, ", which it never sent")
         if index > state.committed_index:
-            return self._wrong_answer(position, event, request.at, f" from index {index}, which is not committed")
+            return self._wrong_answer(
+                position, event, request.at, f" from index {index}, which is not committed"
+            )
         if isinstance(event.command, Get):
             return self._check_read(position, event, event.command, request)
         if not index:
@@ -75,9 +101,16 @@ class ClientIntegrity(Invariant):
         entry = state.committed[index].entry
         if entry.sequence_num == event.sequence_num and entry.client_id == event.client:
             return self._check_write(position, event, request)
-        return self._wrong_answer(position, event, request.at, f" from index {index}, where {describe_entry(entry)} is committed")
+        return self._wrong_answer(
+            position,
+            event,
+            request.at,
+            f" from index {index}, where {describe_entry(entry)} is committed",
+        )
 
-    def _check_write(self, position: int, event: ev.Completed, request: Request) -> Violation | None:
+    def _check_write(
+        self, position: int, event: ev.Completed, request: Request
+    ) -> Violation | None:
         reference, index = self.state.reference_kv, event.index
         if request.index and self.has_sessions:  # the session repeats the first answer
             index = request.index
@@ -91,24 +124,38 @@ class ClientIntegrity(Invariant):
         else:
             return None
         answer = _describe_answer(event.ok, event.value)
-        return self._wrong_answer(position, event, request.at, f": {answer}, but {problem}", reference.applied_at[index])
+        return self._wrong_answer(
+            position, event, request.at, f": {answer}, but {problem}", reference.applied_at[index]
+        )
 
-    def _check_read(self, position: int, event: ev.Completed, read: Get, request: Request) -> Violation | None:
+    def _check_read(
+        self, position: int, event: ev.Completed, read: Get, request: Request
+    ) -> Violation | None:
         state, index = self.state, event.index
         if request.index and self.has_sessions:  # a read that is a log entry
             index = request.index
         held = state.reference_kv.value(read.key, index)
         if event.value != held:
-            problem = f": {shorten(event.value)} at index {index}, where the value of {shorten(read.key)} was {shorten(held)}"
+            problem = (
+                f": {shorten(event.value)} at index {index}, where the value of "
+                f"{shorten(read.key)} was {shorten(held)}"
+            )
             return self._wrong_answer(position, event, request.at, problem)
         if index >= request.answered_index:
             return None
-        if is_read(read, ReadMode.STALE, state.config.reads) or state.leases.is_exempt(read, request.at_ms):
+        if is_read(read, ReadMode.STALE, state.config.reads) or state.leases.is_exempt(
+            read, request.at_ms
+        ):
             return None
-        problem = f" from index {index}, but index {request.answered_index} had been answered before the read was sent"
+        problem = (
+            f" from index {index}, but index {request.answered_index} had been answered before "
+            "the read was sent"
+        )
         return self._wrong_answer(position, event, request.at, problem, request.answered_at)
 
-    def _wrong_answer(self, position: int, event: ev.Completed, sent_at: int, problem: str, *earlier: int) -> Violation:
+    def _wrong_answer(
+        self, position: int, event: ev.Completed, sent_at: int, problem: str, *earlier: int
+    ) -> Violation:
         sentence = f"{event.client} got an answer to its command {event.sequence_num}{problem}"
         return self.violation(position, event, sentence, (), sent_at, *earlier)
 

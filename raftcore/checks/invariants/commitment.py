@@ -1,6 +1,11 @@
-"""Invariants of commitment: when a leader may commit an entry, and which later leaders must have it."""
+"""Invariants of commitment: when a leader may commit an entry, and which later leaders must have
+it.
+"""
 
-from raftcore.checks.coverage.elections import leader_elected_after_a_commit, leader_with_uncommitted_entries
+from raftcore.checks.coverage.elections import (
+    leader_elected_after_a_commit,
+    leader_with_uncommitted_entries,
+)
 from raftcore.checks.coverage.log import entry_committed
 from raftcore.checks.coverage.membership import joint_decision
 from raftcore.checks.dispatch import on
@@ -17,7 +22,10 @@ from raftcore.vocabulary.quorum import has_majority
 
 
 class CommitOnlyOwnTerm(Invariant):
-    """A leader commits by counting replicas only up to an entry of its own term. No follower commits an entry before a leader does."""
+    """A leader commits by counting replicas only up to an entry of its own term.
+
+    No follower commits an entry before a leader does.
+    """
 
     name = "Commit Only Own Term"
     section = "§5.4.2"
@@ -29,17 +37,26 @@ class CommitOnlyOwnTerm(Invariant):
         if server.role is not LEADER:
             if event.index <= self.state.committed_index:
                 return None
-            sentence = f"{event.server} is not the leader and committed index {event.index}, which no leader has committed"
+            sentence = (
+                f"{event.server} is not the leader and committed index {event.index}, "
+                "which no leader has committed"
+            )
             return self.violation(position, event, sentence, (event.server,), server.role_at)
         node = server.node_at(event.index)
         if node is None or node.term == server.term:
             return None
-        sentence = f"{event.server}, the leader of term {server.term}, committed index {event.index}, whose entry is of term {node.term}"
+        sentence = (
+            f"{event.server}, the leader of term {server.term}, committed index {event.index}, "
+            f"whose entry is of term {node.term}"
+        )
         return self.violation(position, event, sentence, (event.server,), node.at, server.role_at)
 
 
 class CommittedIsDurable(Invariant):
-    """A leader commits only entries that a quorum has on disk. A server acknowledges and applies only what it has on disk, and keeps it."""
+    """A leader commits only entries that a quorum has on disk.
+
+    A server acknowledges and applies only what it has on disk, and keeps it.
+    """
 
     name = "Committed Is Durable"
     section = "Figure 2"
@@ -53,29 +70,55 @@ class CommittedIsDurable(Invariant):
         for voters in server.configuration.voter_groups:
             durable_on = self._durable_on(node, voters)
             if not has_majority(voters, durable_on):
-                owners = f"only {join_with_and(durable_on)} {'has' if len(durable_on) == 1 else 'have'}" if durable_on else "none has"
-                sentence = f"{event.server} committed index {event.index}, but of the voters {join_with_and(voters)} {owners} it on disk"
+                owners = (
+                    f"only {join_with_and(durable_on)} {'has' if len(durable_on) == 1 else 'have'}"
+                    if durable_on
+                    else "none has"
+                )
+                sentence = (
+                    f"{event.server} committed index {event.index}, "
+                    f"but of the voters {join_with_and(voters)} {owners} it on disk"
+                )
                 return self.violation(position, event, sentence, (event.server,), node.at)
         return None
 
     def _durable_on(self, node: EntryNode, names: tuple[ServerId, ...]) -> list[ServerId]:
         servers, index, contains = self.servers, node.index, self.state.contains
-        return [name for name in names if (it := servers[name]).synced_index >= index and (it.last is node or contains(it, node))]
+        return [
+            name
+            for name in names
+            if (it := servers[name]).synced_index >= index
+            and (it.last is node or contains(it, node))
+        ]
 
     @on(AppendEntriesReply)
     def acknowledged(self, position: int, event: ev.MessageSent) -> Violation | None:
         reply: AppendEntriesReply = event.message  # type: ignore[assignment]  # by @on
         server = self.servers[event.source]
-        if reply.match_index <= server.synced_index or not reply.success or reply.term != server.term:
+        if (
+            reply.match_index <= server.synced_index
+            or not reply.success
+            or reply.term != server.term
+        ):
             return None
-        return self._not_durable(position, event, event.source, f"acknowledged its log up to index {reply.match_index}")
+        return self._not_durable(
+            position, event, event.source, f"acknowledged its log up to index {reply.match_index}"
+        )
 
     @on(InstallSnapshotReply)
     def snapshot_acknowledged(self, position: int, event: ev.MessageSent) -> Violation | None:
         reply: InstallSnapshotReply = event.message  # type: ignore[assignment]  # by @on
-        if not reply.installed or reply.last_included_index <= self.servers[event.source].synced_index:
+        if (
+            not reply.installed
+            or reply.last_included_index <= self.servers[event.source].synced_index
+        ):
             return None
-        return self._not_durable(position, event, event.source, f"acknowledged a snapshot up to index {reply.last_included_index}")
+        return self._not_durable(
+            position,
+            event,
+            event.source,
+            f"acknowledged a snapshot up to index {reply.last_included_index}",
+        )
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
@@ -83,9 +126,13 @@ class CommittedIsDurable(Invariant):
             return None
         return self._not_durable(position, event, event.server, f"applied index {event.index}")
 
-    def _not_durable(self, position: int, event: ev.Event, name: ServerId, action: str) -> Violation:
+    def _not_durable(
+        self, position: int, event: ev.Event, name: ServerId, action: str
+    ) -> Violation:
         server = self.servers[name]
-        sentence = f"{name} {action}, but its disk has its log only up to index {server.synced_index}"
+        sentence = (
+            f"{name} {action}, but its disk has its log only up to index {server.synced_index}"
+        )
         return self.violation(position, event, sentence, (name,), server.synced_at)
 
     @on(ev.Synced)
@@ -93,24 +140,37 @@ class CommittedIsDurable(Invariant):
         last_index = self.servers[event.server].last.index
         if event.last_index == last_index:
             return None
-        sentence = f"{event.server} reported a sync up to index {event.last_index}, but its log ends at {last_index}"
+        sentence = (
+            f"{event.server} reported a sync up to index {event.last_index}, "
+            f"but its log ends at {last_index}"
+        )
         return self.violation(position, event, sentence, (event.server,))
 
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
         state, server = self.state, self.servers[event.server]
-        kept, restored, synced_index = state.event_parent.index, state.event_nodes, server.synced_index
+        kept, restored, synced_index = (
+            state.event_parent.index,
+            state.event_nodes,
+            server.synced_index,
+        )
         is_restored = synced_index <= kept or (
-            synced_index <= kept + len(restored) and restored[synced_index - kept - 1] is server.node_at(synced_index)
+            synced_index <= kept + len(restored)
+            and restored[synced_index - kept - 1] is server.node_at(synced_index)
         )
         if is_restored:
             return None
-        sentence = f"{event.server} had synced its log up to index {synced_index} and lost a part of it in a crash"
+        sentence = (
+            f"{event.server} had synced its log up to index {synced_index} and lost a part "
+            "of it in a crash"
+        )
         return self.violation(position, event, sentence, (event.server,), server.synced_at)
 
 
 class LeaderCompleteness(Invariant):
-    """An entry that was committed in a term is in the log of every leader of a later term, from its election on."""
+    """An entry that was committed in a term is in the log of every leader of a later term, from its
+    election on.
+    """
 
     name = "Leader Completeness"
     section = "§5.4"
@@ -118,7 +178,8 @@ class LeaderCompleteness(Invariant):
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
-        self.leaders: dict[tuple[Term, ServerId], tuple[int, EntryNode]] = {}  # the position and the last entry at its election
+        # the position and the last entry at its election
+        self.leaders: dict[tuple[Term, ServerId], tuple[int, EntryNode]] = {}
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -131,7 +192,9 @@ class LeaderCompleteness(Invariant):
             return None
         missing = state.first_missing(server, last_committed)
         commitment = state.commitments[missing.index]
-        return self._lacks(position, event, event.server, event.term, missing, commitment.term, commitment.at)
+        return self._lacks(
+            position, event, event.server, event.term, missing, commitment.term, commitment.at
+        )
 
     @on(ev.Crashed, ev.Halted)
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
@@ -141,10 +204,14 @@ class LeaderCompleteness(Invariant):
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
-        """A deposed leader may commit an entry after the election of a later leader, which must have had the entry by then."""
+        """A deposed leader may commit an entry after the election of a later leader, which must
+        have had the entry by then.
+        """
         server = self.servers[event.server]
         node = server.node_at(event.index)
-        is_late = event.index > self.state.committed_index and server.term < self.state.latest_leader_term
+        is_late = (
+            event.index > self.state.committed_index and server.term < self.state.latest_leader_term
+        )
         if not is_late or node is None:
             return None
         for (term, leader), (elected_at, last) in self.leaders.items():
@@ -153,14 +220,33 @@ class LeaderCompleteness(Invariant):
         return None
 
     def _lacks(
-        self, position: int, event: ev.ServerEvent, leader: ServerId, term: Term, missing: EntryNode, committed_in: Term, seen_at: int
+        self,
+        position: int,
+        event: ev.ServerEvent,
+        leader: ServerId,
+        term: Term,
+        missing: EntryNode,
+        committed_in: Term,
+        seen_at: int,
     ) -> Violation:
-        entry = f"{describe_entry(missing.entry)} at index {missing.index}, committed in term {committed_in}"
-        return self.violation(position, event, f"{leader}, the leader of term {term}, lacks {entry}", (leader,), missing.at, seen_at)
+        entry = (
+            f"{describe_entry(missing.entry)} at index {missing.index}, "
+            f"committed in term {committed_in}"
+        )
+        return self.violation(
+            position,
+            event,
+            f"{leader}, the leader of term {term}, lacks {entry}",
+            (leader,),
+            missing.at,
+            seen_at,
+        )
 
 
 class JointQuorum(Invariant):
-    """While a configuration is joint, elections and commits need a majority of each of its two groups of voters."""
+    """While a configuration is joint, elections and commits need a majority of each of its two
+    groups of voters.
+    """
 
     name = "Joint Quorum"
     section = "§6"
@@ -168,7 +254,11 @@ class JointQuorum(Invariant):
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
-        return elected_without_majority(self, position, event) if self.servers[event.server].configuration.is_joint else None
+        return (
+            elected_without_majority(self, position, event)
+            if self.servers[event.server].configuration.is_joint
+            else None
+        )
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -179,9 +269,18 @@ class JointQuorum(Invariant):
         node = server.node_at(event.index)
         if node is None:
             return None
-        holders = [name for name in server.configuration.all_voters if state.contains(self.servers[name], node)]
+        holders = [
+            name
+            for name in server.configuration.all_voters
+            if state.contains(self.servers[name], node)
+        ]
         missing = missing_majority(server.configuration, holders)
         if not missing:
             return None
-        sentence = f"{event.server} committed index {event.index} with replicas on {join_with_and(holders)}, {missing}"
-        return self.violation(position, event, sentence, (event.server,), server.configured_at, node.at)
+        sentence = (
+            f"{event.server} committed index {event.index} with replicas on "
+            f"{join_with_and(holders)}, {missing}"
+        )
+        return self.violation(
+            position, event, sentence, (event.server,), server.configured_at, node.at
+        )

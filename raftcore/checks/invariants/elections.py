@@ -17,7 +17,9 @@ from raftcore.vocabulary.quorum import groups_without_majority
 
 
 class ElectionSafety(Invariant):
-    """At most one server becomes leader in a term, even if the two would not lead at the same time."""
+    """At most one server becomes leader in a term, even if the two would not lead at
+    the same time.
+    """
 
     name = "Election Safety"
     section = "§5.2"
@@ -54,13 +56,19 @@ class ElectedByMajority(Invariant):
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
-        return None if self.servers[event.server].configuration.is_joint else elected_without_majority(self, position, event)
+        return (
+            None
+            if self.servers[event.server].configuration.is_joint
+            else elected_without_majority(self, position, event)
+        )
 
 
 class VoteOnce(Invariant):
-    """A server votes for at most one candidate in a term, also across crashes: it syncs a vote before it sends it.
+    """A server votes for at most one candidate in a term, also across crashes: it syncs a vote
+    before it sends it.
 
-    It may grant its vote to the same candidate again. A candidate counts only votes that were granted to it.
+    It may grant its vote to the same candidate again. A candidate counts only votes that were
+    granted to it.
     """
 
     name = "Vote Once"
@@ -79,47 +87,77 @@ class VoteOnce(Invariant):
     @on(RequestVoteReply)
     def replied(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: RequestVoteReply = event.message  # type: ignore[assignment]  # by @on
-        return self._granted(position, event, message.term, event.target) if message.vote_granted else None
+        return (
+            self._granted(position, event, message.term, event.target)
+            if message.vote_granted
+            else None
+        )
 
-    def _granted(self, position: int, event: ev.MessageSent, term: Term, candidate: ServerId) -> Violation | None:
+    def _granted(
+        self, position: int, event: ev.MessageSent, term: Term, candidate: ServerId
+    ) -> Violation | None:
         voter = self.servers[event.source]
         first, granted_at = self.vote_of.setdefault((event.source, term), (candidate, position))
         if first != candidate:
             sentence = f"{event.source} voted for {first} and then for {candidate} in term {term}"
-            return self.violation(position, event, sentence, (event.source, first, candidate), granted_at)
-        if voter.synced_term < term or (voter.synced_term == term and voter.synced_vote != candidate):
-            sentence = (
-                f"{event.source} voted for {candidate} in term {term}, but its disk has no such vote; after a crash it could vote again"
+            return self.violation(
+                position, event, sentence, (event.source, first, candidate), granted_at
             )
-            return self.violation(position, event, sentence, (event.source, candidate), voter.synced_at)
+        if voter.synced_term < term or (
+            voter.synced_term == term and voter.synced_vote != candidate
+        ):
+            sentence = (
+                f"{event.source} voted for {candidate} in term {term}, "
+                "but its disk has no such vote; after a crash it could vote again"
+            )
+            return self.violation(
+                position, event, sentence, (event.source, candidate), voter.synced_at
+            )
         return None
 
     @on(ev.VoteCounted)
     def counted(self, position: int, event: ev.VoteCounted) -> Violation | None:
         if event.pre_vote or event.voter == event.server:
             return None
-        granted_to, granted_at = self.vote_of.get((event.voter, event.term), ("nobody", NO_POSITION))
+        granted_to, granted_at = self.vote_of.get(
+            (event.voter, event.term), ("nobody", NO_POSITION)
+        )
         if granted_to == event.server:
             return None
-        sentence = f"{event.server} counted a vote of {event.voter} in term {event.term}, but {event.voter} voted for {granted_to}"
+        sentence = (
+            f"{event.server} counted a vote of {event.voter} in term {event.term}, "
+            f"but {event.voter} voted for {granted_to}"
+        )
         return self.violation(position, event, sentence, (event.server, event.voter), granted_at)
 
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server = self.servers[event.server]
-        if event.current_term != server.synced_term or server.synced_vote in (None, event.voted_for):
+        if event.current_term != server.synced_term or server.synced_vote in (
+            None,
+            event.voted_for,
+        ):
             return None
         vote = event.voted_for or "nobody"
-        sentence = f"{event.server} saved a vote for {server.synced_vote} and then for {vote} in term {event.current_term}"
+        sentence = (
+            f"{event.server} saved a vote for {server.synced_vote} and then for {vote} in term "
+            f"{event.current_term}"
+        )
         return self.violation(position, event, sentence, (event.server,), server.synced_at)
 
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
         server = self.servers[event.server]
-        is_lost = event.current_term == server.synced_term and server.synced_vote not in (None, event.voted_for)
+        is_lost = event.current_term == server.synced_term and server.synced_vote not in (
+            None,
+            event.voted_for,
+        )
         if not is_lost:
             return None
-        sentence = f"{event.server} lost its synced vote for {server.synced_vote} in term {event.current_term} in a crash"
+        sentence = (
+            f"{event.server} lost its synced vote for {server.synced_vote} in term "
+            f"{event.current_term} in a crash"
+        )
         return self.violation(position, event, sentence, (event.server,), server.synced_at)
 
 
@@ -133,24 +171,46 @@ class MonotonicTerm(Invariant):
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
         server = self.servers[event.server]
-        return self._decreased(position, event, server.term, event.term, server.role_at) if event.term < server.term else None
+        return (
+            self._decreased(position, event, server.term, event.term, server.role_at)
+            if event.term < server.term
+            else None
+        )
 
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server, term = self.servers[event.server], event.current_term
-        return self._decreased(position, event, server.term, term, server.role_at) if term < server.term else None
+        return (
+            self._decreased(position, event, server.term, term, server.role_at)
+            if term < server.term
+            else None
+        )
 
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
         server, term = self.servers[event.server], event.current_term
-        return self._decreased(position, event, server.synced_term, term, server.synced_at) if term < server.synced_term else None
+        return (
+            self._decreased(position, event, server.synced_term, term, server.synced_at)
+            if term < server.synced_term
+            else None
+        )
 
-    def _decreased(self, position: int, event: ev.ServerEvent, before: Term, now: Term, since: int) -> Violation:
-        return self.violation(position, event, f"{event.server} went back from term {before} to term {now}", (event.server,), since)
+    def _decreased(
+        self, position: int, event: ev.ServerEvent, before: Term, now: Term, since: int
+    ) -> Violation:
+        return self.violation(
+            position,
+            event,
+            f"{event.server} went back from term {before} to term {now}",
+            (event.server,),
+            since,
+        )
 
 
 class LegalTransitions(Invariant):
-    """A follower or candidate becomes candidate in a later term, a candidate becomes leader in its term, and any role becomes follower."""
+    """A follower or candidate becomes candidate in a later term, a candidate becomes leader in its
+    term, and any role becomes follower.
+    """
 
     name = "Legal Transitions"
     section = "Figure 4"
@@ -159,25 +219,46 @@ class LegalTransitions(Invariant):
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
         server = self.servers[event.server]
-        campaigns = event.role is CANDIDATE and server.role is not LEADER and event.term > server.term
+        campaigns = (
+            event.role is CANDIDATE and server.role is not LEADER and event.term > server.term
+        )
         wins = event.role is LEADER and server.role is CANDIDATE and event.term == server.term
         if event.role is FOLLOWER or campaigns or wins:
             return None
-        before, now = f"{server.role.value} in term {server.term}", f"{event.role.value} in term {event.term}"
-        return self.violation(position, event, f"{event.server} was {before} and became {now}", (event.server,), server.role_at)
+        before, now = (
+            f"{server.role.value} in term {server.term}",
+            f"{event.role.value} in term {event.term}",
+        )
+        return self.violation(
+            position,
+            event,
+            f"{event.server} was {before} and became {now}",
+            (event.server,),
+            server.role_at,
+        )
 
 
-def elected_without_majority(invariant: Invariant, position: int, event: ev.RoleChanged) -> Violation | None:
+def elected_without_majority(
+    invariant: Invariant, position: int, event: ev.RoleChanged
+) -> Violation | None:
     """The violation of this invariant by a leader without a majority in each group of voters."""
     server = invariant.servers[event.server]
-    if event.role is not LEADER or not (missing := missing_majority(server.configuration, server.votes)):
+    if event.role is not LEADER or not (
+        missing := missing_majority(server.configuration, server.votes)
+    ):
         return None
-    sentence = f"{event.server} became leader of term {event.term} with the votes of {join_with_and(server.votes)}, {missing}"
-    return invariant.violation(position, event, sentence, (event.server,), server.configured_at, *server.votes.values())
+    sentence = (
+        f"{event.server} became leader of term {event.term} with the votes of "
+        f"{join_with_and(server.votes)}, {missing}"
+    )
+    return invariant.violation(
+        position, event, sentence, (event.server,), server.configured_at, *server.votes.values()
+    )
 
 
 def missing_majority(configuration: Configuration, agreeing: Collection[ServerId]) -> str:
-    """Which group of voters has no majority among the agreeing servers, as a clause; "" if they are a quorum.
+    """Which group of voters has no majority among the agreeing servers, as a clause; "" if they are
+    a quorum.
 
     >>> missing_majority(Configuration(("S1", "S2", "S3"), ("S3", "S4", "S5")), {"S1", "S3"})
     'which is not a majority of S3, S4 and S5'

@@ -16,7 +16,10 @@ _UNKNOWN: tuple[Index, int] = (0, NO_POSITION)
 
 
 class MonotonicCommit(Invariant):
-    """Until a crash, commitIndex and lastApplied never decrease. Only committed entries are applied, in order, and none is deleted."""
+    """Until a crash, commitIndex and lastApplied never decrease.
+
+    Only committed entries are applied, in order, and none is deleted.
+    """
 
     name = "Monotonic Commit"
     section = "Figure 2"
@@ -32,7 +35,13 @@ class MonotonicCommit(Invariant):
             if index < server.commit_index
             else f"but has written its log only up to {server.last.index}"
         )
-        return self.violation(position, event, f"{event.server} committed index {index} {problem}", (event.server,), server.commit_at)
+        return self.violation(
+            position,
+            event,
+            f"{event.server} committed index {index} {problem}",
+            (event.server,),
+            server.commit_at,
+        )
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
@@ -40,8 +49,18 @@ class MonotonicCommit(Invariant):
         if index == server.last_applied + 1 and index <= server.commit_index:
             return None
         uncommitted = index > server.commit_index
-        problem = f"but has committed only up to {server.commit_index}" if uncommitted else f"after index {server.last_applied}"
-        return self.violation(position, event, f"{event.server} applied index {index} {problem}", (event.server,), server.commit_at)
+        problem = (
+            f"but has committed only up to {server.commit_index}"
+            if uncommitted
+            else f"after index {server.last_applied}"
+        )
+        return self.violation(
+            position,
+            event,
+            f"{event.server} applied index {index} {problem}",
+            (event.server,),
+            server.commit_at,
+        )
 
     @on(ev.LogTruncated)
     def truncated(self, position: int, event: ev.LogTruncated) -> Violation | None:
@@ -54,20 +73,34 @@ class MonotonicCommit(Invariant):
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
         server, index = self.servers[event.server], event.last_included_index
-        return self._deleted(position, event, server, index) if index < server.commit_index else None
+        return (
+            self._deleted(position, event, server, index) if index < server.commit_index else None
+        )
 
-    def _truncated(self, position: int, event: ev.ServerEvent, last_index: Index) -> Violation | None:
+    def _truncated(
+        self, position: int, event: ev.ServerEvent, last_index: Index
+    ) -> Violation | None:
         server = self.servers[event.server]
         is_shorter = last_index < server.last.index
-        return self._deleted(position, event, server, last_index) if is_shorter and last_index < server.commit_index else None
+        return (
+            self._deleted(position, event, server, last_index)
+            if is_shorter and last_index < server.commit_index
+            else None
+        )
 
-    def _deleted(self, position: int, event: ev.ServerEvent, server: TracedServer, last_index: Index) -> Violation:
-        sentence = f"{event.server} had committed index {server.commit_index} and truncated its log to index {last_index}"
+    def _deleted(
+        self, position: int, event: ev.ServerEvent, server: TracedServer, last_index: Index
+    ) -> Violation:
+        sentence = (
+            f"{event.server} had committed index {server.commit_index} and truncated its log to "
+            f"index {last_index}"
+        )
         return self.violation(position, event, sentence, (event.server,), server.commit_at)
 
 
 class MonotonicMatch(Invariant):
-    """While a server leads, the matchIndex of each follower never decreases, and nextIndex stays above it.
+    """While a server leads, the matchIndex of each follower never decreases, and nextIndex stays
+    above it.
 
     Exception: a follower whose disk lost entries that it had acknowledged, after it has restarted.
     """
@@ -78,11 +111,17 @@ class MonotonicMatch(Invariant):
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
-        self.match_index: defaultdict[ServerId, dict[ServerId, tuple[Index, int]]] = defaultdict(dict)  # by leader and follower
-        self.lost_entries: set[tuple[ServerId, ServerId]] = set()  # (leader, follower): matchIndex may decrease once
+        # by leader and follower
+        self.match_index: defaultdict[ServerId, dict[ServerId, tuple[Index, int]]] = defaultdict(
+            dict
+        )
+        # (leader, follower): matchIndex may decrease once
+        self.lost_entries: set[tuple[ServerId, ServerId]] = set()
 
     @on(ev.RoleChanged, ev.Crashed, ev.Halted)
-    def leadership_ended(self, position: int, event: ev.RoleChanged | ev.Crashed | ev.Halted) -> None:
+    def leadership_ended(
+        self, position: int, event: ev.RoleChanged | ev.Crashed | ev.Halted
+    ) -> None:
         self.match_index[event.server] = {}
 
     @on(ev.Restarted)
@@ -97,7 +136,11 @@ class MonotonicMatch(Invariant):
         """Forget servers that leave: if they come back, their matchIndex starts at 0."""
         before = self.servers[event.server].configuration.members
         known = self.match_index[event.server]
-        self.match_index[event.server] = {name: known[name] for name in event.configuration.members if name in before and name in known}
+        self.match_index[event.server] = {
+            name: known[name]
+            for name in event.configuration.members
+            if name in before and name in known
+        }
 
     @on(ev.ProgressChanged)
     def progress_changed(self, position: int, event: ev.ProgressChanged) -> Violation | None:
@@ -110,8 +153,13 @@ class MonotonicMatch(Invariant):
             self.lost_entries.discard((event.server, event.follower))
             return None
         if event.match_index < before:
-            sentence = f"{event.server} had matchIndex {before} for {event.follower} and lowered it to {event.match_index}"
+            sentence = (
+                f"{event.server} had matchIndex {before} for {event.follower} and lowered it to "
+                f"{event.match_index}"
+            )
         else:
             values = f"matchIndex {event.match_index} and nextIndex {event.next_index}"
-            sentence = f"{event.server} has {values} for {event.follower}, and nextIndex must be higher"
+            sentence = (
+                f"{event.server} has {values} for {event.follower}, and nextIndex must be higher"
+            )
         return self.violation(position, event, sentence, (event.server, event.follower), since)

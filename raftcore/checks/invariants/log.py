@@ -43,23 +43,32 @@ class LeaderAppendOnly(Invariant):
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
         return None if event.kept else self._truncated(position, event, event.last_included_index)
 
-    def _truncated(self, position: int, event: ev.ServerEvent, last_index: Index) -> Violation | None:
+    def _truncated(
+        self, position: int, event: ev.ServerEvent, last_index: Index
+    ) -> Violation | None:
         server = self.servers[event.server]
         if server.role is not LEADER or last_index >= server.last.index:
             return None
-        sentence = f"{event.server}, the leader of term {server.term}, deleted entries {last_index + 1} to {server.last.index} of its log"
+        sentence = (
+            f"{event.server}, the leader of term {server.term}, "
+            f"deleted entries {last_index + 1} to {server.last.index} of its log"
+        )
         return self.violation(position, event, sentence, (event.server,), server.role_at)
 
 
 class LogMatching(Invariant):
-    """If two logs, present or past, have an entry with the same index and term, they are identical up to there. No log has gaps."""
+    """If two logs, present or past, have an entry with the same index and term, they are identical
+    up to there. No log has gaps.
+    """
 
     name = "Log Matching"
     section = "§5.3"
     premise = entry_replicated
 
     @on(ev.EntriesAppended, ev.Restarted, ev.Started)
-    def appended(self, position: int, event: ev.EntriesAppended | ev.Restarted | ev.Started) -> Violation | None:
+    def appended(
+        self, position: int, event: ev.EntriesAppended | ev.Restarted | ev.Started
+    ) -> Violation | None:
         state = self.state
         for node in state.new_nodes:
             conflicting = state.entry_tree.conflicting(node)
@@ -67,7 +76,10 @@ class LogMatching(Invariant):
                 return self._differ(position, event, conflicting, node)
         server = self.servers[event.server]
         if state.event_parent.index > server.last.index and isinstance(event, ev.EntriesAppended):
-            sentence = f"{event.server} appended entries from index {event.first_index} to a log that ends at {server.last.index}"
+            sentence = (
+                f"{event.server} appended entries from index {event.first_index} to a log that "
+                f"ends at {server.last.index}"
+            )
             return self.violation(position, event, sentence, (event.server,))
         return None
 
@@ -77,7 +89,8 @@ class LogMatching(Invariant):
         if held is None or held.term == event.last_included_term:
             return None
         sentence = (
-            f"{event.server} took a snapshot that ends with an entry of term {event.last_included_term} at index {held.index}, but its log "
+            f"{event.server} took a snapshot that ends with an entry of term "
+            f"{event.last_included_term} at index {held.index}, but its log "
             f"has an entry of term {held.term} there"
         )
         return self.violation(position, event, sentence, (event.server,), held.at)
@@ -90,46 +103,89 @@ class LogMatching(Invariant):
         held, committed = server.node_at(index), self.state.committed[index]
         if held is committed:
             return None
-        sentence = f"{event.server} installed a snapshot up to index {index} and kept later entries that do not follow it"
-        return self.violation(position, event, sentence, (event.server,), held.at if held else NO_POSITION, committed.at)
+        sentence = (
+            f"{event.server} installed a snapshot up to index {index} and kept later entries that "
+            "do not follow it"
+        )
+        return self.violation(
+            position,
+            event,
+            sentence,
+            (event.server,),
+            held.at if held else NO_POSITION,
+            committed.at,
+        )
 
-    def _differ(self, position: int, event: ev.ServerEvent, first: EntryNode, second: EntryNode) -> Violation:
+    def _differ(
+        self, position: int, event: ev.ServerEvent, first: EntryNode, second: EntryNode
+    ) -> Violation:
         where = f"at index {second.index} in term {second.term}"
         if first.entry != second.entry:
-            entries = f"{describe_entry(first.entry)} on {first.server}, and {describe_entry(second.entry)} on {second.server}"
+            entries = (
+                f"{describe_entry(first.entry)} on {first.server}, "
+                f"and {describe_entry(second.entry)} on {second.server}"
+            )
             sentence = f"there are two entries {where}: {entries}"
         elif first.server == second.server:
-            sentence = f"{first.server} had the same entry {where} before, but with other entries before it"
+            sentence = (
+                f"{first.server} had the same entry {where} before, "
+                "but with other entries before it"
+            )
         else:
-            sentence = f"{first.server} and {second.server} have the same entry {where}, but different entries before it"
-        return self.violation(position, event, sentence, tuple(dict.fromkeys((first.server, second.server))), first.at)
+            sentence = (
+                f"{first.server} and {second.server} have the same entry {where}, "
+                "but different entries before it"
+            )
+        return self.violation(
+            position, event, sentence, tuple(dict.fromkeys((first.server, second.server))), first.at
+        )
 
 
 class TermsOrdered(Invariant):
-    """Terms never decrease along a log, no entry has a later term than its server, and no message has a later term than its sender."""
+    """Terms never decrease along a log, no entry has a later term than its server, and no message
+    has a later term than its sender.
+    """
 
     name = "Terms Ordered"
     section = "§5.3"
     premise = entry_appended_by_a_leader
 
     @on(ev.EntriesAppended, ev.Restarted, ev.Started)
-    def appended(self, position: int, event: ev.EntriesAppended | ev.Restarted | ev.Started) -> Violation | None:
+    def appended(
+        self, position: int, event: ev.EntriesAppended | ev.Restarted | ev.Started
+    ) -> Violation | None:
         state, server = self.state, self.servers[event.server]
         for node in state.new_nodes:
             before = node.parent
             if before and node.term < before.term:
-                sentence = f"the log of {event.server} goes from term {before.term} back to term {node.term} at index {node.index}"
+                sentence = (
+                    f"the log of {event.server} goes from term {before.term} back to term "
+                    f"{node.term} at index {node.index}"
+                )
                 return self.violation(position, event, sentence, (event.server,), before.at)
         last = state.event_nodes[-1] if state.event_nodes else state.event_parent
         term = server.term if isinstance(event, ev.EntriesAppended) else event.current_term
         if last.entry.term <= term:
             return None
         started = "restarted" if isinstance(event, ev.Restarted) else "started"
-        how = f"is in term {term} and appended" if isinstance(event, ev.EntriesAppended) else f"{started} in term {term} with"
+        how = (
+            f"is in term {term} and appended"
+            if isinstance(event, ev.EntriesAppended)
+            else f"{started} in term {term} with"
+        )
         sentence = f"{event.server} {how} an entry of term {last.term} at index {last.index}"
         return self.violation(position, event, sentence, (event.server,), last.at, server.role_at)
 
-    @on(AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply, PreVoteReply, InstallSnapshot, InstallSnapshotReply, TimeoutNow)
+    @on(
+        AppendEntries,
+        AppendEntriesReply,
+        RequestVote,
+        RequestVoteReply,
+        PreVoteReply,
+        InstallSnapshot,
+        InstallSnapshotReply,
+        TimeoutNow,
+    )
     def sent(self, position: int, event: ev.MessageSent) -> Violation | None:
         term: Term = event.message.term  # type: ignore[union-attr]  # by @on
         server = self.servers[event.source]
@@ -141,13 +197,19 @@ class TermsOrdered(Invariant):
         server, term = self.servers[event.source], message.next_term - 1
         return self._ahead(position, event, server, term) if term > server.term else None
 
-    def _ahead(self, position: int, event: ev.MessageSent, server: TracedServer, term: Term) -> Violation:
-        sentence = f"{server.id} is in term {server.term} and sent a {type(event.message).__name__} of term {term}"
+    def _ahead(
+        self, position: int, event: ev.MessageSent, server: TracedServer, term: Term
+    ) -> Violation:
+        sentence = (
+            f"{server.id} is in term {server.term} and sent a "
+            f"{type(event.message).__name__} of term {term}"
+        )
         return self.violation(position, event, sentence, (server.id,), server.role_at)
 
 
 class ConfigurationFollowsLog(Invariant):
-    """A server uses the latest configuration in its log or snapshot, committed or not; after a truncation, the previous one.
+    """A server uses the latest configuration in its log or snapshot, committed or not; after a
+    truncation, the previous one.
 
     Checked whenever a server changes its configuration or syncs its log.
     """
@@ -157,9 +219,12 @@ class ConfigurationFollowsLog(Invariant):
     premise = membership_change
 
     @on(ev.ConfigurationChanged)
-    def configuration_changed(self, position: int, event: ev.ConfigurationChanged) -> Violation | None:
+    def configuration_changed(
+        self, position: int, event: ev.ConfigurationChanged
+    ) -> Violation | None:
         server = self.servers[event.server]
-        is_appended_next = event.index > server.last.index  # a leader changes its configuration just before it appends the entry
+        # a leader changes its configuration just before it appends the entry
+        is_appended_next = event.index > server.last.index
         if is_appended_next or server.log_configuration == event.configuration:
             return None
         return self._differs(position, event, server, event.configuration)
@@ -171,9 +236,16 @@ class ConfigurationFollowsLog(Invariant):
             return None
         return self._differs(position, event, server, server.configuration)
 
-    def _differs(self, position: int, event: ev.ServerEvent, server: TracedServer, used: Configuration) -> Violation:
+    def _differs(
+        self, position: int, event: ev.ServerEvent, server: TracedServer, used: Configuration
+    ) -> Violation:
         latest = server.last.latest_configuration
         where = f"at index {latest[0]}" if latest else "its initial one"
-        in_log = f"the latest in its log is ({describe_configuration(server.log_configuration)}), {where}"
-        sentence = f"{server.id} uses the configuration ({describe_configuration(used)}), but {in_log}"
+        in_log = (
+            f"the latest in its log is ({describe_configuration(server.log_configuration)}), "
+            f"{where}"
+        )
+        sentence = (
+            f"{server.id} uses the configuration ({describe_configuration(used)}), but {in_log}"
+        )
         return self.violation(position, event, sentence, (server.id,), server.configured_at)

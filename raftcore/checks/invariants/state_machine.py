@@ -1,4 +1,6 @@
-"""The invariant that all others serve: all servers apply the same entries, with the same effects."""
+"""The invariant that all others serve: all servers apply the same entries, with the
+same effects.
+"""
 
 import msgspec
 
@@ -14,7 +16,10 @@ _DECODER = msgspec.msgpack.Decoder(SnapshotData)
 
 
 class StateMachineSafety(Invariant):
-    """All servers commit the same entry at an index and apply it with the same effect. A snapshot contains the effects of its entries."""
+    """All servers commit the same entry at an index and apply it with the same effect.
+
+    A snapshot contains the effects of its entries.
+    """
 
     name = "State Machine Safety"
     section = "§5.4.3"
@@ -29,9 +34,14 @@ class StateMachineSafety(Invariant):
         other = state.first_missing(server, known)
         own, first = server.node_at(other.index), state.commitments[other.index]
         assert own  # a snapshot would contain the committed entry
-        where = f"at index {other.index}, where {first.server} had committed {describe_entry(other.entry)}"
+        where = (
+            f"at index {other.index}, where {first.server} had committed "
+            f"{describe_entry(other.entry)}"
+        )
         sentence = f"{event.server} committed {describe_entry(own.entry)} {where}"
-        return self.violation(position, event, sentence, (first.server, event.server), first.at, other.at, own.at)
+        return self.violation(
+            position, event, sentence, (first.server, event.server), first.at, other.at, own.at
+        )
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
@@ -41,15 +51,27 @@ class StateMachineSafety(Invariant):
         first = reference.applied[event.index]
         if event.changed_key == first.changed_key and event.new_value == first.new_value:
             return None
-        sentence = f"index {event.index} {describe_effect(first)} on {first.server}, but {describe_effect(event)} on {event.server}"
-        return self.violation(position, event, sentence, (first.server, event.server), reference.applied_at[event.index])
+        sentence = (
+            f"index {event.index} {describe_effect(first)} on {first.server}, "
+            f"but {describe_effect(event)} on {event.server}"
+        )
+        return self.violation(
+            position,
+            event,
+            sentence,
+            (first.server, event.server),
+            reference.applied_at[event.index],
+        )
 
     @on(ev.SnapshotTaken)
     def snapshot_taken(self, position: int, event: ev.SnapshotTaken) -> Violation | None:
         server, index = self.servers[event.server], event.last_included_index
         if index <= server.last_applied:
             return None
-        sentence = f"{event.server} took a snapshot up to index {index}, but has applied its log only up to {server.last_applied}"
+        sentence = (
+            f"{event.server} took a snapshot up to index {index}, "
+            f"but has applied its log only up to {server.last_applied}"
+        )
         return self.violation(position, event, sentence, (event.server,))
 
     @on(ev.SnapshotInstalled)
@@ -57,21 +79,36 @@ class StateMachineSafety(Invariant):
         state, index = self.state, event.last_included_index
         installed = f"{event.server} installed a snapshot up to index {index}"
         if index > state.committed_index:
-            return self.violation(position, event, f"{installed}, which no server has committed", (event.server,))
+            return self.violation(
+                position, event, f"{installed}, which no server has committed", (event.server,)
+            )
         node, commitment = state.committed[index], state.commitments[index]
         problem = ""
         if node.term != event.last_included_term:
-            problem = f"of term {event.last_included_term}, but {commitment.server} committed an entry of term {node.term} there"
+            problem = (
+                f"of term {event.last_included_term}, but {commitment.server} committed an entry "
+                f"of term {node.term} there"
+            )
         elif state.reference_kv.contents(index) != decode_kv_store(event.data):
             problem = "whose contents differ from the effects of its entries"
         if not problem:
             return None
-        return self.violation(position, event, f"{installed} {problem}", (event.server, commitment.server), commitment.at)
+        return self.violation(
+            position,
+            event,
+            f"{installed} {problem}",
+            (event.server, commitment.server),
+            commitment.at,
+        )
 
 
 def describe_effect(event: ev.Applied) -> str:
     """The effect of an entry on the store, as a predicate."""
-    return "changed nothing" if event.changed_key is None else f"set {shorten(event.changed_key)} to {shorten(event.new_value)}"
+    return (
+        "changed nothing"
+        if event.changed_key is None
+        else f"set {shorten(event.changed_key)} to {shorten(event.new_value)}"
+    )
 
 
 def decode_kv_store(data: bytes) -> dict[str, str] | None:

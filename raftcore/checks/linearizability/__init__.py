@@ -1,7 +1,7 @@
 """Checks histories of client operations for linearizability: `check(history(run), KEY_VALUE)`.
 
-history(run) gives the operations of a run; read_edn, read_jepsen and read_kv read those of other systems from files. REGISTER and KEY_VALUE
-are the models to check them against.
+history(run) gives the operations of a run; read_edn, read_jepsen and read_kv read those of other
+systems from files. REGISTER and KEY_VALUE are the models to check them against.
 """
 
 from raftcore.checks.linearizability.checker import BUDGET, Result, Verdict, check

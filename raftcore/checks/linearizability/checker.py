@@ -1,8 +1,8 @@
 """The linearizability checker.
 
-It uses Wing and Gong's search for a legal order of the operations, with Lowe's memoization. Keys are independent, so each has its own
-search (P-compositionality). The searches take turns: as soon as one key has no legal order, the history is refuted, however hard the others
-are.
+It uses Wing and Gong's search for a legal order of the operations, with Lowe's memoization. Keys
+are independent, so each has its own search (P-compositionality). The searches take turns: as soon
+as one key has no legal order, the history is refuted, however hard the others are.
 """
 
 from collections import deque
@@ -26,7 +26,10 @@ STEPS_PER_TURN = 1_024
 """Steps of one key's search before the next search continues."""
 
 MEMORY_BYTES = 256 * 1024**2
-"""The limit on the memory of all searches of a check. It includes values, so a few long ones can use it up within few steps."""
+"""The limit on the memory of all searches of a check.
+
+It includes values, so a few long ones can use it up within few steps.
+"""
 
 
 class Verdict(Enum):
@@ -40,9 +43,11 @@ class Verdict(Enum):
 class Result(Struct, frozen=True):
     """A verdict with its evidence.
 
-    longest_prefix: operations in a legal order. For LINEARIZABLE, all operations that are known to have happened. For NOT_LINEARIZABLE,
-    operations of one key, among them all that were answered before `cannot_follow`; no legal order contains `cannot_follow` as well. For
-    UNKNOWN, as far as the searches came. steps: the number of steps. out_of_memory: whether a search was stopped at MEMORY_BYTES.
+    longest_prefix: operations in a legal order. For LINEARIZABLE, all operations that are known to
+    have happened. For NOT_LINEARIZABLE, operations of one key, among them all that were answered
+    before `cannot_follow`; no legal order contains `cannot_follow` as well. For UNKNOWN, as far as
+    the searches came. steps: the number of steps. out_of_memory: whether a search was stopped at
+    MEMORY_BYTES.
     """
 
     verdict: Verdict
@@ -57,52 +62,78 @@ class Result(Struct, frozen=True):
         if self.cannot_follow is not None:
             key = self.cannot_follow.command.key
             return (
-                f"{self.cannot_follow} contradicts earlier answers: no order of the operations on {key}, each at a moment between its call "
+                f"{self.cannot_follow} contradicts earlier answers: "
+                f"no order of the operations on {key}, each at a moment between its call "
                 "and its answer, explains them all"
             )
         if self.out_of_memory:
             megabytes = MEMORY_BYTES // 1024**2
             advice = "shorter values or fewer unanswered operations would help"
-            return f"undecided: the search used up its {megabytes} MB after {self.steps:,} steps; {advice}"
+            return (
+                f"undecided: the search used up its {megabytes} MB after {self.steps:,} steps; "
+                f"{advice}"
+            )
         if self.verdict is Verdict.UNKNOWN:
             return f"undecided after {self.steps:,} steps; a larger budget may decide it"
-        return "one order of the operations, each at a moment between its call and its answer, explains all answers"
+        return (
+            "one order of the operations, each at a moment between its call and its answer, "
+            "explains all answers"
+        )
 
     def points(self) -> list[float]:
-        """The earliest possible moment of each operation of the prefix, as a position in the history. They never decrease."""
+        """The earliest possible moment of each operation of the prefix, as a position in the
+        history. They never decrease.
+        """
         return _earliest_moments(self.longest_prefix)
 
 
-def check(history: Iterable[Operation], model: Model, budget: int = BUDGET, *, initial: str | None = None) -> Result:
+def check(
+    history: Iterable[Operation], model: Model, budget: int = BUDGET, *, initial: str | None = None
+) -> Result:
     """Check a history against a model, in at most `budget` steps. Stale reads are ignored.
 
     initial: the value of every key before the first operation; None: all keys are absent.
 
-    Raises ConfigError for an invalid argument, and for operations that the model does not have or that end before they begin.
+    Raises ConfigError for an invalid argument, and for operations that the model does not have or
+    that end before they begin.
     """
     if not isinstance(model, Model):
         raise ConfigError(f"there is no model {short_repr(model)}; give REGISTER or KEY_VALUE")
     steps = as_int(budget)
     if steps is None or steps < 1:
-        raise ConfigError(f"budget={short_repr(budget)} is not a number of steps; give a whole number, at least 1")
+        raise ConfigError(
+            f"budget={short_repr(budget)} is not a number of steps; give a whole number, at least 1"
+        )
     if not isinstance(initial, str | None):
-        raise ConfigError(f"initial={short_repr(initial)} is not a value; give a text, or None if all keys are absent")
+        raise ConfigError(
+            f"initial={short_repr(initial)} is not a value; give a text, "
+            "or None if all keys are absent"
+        )
     try:
         operations = iter(history)
     except TypeError:
-        raise ConfigError(f"a {type(history).__name__} is not a history; give the operations: check(history(cluster), KEY_VALUE)") from None
-    return _search([Search(of_key, model, initial) for of_key in _by_key(operations, model).values()], steps)
+        raise ConfigError(
+            f"a {type(history).__name__} is not a history; give the operations: "
+            "check(history(cluster), KEY_VALUE)"
+        ) from None
+    return _search(
+        [Search(of_key, model, initial) for of_key in _by_key(operations, model).values()], steps
+    )
 
 
 def _search(searches: list[Search], budget: int) -> Result:
-    """Continue all searches in turn until one refutes its key, all have found an order, or the steps or the memory are used up."""
+    """Continue all searches in turn until one refutes its key, all have found an order, or the
+    steps or the memory are used up.
+    """
     undecided, left, held_bytes, out_of_memory = deque(searches), budget, 0, False
     while undecided and left:
         search = undecided.popleft()
         before_bytes = search.held_bytes
         left -= search.advance(min(STEPS_PER_TURN, left), MEMORY_BYTES - held_bytes)
         if search.refuted:
-            return Result(Verdict.NOT_LINEARIZABLE, search.prefix(), search.cannot_follow, budget - left)
+            return Result(
+                Verdict.NOT_LINEARIZABLE, search.prefix(), search.cannot_follow, budget - left
+            )
         if search.found:
             search.release()
         else:
@@ -115,7 +146,13 @@ def _search(searches: list[Search], budget: int) -> Result:
             largest.release()
             out_of_memory = True
     verdict = Verdict.UNKNOWN if undecided or out_of_memory else Verdict.LINEARIZABLE
-    return Result(verdict, _merge([search.prefix() for search in searches]), None, budget - left, out_of_memory)
+    return Result(
+        verdict,
+        _merge([search.prefix() for search in searches]),
+        None,
+        budget - left,
+        out_of_memory,
+    )
 
 
 def _by_key(history: Iterable[Operation], model: Model) -> dict[str, list[Operation]]:
@@ -124,13 +161,20 @@ def _by_key(history: Iterable[Operation], model: Model) -> dict[str, list[Operat
     for number, operation in enumerate(history, 1):
         if not isinstance(operation, Operation):
             raise ConfigError(
-                f"item {number} of the history is {short_repr(operation)}; give Operations, as `history(run)` and the readers do"
+                f"item {number} of the history is {short_repr(operation)}; give Operations, "
+                "as `history(run)` and the readers do"
             )
         if type(operation.command) not in model.commands:
             known = ", ".join(command.__name__ for command in model.commands)
-            raise ConfigError(f"operation {number}, {operation}, does not exist in a {model.name}, which has {known}")
+            raise ConfigError(
+                f"operation {number}, {operation}, does not exist in a {model.name}, "
+                f"which has {known}"
+            )
         if not operation.began <= operation.ended:
-            raise ConfigError(f"operation {number}, {operation}, ended at {operation.ended:g}, before it began at {operation.began:g}")
+            raise ConfigError(
+                f"operation {number}, {operation}, ended at {operation.ended:g}, "
+                f"before it began at {operation.began:g}"
+            )
         if not operation.stale:
             by_key.setdefault(operation.command.key, []).append(operation)
     return {key: sorted(operations, key=lambda it: it.began) for key, operations in by_key.items()}
@@ -144,4 +188,6 @@ def _merge(orders: list[tuple[Operation, ...]]) -> tuple[Operation, ...]:
     """One legal order of all keys' operations, by their earliest possible moments."""
     moments = list(chain.from_iterable(map(_earliest_moments, orders)))
     operations = list(chain.from_iterable(orders))
-    return tuple(operations[place] for place in sorted(range(len(operations)), key=moments.__getitem__))
+    return tuple(
+        operations[place] for place in sorted(range(len(operations)), key=moments.__getitem__)
+    )

@@ -24,9 +24,11 @@ EARLIER_CLIENTS: ClientId = "earlier clients"
 class Operation(Struct, frozen=True):
     """A client's command between its call and its answer.
 
-    began, ended: positions of events in a trace, or of lines in a file. ended is inf for an operation without an answer, which may take
-    effect at any later time, or never. ok: whether it succeeded; None if that is unknown. value: the key's value according to the answer;
-    UNSET if the answer has none. stale: a read that may return old values, because of its mode or because LeasePolicy exempts it.
+    began, ended: positions of events in a trace, or of lines in a file. ended is inf for an
+    operation without an answer, which may take effect at any later time, or never. ok: whether it
+    succeeded; None if that is unknown. value: the key's value according to the answer; UNSET if the
+    answer has none. stale: a read that may return old values, because of its mode or because
+    LeasePolicy exempts it.
     """
 
     client: ClientId
@@ -38,16 +40,24 @@ class Operation(Struct, frozen=True):
     stale: bool = False
 
     def __str__(self) -> str:
-        value = "" if self.value is UNSET else " → absent" if self.value is None else f" → {self.value}"
-        answer = {True: value, False: f" → failed{value.replace(' →', ', holds')}", None: " → no answer"}[self.ok]
+        value = (
+            "" if self.value is UNSET else " → absent" if self.value is None else f" → {self.value}"
+        )
+        answer = {
+            True: value,
+            False: f" → failed{value.replace(' →', ', holds')}",
+            None: " → no answer",
+        }[self.ok]
         return f"{self.client} {format_command(self.command)}{answer}"
 
 
 def history(run: Run) -> tuple[Operation, ...]:
-    """The operations of all clients, in the order of their calls. `check` ignores those that are marked as stale.
+    """The operations of all clients, in the order of their calls.
 
-    Lease reads are marked as stale if Raft did not guarantee leases meanwhile (checks/leases.py, thesis 6.4.1). Raises ConfigError if
-    `run` is no run.
+    `check` ignores those that are marked as stale.
+
+    Lease reads are marked as stale if Raft did not guarantee leases meanwhile (checks/leases.py,
+    thesis 6.4.1). Raises ConfigError if `run` is no run.
     """
     require_run(run)
     operations = ClientHistory(run.trace.server_ids, run.scenario.config)
@@ -58,7 +68,8 @@ def history(run: Run) -> tuple[Operation, ...]:
 class ExemptRead(Struct, frozen=True):
     """A lease read that is not checked.
 
-    number: of the operation, from 0 in the order of calls. ended: the position of its answer. why: leases were not guaranteed.
+    number: of the operation, from 0 in the order of calls. ended: the position of its answer. why:
+    leases were not guaranteed.
     """
 
     number: int
@@ -67,10 +78,12 @@ class ExemptRead(Struct, frozen=True):
 
 
 class ClientHistory:
-    """Collects the operations of a run event by event, from the first one on. server_ids: the initial servers.
+    """Collects the operations of a run event by event, from the first one on.
 
-    exempt_reads: the lease reads that are not checked, in the order of their answers. Commands in the logs with which a run starts are
-    operations of EARLIER_CLIENTS without an answer.
+    server_ids: the initial servers.
+
+    exempt_reads: the lease reads that are not checked, in the order of their answers. Commands in
+    the logs with which a run starts are operations of EARLIER_CLIENTS without an answer.
     """
 
     EVENT_TYPES = (Started, Invoked, Completed, *LEASE_EVENTS)
@@ -110,7 +123,12 @@ class ClientHistory:
                 assert not isinstance(event.command, OpenSession)  # clients report no sessions
                 self._open[event.client, event.sequence_num] = len(self._operations), event.at_ms
                 self._operations.append(
-                    Operation(event.client, event.command, position, stale=is_read(event.command, ReadMode.STALE, self._reads))
+                    Operation(
+                        event.client,
+                        event.command,
+                        position,
+                        stale=is_read(event.command, ReadMode.STALE, self._reads),
+                    )
                 )
             elif type(event) is Started:
                 self._add_earlier(position, event)
@@ -134,12 +152,19 @@ class ClientHistory:
         if is_exempt:
             self.exempt_reads.append(ExemptRead(number, position, self._leases.violated_because))
         self._operations[number] = replace(
-            operation, ended=position, ok=answer.ok, value=observed_value(answer), stale=operation.stale or is_exempt
+            operation,
+            ended=position,
+            ok=answer.ok,
+            value=observed_value(answer),
+            stale=operation.stale or is_exempt,
         )
 
 
 def observed_value(answer: Completed) -> str | UnsetType | None:
-    """The key's value according to an answer: to a read, an append or a failed compare-and-set. UNSET for all others."""
+    """The key's value according to an answer: to a read, an append or a failed compare-and-set.
+
+    UNSET for all others.
+    """
     match answer.command:
         case Get():
             return answer.value

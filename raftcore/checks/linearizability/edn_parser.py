@@ -41,8 +41,10 @@ class Symbol(Struct, frozen=True):
 class Form(Struct, frozen=True):
     """A top-level value with its position in the text, in characters.
 
-    value: None, bool, int, float, str, Keyword, Symbol, a tuple for a list, vector or set, or a dict for a map. Tags are left out.
-    So are the entries of a map whose keys are not keywords: histories need none, and a dict can't hold all of them.
+    value: None, bool, int, float, str, Keyword, Symbol, a tuple for a list, vector or set, or a
+    dict for a map. Tags are left out.
+    So are the entries of a map whose keys are not keywords: histories need none, and a dict can't
+    hold all of them.
     """
 
     value: Any
@@ -57,16 +59,32 @@ _TOKEN = re.compile(
     re.VERBOSE | re.DOTALL,
 )
 _CLOSING = {"{": "}", "#{": "}", "(": ")", "[": "]"}
-_HEX, _RATIO = re.compile(r"[+-]?0[xX][0-9a-fA-F]{1,250}N?"), re.compile(r"[+-]?\d{1,300}/\d{1,300}")
-_WHOLE, _REAL = re.compile(r"[+-]?\d{1,300}N?"), re.compile(r"[+-]?\d{1,300}(\.\d*)?([eE][+-]?\d{1,3})?M?")
-_NAMES: dict[str, Any] = {"nil": None, "true": True, "false": False, "##Inf": inf, "##-Inf": -inf, "##NaN": nan}
+_HEX, _RATIO = (
+    re.compile(r"[+-]?0[xX][0-9a-fA-F]{1,250}N?"),
+    re.compile(r"[+-]?\d{1,300}/\d{1,300}"),
+)
+_WHOLE, _REAL = (
+    re.compile(r"[+-]?\d{1,300}N?"),
+    re.compile(r"[+-]?\d{1,300}(\.\d*)?([eE][+-]?\d{1,3})?M?"),
+)
+_NAMES: dict[str, Any] = {
+    "nil": None,
+    "true": True,
+    "false": False,
+    "##Inf": inf,
+    "##-Inf": -inf,
+    "##NaN": nan,
+}
 _CHARACTERS = {"newline": "\n", "return": "\r", "space": " ", "tab": "\t"}
 _ESCAPES = {"t": "\t", "r": "\r", "n": "\n", "b": "\b", "f": "\f", "\\": "\\", '"': '"'}
 _ESCAPE = re.compile(r"\\(?:u([0-9a-fA-F]{4})|(.))", re.DOTALL)
 
 
 class _Open(Struct):
-    """A collection that is not closed yet. skip: the number of next forms to discard, because of #_."""
+    """A collection that is not closed yet.
+
+    skip: the number of next forms to discard, because of #_.
+    """
 
     opening: str
     begin: int
@@ -78,18 +96,29 @@ class _Open(Struct):
 def parse_forms(text: str) -> Iterator[Form]:
     """The top-level values of a text.
 
-    Raises EdnError for malformed EDN, collections nested deeper than MAX_DEPTH, and maps with a duplicate keyword.
+    Raises EdnError for malformed EDN, collections nested deeper than MAX_DEPTH, and maps with a
+    duplicate keyword.
     """
     stack = [_Open("", 0, [])]
     position = 0
     while position < len(text):
         match = _TOKEN.match(text, position)
         if match is None:
-            raise EdnError("a string is not closed" if text[position] == '"' else f"unexpected {text[position]!r}", position)
+            raise EdnError(
+                "a string is not closed"
+                if text[position] == '"'
+                else f"unexpected {text[position]!r}",
+                position,
+            )
         begin, position = position, match.end()
         yield from _take(stack, match, begin)
     if len(stack) > 1 or stack[0].skip or stack[0].tagged:
-        raise EdnError(f"a {stack[-1].opening} is not closed" if len(stack) > 1 else "a # is followed by nothing", stack[-1].begin)
+        raise EdnError(
+            f"a {stack[-1].opening} is not closed"
+            if len(stack) > 1
+            else "a # is followed by nothing",
+            stack[-1].begin,
+        )
 
 
 def _take(stack: list[_Open], match: re.Match[str], begin: int) -> Iterator[Form]:
@@ -133,7 +162,9 @@ def _collection(closed: _Open) -> Any:
     keys, values = closed.items[::2], closed.items[1::2]
     if len(keys) != len(values):
         raise EdnError("a map has a key without a value", closed.begin)
-    entries = [(key, value) for key, value in zip(keys, values, strict=True) if isinstance(key, Keyword)]
+    entries = [
+        (key, value) for key, value in zip(keys, values, strict=True) if isinstance(key, Keyword)
+    ]
     made = dict(entries)
     if len(made) != len(entries):
         raise EdnError("a map has a duplicate key", closed.begin)
@@ -165,7 +196,8 @@ def _atom(kind: str, token: str, begin: int) -> Any:
 def _string(token: str, begin: int) -> str:
     text = _ESCAPE.sub(lambda match: _escaped(match, begin), token)
     try:
-        return text.encode("utf-16", "surrogatepass").decode("utf-16")  # some characters are two escapes, as in Java
+        # some characters are two escapes, as in Java
+        return text.encode("utf-16", "surrogatepass").decode("utf-16")
     except UnicodeDecodeError:
         raise EdnError("a string has an unpaired surrogate", begin) from None
 

@@ -10,7 +10,10 @@ from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
 
 
 class Nil(StrEnum):
-    """A value in a Set or Cas from a file that stands for an absent key. Jepsen's clients can write it and compare with it; ours can't."""
+    """A value in a Set or Cas from a file that stands for an absent key.
+
+    Jepsen's clients can write it and compare with it; ours can't.
+    """
 
     NIL = "nil"
 
@@ -29,7 +32,9 @@ class Model(Struct, frozen=True):
     commands: tuple[type[KeyCommand], ...]
 
     def step(self, held: KeyState, operation: Operation) -> KeyState | Impossible:
-        """The key's value after the operation, or IMPOSSIBLE if the answer contradicts the value before it."""
+        """The key's value after the operation, or IMPOSSIBLE if the answer contradicts the value
+        before it.
+        """
         after, succeeds = _apply(held, operation.command)
         if operation.ok is False and succeeds:
             if isinstance(operation.command, Cas):  # it fails only if the key holds another value

@@ -1,11 +1,14 @@
 """The search for a legal order of one key's operations (Wing and Gong, Lowe).
 
-Calls and answers are in a linked list, in order of time. An operation that is linearized is removed from the list. The calls before the
-first remaining answer are those that may come next. Operations without an answer are in a second list and are tried after the others, since
-most histories need few of them. When no call is left to try, the search backtracks: it puts the last linearized operation back.
+Calls and answers are in a linked list, in order of time. An operation that is linearized is removed
+from the list. The calls before the first remaining answer are those that may come next. Operations
+without an answer are in a second list and are tried after the others, since most histories need few
+of them. When no call is left to try, the search backtracks: it puts the last linearized operation
+back.
 
-The XOR of random codes stands for a set of linearized operations (Zobrist hashing), since the sets of a long history would take too much
-memory. Two different sets have the same code with a probability of 2 to the power of -CODE_BITS.
+The XOR of random codes stands for a set of linearized operations (Zobrist hashing), since the sets
+of a long history would take too much memory. Two different sets have the same code with a
+probability of 2 to the power of -CODE_BITS.
 """
 
 import sys
@@ -32,20 +35,26 @@ CODE_BITS = 128
 
 
 class _EntryList:
-    """Two doubly linked lists of entries: calls with their answers, and calls without one. Entries are numbered in order of time, from 1.
+    """Two doubly linked lists of entries: calls with their answers, and calls without one.
 
-    HEAD is the head of the first list; `open_head`, higher than every entry, is that of the second. These are indexed by entry: operation;
-    answer, the entry of a call's answer, OPEN if there is none, IS_ANSWER for an answer itself; code, of a call; same_command, the previous
-    open call with the same command, or HEAD; is_lifted, whether a call was removed, and true for HEAD. unanswered: the number of answers in
-    the list.
+    Entries are numbered in order of time, from 1.
+
+    HEAD is the head of the first list; `open_head`, higher than every entry, is that of the second.
+    These are indexed by entry: operation; answer, the entry of a call's answer, OPEN if there is
+    none, IS_ANSWER for an answer itself; code, of a call; same_command, the previous open call with
+    the same command, or HEAD; is_lifted, whether a call was removed, and true for HEAD. unanswered:
+    the number of answers in the list.
     """
 
     def __init__(self, operations: Sequence[Operation]) -> None:
         calls = [(it.began, False, number) for number, it in enumerate(operations)]
-        answers = [(it.ended, True, number) for number, it in enumerate(operations) if it.ok is not None]
+        answers = [
+            (it.ended, True, number) for number, it in enumerate(operations) if it.ok is not None
+        ]
         moments = sorted(calls + answers)
         size = len(moments) + 1
-        self.operation = [operations[number] for _, _, number in [*moments[:1], *moments]]  # entries begin at 1
+        # entries begin at 1
+        self.operation = [operations[number] for _, _, number in [*moments[:1], *moments]]
         self.open_head = size
         self.after, self.before = [HEAD] * (size + 1), [HEAD] * (size + 1)
         self.answer, self.code, self.same_command = [OPEN] * size, [0] * size, [HEAD] * size
@@ -93,26 +102,37 @@ class _EntryList:
 
 
 class Search:
-    """A search that can be interrupted and continued. Operations without an answer may be missing in the order.
+    """A search that can be interrupted and continued.
+
+    Operations without an answer may be missing in the order.
 
     found: there is a legal order. refuted: there is none.
     """
 
-    def __init__(self, operations: Sequence[Operation], model: Model, initial: KeyState = None) -> None:
+    def __init__(
+        self, operations: Sequence[Operation], model: Model, initial: KeyState = None
+    ) -> None:
         self._model = model
-        self._list = _EntryList([it for it in operations if it.ok is not None or not isinstance(it.command, Get)])
+        self._list = _EntryList(
+            [it for it in operations if it.ok is not None or not isinstance(it.command, Get)]
+        )
         self._states: list[KeyState] = [initial]
         self._number_of: dict[KeyState, int] = {initial: 0}
-        self._next_state: list[dict[int, int]] = [{} for _ in self._list.after]  # by entry: the state after it, by the state before it
-        # Of each linearized operation: its call, the state before it, and the first answer then (`open_head` if not reached yet).
+        # by entry: the state after it, by the state before it
+        self._next_state: list[dict[int, int]] = [{} for _ in self._list.after]
+        # Of each linearized operation: its call, the state before it, and the first answer then
+        # (`open_head` if not reached yet).
         self._order: list[tuple[int, int, int]] = []
         self._linearized, self._state = 0, 0
-        self._seen: set[tuple[int, int]] = set()  # (linearized, state) that was reached before (Lowe)
+        # (linearized, state) that was reached before (Lowe)
+        self._seen: set[tuple[int, int]] = set()
         self._entry, self._next_answer = self._list.after[HEAD], self._list.open_head
         self._states_bytes = 0
-        self._furthest = HEAD  # the latest answer that no order got past, and the order that reached it
+        # the latest answer that no order got past, and the order that reached it
+        self._furthest = HEAD
         self._furthest_order: list[int] = []
-        self._shared = 0  # so many operations at the beginning of that order are still those of `_order`
+        # so many operations at the beginning of that order are still those of `_order`
+        self._shared = 0
         self.found, self.refuted = not self._list.unanswered, False
 
     @property
@@ -121,14 +141,26 @@ class Search:
         return self._states_bytes + len(self._seen) * BYTES_PER_STEP
 
     def advance(self, limit: int, free_bytes: int) -> int:
-        """Continue for at most `limit` steps, each of which tries one operation, and return their number.
+        """Continue for at most `limit` steps, each of which tries one operation, and return their
+        number.
 
         Stops as soon as new states take more than `free_bytes`.
         """
         entries, next_state, seen = self._list, self._next_state, self._seen
-        after, answer, code, open_head = entries.after, entries.answer, entries.code, entries.open_head
+        after, answer, code, open_head = (
+            entries.after,
+            entries.answer,
+            entries.code,
+            entries.open_head,
+        )
         same_command, is_lifted = entries.same_command, entries.is_lifted
-        entry, barrier, linearized, state, steps = self._entry, self._next_answer, self._linearized, self._state, 0
+        entry, barrier, linearized, state, steps = (
+            self._entry,
+            self._next_answer,
+            self._linearized,
+            self._state,
+            0,
+        )
         most_bytes = self._states_bytes + free_bytes
         while entries.unanswered and steps < limit and self._states_bytes <= most_bytes:
             if entry > barrier:
@@ -144,7 +176,8 @@ class Search:
             if following is None:
                 following = self._step(entry, state)
             reached = linearized ^ code[entry], following
-            if following == NO_STATE or not is_lifted[same_command[entry]] or reached in seen:  # of equal open calls, the first goes first
+            # of equal open calls, the first goes first
+            if following == NO_STATE or not is_lifted[same_command[entry]] or reached in seen:
                 entry = after[entry]
                 continue
             seen.add(reached)
@@ -152,16 +185,32 @@ class Search:
             entries.lift(entry)
             linearized, state = reached
             entry, barrier = after[HEAD], open_head
-        self._entry, self._next_answer, self._linearized, self._state = entry, barrier, linearized, state
+        self._entry, self._next_answer, self._linearized, self._state = (
+            entry,
+            barrier,
+            linearized,
+            state,
+        )
         self.found = not entries.unanswered
         return steps
 
     def release(self) -> None:
-        """Free the memory. The search can't continue after that, but its prefix can still be read."""
-        self._states, self._number_of, self._next_state, self._seen, self._states_bytes = [], {}, [], set(), 0
+        """Free the memory.
+
+        The search can't continue after that, but its prefix can still be read.
+        """
+        self._states, self._number_of, self._next_state, self._seen, self._states_bytes = (
+            [],
+            {},
+            [],
+            set(),
+            0,
+        )
 
     def _step(self, call: int, state: int) -> int:
-        """The number of the state after this operation; NO_STATE if its answer is impossible, or if it is open and changes nothing."""
+        """The number of the state after this operation; NO_STATE if its answer is impossible, or if
+        it is open and changes nothing.
+        """
         held, answer = self._states[state], self._list.answer[call]
         following = self._model.step(held, self._list.operation[call])
         if isinstance(following, Impossible) or (answer == OPEN and following == held):
@@ -176,10 +225,15 @@ class Search:
         return number
 
     def _backtrack(self, answer: int, linearized: int, state: int) -> tuple[int, int, int, int]:
-        """Undo the last choice, since no order gets past this answer. Returns the next entry, barrier, linearized set and state."""
+        """Undo the last choice, since no order gets past this answer.
+
+        Returns the next entry, barrier, linearized set and state.
+        """
         entries = self._list
         if answer > self._furthest:
-            self._furthest_order[self._shared :] = [call for call, _, _ in self._order[self._shared :]]
+            self._furthest_order[self._shared :] = [
+                call for call, _, _ in self._order[self._shared :]
+            ]
             self._furthest, self._shared = answer, len(self._order)
         while self._order:
             call, state, barrier = self._order.pop()
@@ -203,5 +257,8 @@ class Search:
 
 
 def _is_read_only(operation: Operation) -> bool:
-    """Whether it changes nothing. It can be linearized as soon as possible, so backtracking need not try it later."""
+    """Whether it changes nothing.
+
+    It can be linearized as soon as possible, so backtracking need not try it later.
+    """
     return operation.ok is False or isinstance(operation.command, Get)

@@ -1,6 +1,7 @@
 """The two liveness properties and their time limits (§9.3).
 
-Convergence: there is a leader, all running servers have applied its whole log, and no membership change is in progress. Answered:
+Convergence: there is a leader, all running servers have applied its whole log, and no membership
+    change is in progress. Answered:
 clients have the outcomes of their commands.
 Both are checked in a single view; the caller decides when the time limit has passed.
 """
@@ -29,69 +30,111 @@ CONVERGING: frozenset[type[Event]] = LEADERSHIP | {
 
 
 def convergence_limit_ms(config: Config) -> float:
-    """The time limit for convergence: it allows for slow messages, about twenty split votes, and replication."""
+    """The time limit for convergence: it allows for slow messages, about twenty split votes, and
+    replication.
+    """
     return 1_000 + 30 * config.election_timeout_ms[1]
 
 
 def snapshot_ms(view: ClusterView, config: Config) -> float:
-    """How long a server may take to receive the largest snapshot so far, if that has several chunks."""
+    """How long a server may take to receive the largest snapshot so far, if that has several
+    chunks.
+    """
     return view.largest_snapshot_bytes // config.snapshot_chunk_bytes * broadcast_ms(config)
 
 
 def answer_limit_ms(config: Config, servers: int) -> float:
-    """The time limit for an answer: until there is a leader, and until the client has tried every server twice."""
+    """The time limit for an answer: until there is a leader, and until the client has tried every
+    server twice.
+    """
     return convergence_limit_ms(config) + 2 * servers * config.client_retry_ms
 
 
 def can_answer_in_time(config: Config, servers: int) -> bool:
     """Whether client timeouts and session timeouts are long enough for two attempts.
 
-    A client that asks the next server before a reply can arrive follows no redirect, so each attempt may go to all servers in turn.
+    A client that asks the next server before a reply can arrive follows no redirect, so each
+    attempt may go to all servers in turn.
     """
     twice_ms = 6 * round_trip_ms(config) + 8 * config.sync_ms
     if config.client_retry_ms <= broadcast_ms(config):
         twice_ms += 2 * (servers - 1) * config.client_retry_ms
-    return config.client_limit_ms > twice_ms and (not config.client_sessions or config.session_timeout_ms > 2 * twice_ms)
+    return config.client_limit_ms > twice_ms and (
+        not config.client_sessions or config.session_timeout_ms > 2 * twice_ms
+    )
 
 
 def catches_up(server: ServerView, before: ServerView | None, last_index: Index) -> bool:
-    """Whether a server has applied more entries since then, or received more of those up to `last_index`."""
+    """Whether a server has applied more entries since then, or received more of those up to
+    `last_index`.
+    """
     if before is None:
         return False
-    return server.last_applied > before.last_applied or before.log.last_index < server.log.last_index < last_index
+    return (
+        server.last_applied > before.last_applied
+        or before.log.last_index < server.log.last_index < last_index
+    )
 
 
 def makes_progress(before: ClusterView, now: ClusterView) -> bool:
-    """Whether some server has applied more entries since then, or received more of those that the leader had then."""
+    """Whether some server has applied more entries since then, or received more of those that the
+    leader had then.
+    """
     leader = now.latest_leader or before.latest_leader
     last_index = before.servers.get(leader.id, leader).log.last_index if leader else 0
-    return any(catches_up(server, before.servers.get(name), last_index) for name, server in now.servers.items())
+    return any(
+        catches_up(server, before.servers.get(name), last_index)
+        for name, server in now.servers.items()
+    )
 
 
 def works_off_backlog(before: ClusterView, now: ClusterView, config: Config) -> bool:
-    """Whether more entries wait for their commitment, then or now, than can be in flight, and some server has made progress since then."""
-    return (_has_backlog(before, config) or _has_backlog(now, config)) and makes_progress(before, now)
+    """Whether more entries wait for their commitment, then or now, than can be in flight, and some
+    server has made progress since then.
+    """
+    return (_has_backlog(before, config) or _has_backlog(now, config)) and makes_progress(
+        before, now
+    )
 
 
 def _has_backlog(view: ClusterView, config: Config) -> bool:
     leader = view.latest_leader
-    return leader is not None and leader.log.last_index - leader.last_applied > most_in_flight(config)
+    return leader is not None and leader.log.last_index - leader.last_applied > most_in_flight(
+        config
+    )
 
 
 def still_catches_up(before: ClusterView, now: ClusterView, config: Config) -> bool:
-    """Whether a running member lacks more entries than can be in flight, and some server has made progress since then."""
-    applied = [now.servers[name].last_applied for name in now.configuration.members if now.servers[name].alive]
-    last_index = max((view.latest_leader.log.last_index for view in (before, now) if view.latest_leader), default=0)
-    return last_index - min(applied, default=last_index) > most_in_flight(config) and makes_progress(before, now)
+    """Whether a running member lacks more entries than can be in flight, and some server has made
+    progress since then.
+    """
+    applied = [
+        now.servers[name].last_applied
+        for name in now.configuration.members
+        if now.servers[name].alive
+    ]
+    last_index = max(
+        (view.latest_leader.log.last_index for view in (before, now) if view.latest_leader),
+        default=0,
+    )
+    return last_index - min(applied, default=last_index) > most_in_flight(
+        config
+    ) and makes_progress(before, now)
 
 
 def most_in_flight(config: Config) -> int:
     """How many entries a leader may send to a follower before it has a reply."""
-    return min(config.max_entries_per_message, config.max_bytes_per_message) * config.max_messages_in_flight
+    return (
+        min(config.max_entries_per_message, config.max_bytes_per_message)
+        * config.max_messages_in_flight
+    )
 
 
 class NotConverged(Struct, frozen=True):
-    """Why a liveness property does not hold. kind: a short name, independent of the servers involved."""
+    """Why a liveness property does not hold.
+
+    kind: a short name, independent of the servers involved.
+    """
 
     kind: str
     sentence: str
@@ -104,20 +147,34 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
     if name is None:
         return NotConverged("no leader", "there is no leader with a majority")
     leader = view.servers[name]
-    if name not in leader.configuration.all_voters and leader.configuration_index <= leader.commit_index:
-        return NotConverged("removed leader", f"{name} leads although a configuration without its vote is committed (thesis 4.2.2)")
+    if (
+        name not in leader.configuration.all_voters
+        and leader.configuration_index <= leader.commit_index
+    ):
+        return NotConverged(
+            "removed leader",
+            f"{name} leads although a configuration without its vote is committed (thesis 4.2.2)",
+        )
     last_term, last_index = leader.log.end
-    has_own_entry = last_term == leader.current_term  # those of earlier terms wait for one (§5.4.2), and Figure 2 has no no-op
+    # those of earlier terms wait for one (§5.4.2), and Figure 2 has no no-op
+    has_own_entry = last_term == leader.current_term
     applicable = last_index if has_own_entry else leader.commit_index
     for server in map(view.servers.__getitem__, leader.configuration.members):
         if not server.alive:
             continue
         if server.leader != name:
-            return NotConverged("not following", f"{server.id} does not follow {name}, the leader of term {leader.current_term}")
+            return NotConverged(
+                "not following",
+                f"{server.id} does not follow {name}, the leader of term {leader.current_term}",
+            )
         is_behind = server.last_applied < applicable or server.log.last_index < last_index
         if is_behind or (has_own_entry and server.log.last_index > last_index):
             return NotConverged(
-                "behind", f"{server.id} has applied index {server.last_applied}, but the log of {name} ends at {last_index}"
+                "behind",
+                (
+                    f"{server.id} has applied index {server.last_applied}, "
+                    f"but the log of {name} ends at {last_index}"
+                ),
             )
     return unfinished_change(leader)
 
@@ -125,9 +182,15 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
 def unfinished_change(leader: ServerView) -> NotConverged | None:
     """The membership change that this leader has yet to end; None if there is none."""
     if leader.configuration.is_joint:
-        return NotConverged("joint configuration", f"{leader.id} still needs two majorities: the joint configuration has not ended (§6)")
+        return NotConverged(
+            "joint configuration",
+            f"{leader.id} still needs two majorities: the joint configuration has not ended (§6)",
+        )
     if leader.changes_membership:
-        return NotConverged("membership change", f"{leader.id} has neither completed nor given up the membership change (thesis 4.2.1)")
+        return NotConverged(
+            "membership change",
+            f"{leader.id} has neither completed nor given up the membership change (thesis 4.2.1)",
+        )
     return None
 
 
@@ -138,21 +201,33 @@ def check_answered(view: ClusterView) -> NotConverged | None:
     operation = view.waiting[0]
     since = f"{operation.invoked_at_ms:,.0f} ms"
     return NotConverged(
-        "unanswered", f"{operation.client} has waited since {since} for an answer to its command {operation.sequence_num}", ANSWERED
+        "unanswered",
+        (
+            f"{operation.client} has waited since {since} for an answer to its command "
+            f"{operation.sequence_num}"
+        ),
+        ANSWERED,
     )
 
 
 def check_not_refused(view: ClusterView, outcome: Completed, config: Config) -> NotConverged | None:
-    """None unless a server has called this outcome unknown, although the client's session stores it (thesis 6.3).
+    """None unless a server has called this outcome unknown, although the client's session stores it
+    (thesis 6.3).
 
-    view: no server may have crashed since the outcome, or the others may not know yet that the session has expired.
+    view: no server may have crashed since the outcome, or the others may not know yet that the
+    session has expired.
     """
     if outcome.ok is not None or outcome.latency_ms >= config.client_limit_ms:
         return None
     sessions = max(view.servers.values(), key=lambda server: server.last_applied).sessions.values()
-    if not any((it.client, it.sequence_num) == (outcome.client, outcome.sequence_num) for it in sessions):
+    if not any(
+        (it.client, it.sequence_num) == (outcome.client, outcome.sequence_num) for it in sessions
+    ):
         return None
-    sentence = f"a retry of {outcome.client} was refused while its session had the answer to its command {outcome.sequence_num}"
+    sentence = (
+        f"a retry of {outcome.client} was refused while its session had the answer to its command "
+        f"{outcome.sequence_num}"
+    )
     return NotConverged("refused", sentence, ANSWERED)
 
 

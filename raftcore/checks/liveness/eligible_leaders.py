@@ -1,8 +1,10 @@
 """Decides when Raft guarantees a leader although some links are cut or some servers are down.
 
-A server can be elected and commit if it can exchange messages with a quorum in which no log is more up to date than its own (§5.4.1). While
-there is such a server, Raft with pre-vote, check-quorum and leader guard elects a leader that answers clients: a leader without a quorum
-steps down (thesis 6.2), and servers that can't win disturb no one (thesis 9.6, 4.2.3). Otherwise Raft guarantees nothing.
+A server can be elected and commit if it can exchange messages with a quorum in which no log is more
+up to date than its own (§5.4.1). While there is such a server, Raft with pre-vote, check-quorum and
+leader guard elects a leader that answers clients: a leader without a quorum steps down
+(thesis 6.2), and servers that can't win disturb no one (thesis 9.6, 4.2.3). Otherwise Raft
+guarantees nothing.
 """
 
 from collections.abc import Iterable, Iterator
@@ -20,7 +22,8 @@ from raftcore.vocabulary.scalars import LONGEST_MS
 
 
 def has_reliable_network(config: Config) -> bool:
-    """Whether healthy links lose nothing and are fast enough for the timeouts (§5.6) and their differences (§9.3).
+    """Whether healthy links lose nothing and are fast enough for the timeouts (§5.6) and their
+    differences (§9.3).
 
     Otherwise Raft guarantees no leader.
     """
@@ -28,8 +31,14 @@ def has_reliable_network(config: Config) -> bool:
 
 
 def with_actual_delays(view: ClusterView, config: Config) -> Config:
-    """The configuration with the range of delays that healthy links have now. Reordering delays a message a second time."""
-    links = [config.healthy_link, *(link for link in view.links.values() if _carries_in_time(link, config))]
+    """The configuration with the range of delays that healthy links have now.
+
+    Reordering delays a message a second time.
+    """
+    links = [
+        config.healthy_link,
+        *(link for link in view.links.values() if _carries_in_time(link, config)),
+    ]
     shortest_ms = min(link.delay_ms[0] for link in links)
     longest_ms = max(link.delay_ms[1] * (2 if link.reordering else 1) for link in links)
     return replace(config, delay_ms=(shortest_ms, min(longest_ms, LONGEST_MS)))
@@ -37,22 +46,35 @@ def with_actual_delays(view: ClusterView, config: Config) -> Config:
 
 def guarantees_leader(config: Config) -> bool:
     """Whether the configuration has all that a leader is guaranteed with while links are cut."""
-    return has_reliable_network(config) and config.pre_vote and config.check_quorum and config.leader_guard
+    return (
+        has_reliable_network(config)
+        and config.pre_vote
+        and config.check_quorum
+        and config.leader_guard
+    )
 
 
 def eligible_leaders(view: ClusterView, config: Config) -> tuple[ServerId, ...]:
     """The servers that can be elected and commit while links and servers stay as they are.
 
-    Servers with a faulty disk or clock do not count, nor links that lose messages or are slower than configured.
+    Servers with a faulty disk or clock do not count, nor links that lose messages or are slower
+    than configured.
     """
-    return tuple(server.id for server in view.servers.values() if is_healthy(server, config) and _could_lead(view, config, server))
+    return tuple(
+        server.id
+        for server in view.servers.values()
+        if is_healthy(server, config) and _could_lead(view, config, server)
+    )
 
 
 def is_healthy(server: ServerView, config: Config) -> bool:
     """Whether a server runs without a faulty disk or clock."""
     disk = server.disk
     disk_is_healthy = disk is None or not (
-        disk.sync_fails or disk.loses_writes or disk.sync_ms > config.sync_ms or disk.capacity_bytes is not None
+        disk.sync_fails
+        or disk.loses_writes
+        or disk.sync_ms > config.sync_ms
+        or disk.capacity_bytes is not None
     )
     return is_running(server) and disk_is_healthy and server.clock_rate == 1
 
@@ -70,49 +92,77 @@ def _carries_in_time(link: Link, config: Config) -> bool:
 def all_healthy(view: ClusterView, config: Config) -> bool:
     """Whether all members and all links are free of faults.
 
-    So must be every other server that is not down: it may be the only one that knows of its removal.
+    So must be every other server that is not down: it may be the only one that knows of its
+    removal.
     """
     members = view.configuration.members
     servers = (server for server in view.servers.values() if server.alive or server.id in members)
-    return all(is_healthy(server, config) for server in servers) and all(_carries_in_time(link, config) for link in view.links.values())
+    return all(is_healthy(server, config) for server in servers) and all(
+        _carries_in_time(link, config) for link in view.links.values()
+    )
 
 
 def has_disruptive_server(view: ClusterView, config: Config) -> bool:
     """Whether a removed server is running that can disturb the others (thesis 4.2.3).
 
-    A leader's own guard lasts for the shortest election timeout after it sent a heartbeat that a majority has answered.
+    A leader's own guard lasts for the shortest election timeout after it sent a heartbeat that a
+    majority has answered.
     """
     members = view.configuration.members
     removed = any(server.alive and server.id not in members for server in view.servers.values())
-    is_guarded = config.leader_guard and config.heartbeat_ms + broadcast_ms(config) < config.election_timeout_ms[0]
+    is_guarded = (
+        config.leader_guard
+        and config.heartbeat_ms + broadcast_ms(config) < config.election_timeout_ms[0]
+    )
     return removed and not config.pre_vote and not is_guarded
 
 
 def with_fastest_clock(view: ClusterView, config: Config) -> Config | None:
-    """The configuration with the election timeouts of the fastest running clock; None if they end before the next heartbeat.
+    """The configuration with the election timeouts of the fastest running clock; None if they end
+    before the next heartbeat.
 
-    If they are too short for the links, that server may win every election, and step down before a reply can arrive.
+    If they are too short for the links, that server may win every election, and step down before a
+    reply can arrive.
     """
-    rate = max([1.0, *(server.clock_rate for server in view.servers.values() if is_running(server))])
+    rate = max(
+        [1.0, *(server.clock_rate for server in view.servers.values() if is_running(server))]
+    )
     shortest_ms, longest_ms = (timeout_ms / rate for timeout_ms in config.election_timeout_ms)
-    return replace(config, election_timeout_ms=(shortest_ms, longest_ms)) if shortest_ms > config.heartbeat_ms else None
+    return (
+        replace(config, election_timeout_ms=(shortest_ms, longest_ms))
+        if shortest_ms > config.heartbeat_ms
+        else None
+    )
 
 
 def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> bool:
-    """Whether a server reaches a quorum, but only with a faulty disk or clock, or over links that are slow or lose messages.
+    """Whether a server reaches a quorum, but only with a faulty disk or clock, or over links that
+    are slow or lose messages.
 
-    As a leader it may take long for a command, and it may be deposed at any time, long after the fault began.
+    As a leader it may take long for a command, and it may be deposed at any time, long after the
+    fault began.
     """
-    cut = {name for pair, link in view.links.items() if server.id in pair and not link.up for name in pair} - {server.id}
+    cut = {
+        name
+        for pair, link in view.links.items()
+        if server.id in pair and not link.up
+        for name in pair
+    } - {server.id}
     reached = [it for it in view.servers.values() if is_running(it) and it.id not in cut]
     if not is_running(server) or not has_quorum_from(server, (it.id for it in reached)):
         return False
-    return not is_healthy(server, config) or not has_quorum_from(server, (it.id for it in reached if _is_reached(view, config, server, it)))
+    return not is_healthy(server, config) or not has_quorum_from(
+        server, (it.id for it in reached if _is_reached(view, config, server, it))
+    )
 
 
 def has_quorum_from(server: ServerView, names: Iterable[ServerId]) -> bool:
-    """Whether these servers are a quorum of the server's configuration, and it is a voter itself."""
-    return server.id in server.configuration.all_voters and is_quorum(server.configuration, set(names))
+    """Whether these servers are a quorum of the server's configuration, and it is a
+    voter itself.
+    """
+    return server.id in server.configuration.all_voters and is_quorum(
+        server.configuration, set(names)
+    )
 
 
 def _could_lead(view: ClusterView, config: Config, server: ServerView) -> bool:
@@ -120,11 +170,18 @@ def _could_lead(view: ClusterView, config: Config, server: ServerView) -> bool:
 
 
 def _would_follow(view: ClusterView, config: Config, server: ServerView) -> Iterator[ServerId]:
-    """The reachable voters that would vote for a server, itself included. A leader has been elected, so their logs do not matter."""
+    """The reachable voters that would vote for a server, itself included.
+
+    A leader has been elected, so their logs do not matter.
+    """
     leads = view.latest_leader is server
     for name in server.configuration.all_voters:
         voter = view.servers.get(name)
-        if name == server.id or (voter and _is_reached(view, config, server, voter) and (leads or voter.log.end <= server.log.end)):
+        if name == server.id or (
+            voter
+            and _is_reached(view, config, server, voter)
+            and (leads or voter.log.end <= server.log.end)
+        ):
             yield name
 
 

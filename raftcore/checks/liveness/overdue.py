@@ -36,23 +36,36 @@ from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId
 from raftcore.vocabulary.config import Config
 
 PAST_SAMPLES = 8
-"""The number of earlier moments to look at: a condition that never held in them counts as missing all the time."""
+"""The number of earlier moments to look at: a condition that never held in them counts as missing
+all the time.
+"""
 
 CATCH_UP_TIMEOUTS = 120
-"""Election timeouts for which a leader may wait for new servers: 10 rounds of up to 10 timeouts and a heartbeat each (thesis 4.2.1)."""
+"""Election timeouts for which a leader may wait for new servers: 10 rounds of up to 10 timeouts and
+a heartbeat each (thesis 4.2.1).
+"""
 
 ViewAt = Callable[[float], ClusterView]
 """Returns the view at a time in simulated milliseconds, or shortly before it."""
 
 
-def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, exactly_at: ViewAt | None = None) -> NotConverged | None:
-    """The liveness property that is overdue; None if none is, or if Raft guarantees nothing in this situation.
+def overdue(
+    now: ClusterView,
+    since_ms: float,
+    config: Config,
+    view_at: ViewAt,
+    exactly_at: ViewAt | None = None,
+) -> NotConverged | None:
+    """The liveness property that is overdue; None if none is, or if Raft guarantees nothing in this
+    situation.
 
-    since_ms: the last change to the run other than client commands, or the last time that a server halted. Without faults since then, the
-    cluster must have converged under a leader that stays; with faults, there must be a leader if one is eligible. In both cases clients
-    must have answers. The time limits are those of fuzzing. Raft guarantees nothing while the network loses messages, or is too slow for
-    the timeouts of some server (§5.6), and no time for a backlog that is being worked off. exactly_at: needed if `view_at` rounds times,
-    since a command may begin and end within one of its steps.
+    since_ms: the last change to the run other than client commands, or the last time that a server
+    halted. Without faults since then, the cluster must have converged under a leader that stays;
+    with faults, there must be a leader if one is eligible. In both cases clients must have answers.
+    The time limits are those of fuzzing. Raft guarantees nothing while the network loses messages,
+    or is too slow for the timeouts of some server (§5.6), and no time for a backlog that is being
+    worked off. exactly_at: needed if `view_at` rounds times, since a command may begin and end
+    within one of its steps.
     """
     actual = with_fastest_clock(now, with_actual_delays(now, config))
     if actual is None or not has_reliable_network(actual):
@@ -64,26 +77,53 @@ def overdue(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, 
     before = view_at(now.at_ms - wait_ms)
     if all_healthy(now, config) and not has_disruptive_server(now, config):
         is_early = now.at_ms - since_ms < wait_ms + snapshot_ms(now, config)
-        missing = _not_converged(now, before, wait_ms, view_at, is_early) or _no_stable_leader(now, wait_ms, view_at)
+        missing = _not_converged(now, before, wait_ms, view_at, is_early) or _no_stable_leader(
+            now, wait_ms, view_at
+        )
         missing = missing or _no_step_of_change(now, since_ms, config, view_at)
         why = "there was no fault"
     else:
-        eligible = eligible_leaders(now, config) if guarantees_leader(config) and eligible_leaders(before, config) else ()
+        eligible = (
+            eligible_leaders(now, config)
+            if guarantees_leader(config) and eligible_leaders(before, config)
+            else ()
+        )
         if not eligible:
             return None
-        missing, why = _no_leader(now, wait_ms, view_at), f"{eligible[0]} could have led a connected quorum"
-    missing = missing or _not_answered(now, since_ms + snapshot_ms(now, config), config, view_at, exactly_at or view_at)
-    return NotConverged(missing.kind, f"for {wait_ms:,.0f} ms {why}, but {missing.sentence}", missing.property) if missing else None
+        missing, why = (
+            _no_leader(now, wait_ms, view_at),
+            f"{eligible[0]} could have led a connected quorum",
+        )
+    missing = missing or _not_answered(
+        now, since_ms + snapshot_ms(now, config), config, view_at, exactly_at or view_at
+    )
+    return (
+        NotConverged(
+            missing.kind, f"for {wait_ms:,.0f} ms {why}, but {missing.sentence}", missing.property
+        )
+        if missing
+        else None
+    )
 
 
 def _slow_clock_ms(now: ClusterView, config: Config) -> float:
-    """How much later a leader with a slow clock may step down or cancel a transfer. Until then it may block all commands."""
-    slowest_rate = min([1.0, *(server.clock_rate for server in now.servers.values() if server.alive)])
+    """How much later a leader with a slow clock may step down or cancel a transfer.
+
+    Until then it may block all commands.
+    """
+    slowest_rate = min(
+        [1.0, *(server.clock_rate for server in now.servers.values() if server.alive)]
+    )
     return 2 * config.election_timeout_ms[1] * (1 / slowest_rate - 1)
 
 
-def _not_converged(now: ClusterView, before: ClusterView, wait_ms: float, view_at: ViewAt, is_early: bool) -> NotConverged | None:
-    """Why the cluster has not converged all the time. A server may be slightly behind while clients send commands."""
+def _not_converged(
+    now: ClusterView, before: ClusterView, wait_ms: float, view_at: ViewAt, is_early: bool
+) -> NotConverged | None:
+    """Why the cluster has not converged all the time.
+
+    A server may be slightly behind while clients send commands.
+    """
     missing = check_convergence(now)
     if missing is None:
         return None
@@ -94,7 +134,8 @@ def _not_converged(now: ClusterView, before: ClusterView, wait_ms: float, view_a
 
 
 def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotConverged | None:
-    """A server that has still not applied the entries that the leader had then, although no server catches up with them.
+    """A server that has still not applied the entries that the leader had then, although no server
+    catches up with them.
 
     is_early: a server may still be receiving a snapshot.
     """
@@ -104,41 +145,79 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
     last_index = then.log.last_index
     if then.current_term != leader.current_term:
         return None
-    behind = [it for it in map(now.servers.__getitem__, leader.configuration.members) if it.alive and it.last_applied < last_index]
-    receiving = {name for name, progress in leader.progress.items() if is_early and progress.state is SNAPSHOT}
-    if not behind or any(it.id in receiving or catches_up(it, before.servers.get(it.id), last_index) for it in behind):
+    behind = [
+        it
+        for it in map(now.servers.__getitem__, leader.configuration.members)
+        if it.alive and it.last_applied < last_index
+    ]
+    receiving = {
+        name
+        for name, progress in leader.progress.items()
+        if is_early and progress.state is SNAPSHOT
+    }
+    if not behind or any(
+        it.id in receiving or catches_up(it, before.servers.get(it.id), last_index) for it in behind
+    ):
         return None
     return NotConverged(
-        "behind", f"{behind[0].id} has not applied index {last_index}, which has been in the log of {now.leader} all the time"
+        "behind",
+        (
+            f"{behind[0].id} has not applied index {last_index}, "
+            f"which has been in the log of {now.leader} all the time"
+        ),
     )
 
 
 def _no_stable_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotConverged | None:
-    """Elections that never end: the members have begun a new term between every two of the earlier moments."""
+    """Elections that never end: the members have begun a new term between every two of the earlier
+    moments.
+    """
     members = now.configuration.members
     views = chain([now], _past_views(now, wait_ms, view_at))
-    terms = (max((it.current_term for it in view.servers.values() if it.id in members), default=0) for view in views)
+    terms = (
+        max((it.current_term for it in view.servers.values() if it.id in members), default=0)
+        for view in views
+    )
     risen = list(takewhile(lambda pair: pair[0] > pair[1], pairwise(terms)))
     if len(risen) < PAST_SAMPLES:
         return None
-    return NotConverged("no stable leader", f"no leader has stayed: the term has risen from {risen[-1][1]} to {risen[0][0]}")
+    return NotConverged(
+        "no stable leader",
+        f"no leader has stayed: the term has risen from {risen[-1][1]} to {risen[0][0]}",
+    )
 
 
-def _no_step_of_change(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt) -> NotConverged | None:
-    """A membership change whose leader takes no step after its latest configuration was committed, also while clients send commands."""
+def _no_step_of_change(
+    now: ClusterView, since_ms: float, config: Config, view_at: ViewAt
+) -> NotConverged | None:
+    """A membership change whose leader takes no step after its latest configuration was committed,
+    also while clients send commands.
+    """
     leader = now.servers[now.leader] if now.leader else None
     missing = unfinished_change(leader) if leader else None
     if leader is None or missing is None:
         return None
     may_catch_up = leader.configuration.learners and not leader.configuration.is_joint
-    then_ms = now.at_ms - convergence_limit_ms(config) - (CATCH_UP_TIMEOUTS * config.election_timeout_ms[1] if may_catch_up else 0.0)
+    then_ms = (
+        now.at_ms
+        - convergence_limit_ms(config)
+        - (CATCH_UP_TIMEOUTS * config.election_timeout_ms[1] if may_catch_up else 0.0)
+    )
     if then_ms < since_ms:
         return None
     before = view_at(then_ms)
     then = before.servers.get(leader.id)
-    if then is None or (then.current_term, then.configuration_index) != (leader.current_term, leader.configuration_index):
+    if then is None or (then.current_term, then.configuration_index) != (
+        leader.current_term,
+        leader.configuration_index,
+    ):
         return None
-    return missing if then.configuration_index <= then.commit_index and not works_off_backlog(before, now, config) else None
+    return (
+        missing
+        if then.configuration_index <= then.commit_index
+        and not works_off_backlog(before, now, config)
+        else None
+    )
 
 
 def _no_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotConverged | None:
@@ -149,10 +228,15 @@ def _no_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotConverge
 
 def _past_views(now: ClusterView, wait_ms: float, view_at: ViewAt) -> Iterator[ClusterView]:
     """Views of the last wait_ms, latest first."""
-    return (view_at(now.at_ms - wait_ms * number / PAST_SAMPLES) for number in range(1, PAST_SAMPLES + 1))
+    return (
+        view_at(now.at_ms - wait_ms * number / PAST_SAMPLES)
+        for number in range(1, PAST_SAMPLES + 1)
+    )
 
 
-def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, exactly_at: ViewAt) -> NotConverged | None:
+def _not_answered(
+    now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, exactly_at: ViewAt
+) -> NotConverged | None:
     """A client whose answer is overdue, or the latest client that has given up."""
     if not can_answer_in_time(config, len(now.servers)):
         return None
@@ -160,42 +244,74 @@ def _not_answered(now: ClusterView, since_ms: float, config: Config, view_at: Vi
     limit_ms = answer_limit_ms(config, len(now.servers))
     for operation in now.waiting:
         client, counted_from_ms = operation.client, max(operation.invoked_at_ms, due_ms)
-        is_overdue = now.at_ms - counted_from_ms > limit_ms and _reaches_all_servers(now, config, client)
+        is_overdue = now.at_ms - counted_from_ms > limit_ms and _reaches_all_servers(
+            now, config, client
+        )
         if is_overdue and not _is_busy(view_at(counted_from_ms), now, config):
-            what = f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command {operation.sequence_num}"
+            what = (
+                f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command "
+                f"{operation.sequence_num}"
+            )
             return NotConverged("unanswered", f"{client} {what}", ANSWERED)
     return gave_up(now, since_ms, config, exactly_at)
 
 
-def gave_up(now: ClusterView, since_ms: float, config: Config, exactly_at: ViewAt) -> NotConverged | None:
-    """The latest client that has given up, if it had time for an answer. since_ms, exactly_at: as for `overdue`."""
-    last = next((it for it in reversed(now.completed) if it.ok is None and it.latency_ms >= config.client_limit_ms), None)
+def gave_up(
+    now: ClusterView, since_ms: float, config: Config, exactly_at: ViewAt
+) -> NotConverged | None:
+    """The latest client that has given up, if it had time for an answer.
+
+    since_ms, exactly_at: as for `overdue`.
+    """
+    last = next(
+        (
+            it
+            for it in reversed(now.completed)
+            if it.ok is None and it.latency_ms >= config.client_limit_ms
+        ),
+        None,
+    )
     if last is None or not _reaches_all_servers(now, config, last.client):
         return None
     waits_for_election = last.latency_ms >= convergence_limit_ms(config)
-    if not waits_for_election and any(may_lead_badly(now, config, server) for server in now.servers.values()):
+    if not waits_for_election and any(
+        may_lead_badly(now, config, server) for server in now.servers.values()
+    ):
         return None
     counted_from_ms = last.at_ms - last.latency_ms
-    if counted_from_ms < since_ms + convergence_limit_ms(config):  # no leader was guaranteed yet, so only the second half counts
-        counted_from_ms = max(last.at_ms - last.latency_ms / 2, since_ms + 2 * config.election_timeout_ms[1])  # after any transfer
+    # no leader was guaranteed yet, so only the second half counts
+    if counted_from_ms < since_ms + convergence_limit_ms(config):
+        # after any transfer
+        counted_from_ms = max(
+            last.at_ms - last.latency_ms / 2, since_ms + 2 * config.election_timeout_ms[1]
+        )
         left_ms = last.at_ms - counted_from_ms - config.client_retry_ms
         if left_ms < 1 or not _has_led_since(exactly_at(counted_from_ms), now):
             return None
         config = replace(config, client_limit_ms=left_ms)
-    if not can_answer_in_time(config, len(now.servers)) or not _has_time_to_find_leader(now, config):
+    if not can_answer_in_time(config, len(now.servers)) or not _has_time_to_find_leader(
+        now, config
+    ):
         return None
     if _is_busy(exactly_at(counted_from_ms), exactly_at(last.at_ms), config):
         return None
-    return NotConverged("unanswered", f"{last.client} gave up on its command {last.sequence_num} after {last.latency_ms:,.0f} ms", ANSWERED)
+    return NotConverged(
+        "unanswered",
+        f"{last.client} gave up on its command {last.sequence_num} after {last.latency_ms:,.0f} ms",
+        ANSWERED,
+    )
 
 
 def _is_busy(before: ClusterView, now: ClusterView, config: Config) -> bool:
-    """Whether a command may wait behind many others, or for a follower that the quorum needs and that catches up."""
+    """Whether a command may wait behind many others, or for a follower that the quorum needs and
+    that catches up.
+    """
     return works_off_backlog(before, now, config) or still_catches_up(before, now, config)
 
 
 def _has_led_since(then: ClusterView, now: ClusterView) -> bool:
-    """Whether the servers followed the leader of now then, so that a command needed no time for an election.
+    """Whether the servers followed the leader of now then, so that a command needed no time for an
+    election.
 
     A server may be slightly behind while clients send commands.
     """
@@ -211,10 +327,14 @@ def _reaches_all_servers(now: ClusterView, config: Config, client: ClientId) -> 
 
 
 def _has_time_to_find_leader(now: ClusterView, config: Config) -> bool:
-    """Whether every server names the leader in time, or the client tries every server twice before it gives up.
+    """Whether every server names the leader in time, or the client tries every server twice before
+    it gives up.
 
     After a reply that names no leader, a client waits for a heartbeat interval.
     """
     each_ms = max(config.client_retry_ms, broadcast_ms(config) + config.heartbeat_ms)
     tries_all = config.client_limit_ms >= 2 * len(now.servers) * each_ms
-    return tries_all or all(is_healthy(server, config) and server.leader == now.leader for server in now.servers.values())
+    return tries_all or all(
+        is_healthy(server, config) and server.leader == now.leader
+        for server in now.servers.values()
+    )

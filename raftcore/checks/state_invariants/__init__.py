@@ -1,13 +1,18 @@
-"""Invariants of the servers' internal states, checked after each step; checks/invariants covers what events show.
+"""Invariants of the servers' internal states, checked after each step; checks/invariants covers
+what events show.
 
-single_server.py looks at one state, two_state.py at one server before and after a step, and cross_server.py at a server together with
-others and its disk. They follow the assertions of LogCabin's RaftConsensusInvariants. StateMonitor (state_monitor.py) checks them in a
-simulated cluster with `checks="full"`, the model checker in each state (modelcheck/server_state_checks.py).
+single_server.py looks at one state, two_state.py at one server before and after a step, and
+cross_server.py at a server together with others and its disk. They follow the assertions of
+LogCabin's RaftConsensusInvariants. StateMonitor (state_monitor.py) checks them in a simulated
+cluster with `checks="full"`, the model checker in each state (modelcheck/server_state_checks.py).
 """
 
 from raftcore.checks.state_invariants.base import StateInvariant
 from raftcore.checks.state_invariants.cross_server import CROSS_SERVER_INVARIANTS
-from raftcore.checks.state_invariants.single_server import SINGLE_SERVER_INVARIANTS, DeadlinesInBounds
+from raftcore.checks.state_invariants.single_server import (
+    SINGLE_SERVER_INVARIANTS,
+    DeadlinesInBounds,
+)
 from raftcore.checks.state_invariants.two_state import TWO_STATE_INVARIANTS
 
 STATE_INVARIANTS: tuple[type[StateInvariant], ...] = (

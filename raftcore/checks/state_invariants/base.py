@@ -8,12 +8,18 @@ from raftcore.vocabulary.basic_types import ServerId
 
 
 def rounding_ms(now_ms: float) -> float:
-    """The tolerance for times at this moment. They are rounded when they are scaled by a clock rate, and more so in a very long run."""
+    """The tolerance for times at this moment.
+
+    They are rounded when they are scaled by a clock rate, and more so in a very long run.
+    """
     return max(1e-6, 8 * ulp(now_ms))
 
 
 class StateInvariant:
-    """A property of servers' states that holds after each step. name, section, premise: as for an Invariant."""
+    """A property of servers' states that holds after each step.
+
+    name, section, premise: as for an Invariant.
+    """
 
     name: ClassVar[str]
     section: ClassVar[str]

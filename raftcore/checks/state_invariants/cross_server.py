@@ -25,7 +25,8 @@ class LogSuffix(Protocol):
 
 
 class MatchIndexIsReplicated(StateInvariant):
-    """The entry at a follower's matchIndex is in the follower's log and on its disk, with the same term as in the leader's log.
+    """The entry at a follower's matchIndex is in the follower's log and on its disk, with the same
+    term as in the leader's log.
 
     Not required of a follower in a later term, nor of one whose disk loses synced data.
     """
@@ -35,12 +36,20 @@ class MatchIndexIsReplicated(StateInvariant):
     premise = follower_matched
 
     @staticmethod
-    def find_violation(leader: ServerSummary, match: Match, entries: LogSuffix, kept_index: Index) -> str:
-        """The violation as a sentence, or "". entries: the follower's log. kept_index: the last index on its disk."""
+    def find_violation(
+        leader: ServerSummary, match: Match, entries: LogSuffix, kept_index: Index
+    ) -> str:
+        """The violation as a sentence, or "".
+
+        entries: the follower's log. kept_index: the last index on its disk.
+        """
         follower, index, term = match
         base_index = entries.base_index
         last_index = base_index + len(entries.entries)
-        assumed = f"{leader.server}, the leader of term {leader.term}, has matchIndex {index} for {follower}"
+        assumed = (
+            f"{leader.server}, the leader of term {leader.term}, "
+            f"has matchIndex {index} for {follower}"
+        )
         if last_index < index:
             return f"{assumed}, whose log ends at {last_index}"
         if base_index < index:
@@ -53,9 +62,11 @@ class MatchIndexIsReplicated(StateInvariant):
 
 
 class RoundWasDelivered(StateInvariant):
-    """A heartbeat round that a leader counts as answered was delivered to that follower in the leader's current term.
+    """A heartbeat round that a leader counts as answered was delivered to that follower in the
+    leader's current term.
 
-    The follower was in no later term then. Linearizable reads, leases and check-quorum rely on this.
+    The follower was in no later term then. Linearizable reads, leases and check-quorum rely on
+    this.
     """
 
     name = "Round Was Delivered"
@@ -63,8 +74,13 @@ class RoundWasDelivered(StateInvariant):
     premise = quorum_heard
 
     @staticmethod
-    def find_violation(leader: ServerSummary, delivered: Mapping[tuple[ServerId, ServerId], tuple[Term, int]]) -> str:
-        """The violation as a sentence, or "". delivered: the latest term and round, by follower and leader."""
+    def find_violation(
+        leader: ServerSummary, delivered: Mapping[tuple[ServerId, ServerId], tuple[Term, int]]
+    ) -> str:
+        """The violation as a sentence, or "".
+
+        delivered: the latest term and round, by follower and leader.
+        """
         for follower, number in leader.answered.items():
             if follower == leader.server or not number:
                 continue
@@ -73,16 +89,19 @@ class RoundWasDelivered(StateInvariant):
             if number > known:
                 received = f"only round {known}" if known else "no round"
                 return (
-                    f"{leader.server}, the leader of term {leader.term}, counts round {number} as answered by {follower}, which has "
+                    f"{leader.server}, the leader of term {leader.term}, "
+                    f"counts round {number} as answered by {follower}, which has "
                     f"received {received} of that term"
                 )
         return ""
 
 
 class LeaseExcludesElection(StateInvariant):
-    """While a leader has a lease, or could extend it with the answers that it has, no other server is elected in a later term.
+    """While a leader has a lease, or could extend it with the answers that it has, no other server
+    is elected in a later term.
 
-    Not required while leases are not guaranteed (checks/leases.py), nor after the leader has started a leadership transfer.
+    Not required while leases are not guaranteed (checks/leases.py), nor after the leader has
+    started a leadership transfer.
     """
 
     name = "Lease Excludes Election"
@@ -91,7 +110,10 @@ class LeaseExcludesElection(StateInvariant):
 
     @staticmethod
     def find_violation(holder: NodeState, now_ms: float, elected: tuple[Term, ServerId]) -> str:
-        """The violation as a sentence, or "". elected: the latest term with a leader, and that leader."""
+        """The violation as a sentence, or "".
+
+        elected: the latest term with a leader, and that leader.
+        """
         leader_state, (term, other) = holder.leader_state, elected
         if (
             leader_state is None
@@ -105,7 +127,8 @@ class LeaseExcludesElection(StateInvariant):
         if now_ms >= until_ms:
             return ""
         return (
-            f"{holder.id}, the leader of term {holder.current_term}, has a lease until {until_ms:,.3f} ms, but {other} was elected in term "
+            f"{holder.id}, the leader of term {holder.current_term}, "
+            f"has a lease until {until_ms:,.3f} ms, but {other} was elected in term "
             f"{term} by {now_ms:,.3f} ms"
         )
 
@@ -118,7 +141,10 @@ def lease_end_ms(me: NodeState, leader_state: LeaderState) -> float:
 
 
 class SavedIndexIsDurable(StateInvariant):
-    """The part of its log that a server counts as synced is on its disk. The rest is being synced."""
+    """The part of its log that a server counts as synced is on its disk.
+
+    The rest is being synced.
+    """
 
     name = "Saved Index Is Durable"
     section = "Figure 2, §5.1"
@@ -129,25 +155,41 @@ class SavedIndexIsDurable(StateInvariant):
         """The violation as a sentence, or "". kept_index: the last index of the log on disk."""
         if me.synced_index <= kept_index:
             return ""
-        return f"{me.server} counts its log as synced up to {me.synced_index}, but its disk has it only up to {kept_index}"
+        return (
+            f"{me.server} counts its log as synced up to {me.synced_index}, "
+            f"but its disk has it only up to {kept_index}"
+        )
 
 
 class TermAndVoteAreDurable(StateInvariant):
-    """A server sends messages only in a term that is on its disk, and grants only votes that are on its disk."""
+    """A server sends messages only in a term that is on its disk, and grants only votes that are on
+    its disk.
+    """
 
     name = "Term And Vote Are Durable"
     section = "Figure 2, §5.1"
     premise = vote_granted
 
     @staticmethod
-    def find_violation(me: ServerId, target: Address, message: Message, kept_term: Term, kept_vote: ServerId | None) -> str:
-        """The violation by a message of this server as a sentence, or "". Pre-votes need not be durable (thesis 9.6)."""
+    def find_violation(
+        me: ServerId, target: Address, message: Message, kept_term: Term, kept_vote: ServerId | None
+    ) -> str:
+        """The violation by a message of this server as a sentence, or "".
+
+        Pre-votes need not be durable (thesis 9.6).
+        """
         term = getattr(message, "term", 0)  # messages to clients and pre-votes have none
         if term > kept_term:
-            return f"{me} sent a {type(message).__name__} in term {term}, but its disk has term {kept_term}"
+            return (
+                f"{me} sent a {type(message).__name__} in term {term}, "
+                f"but its disk has term {kept_term}"
+            )
         grants_vote = isinstance(message, RequestVoteReply) and message.vote_granted
         if grants_vote and term == kept_term and kept_vote != target:
-            return f"{me} voted for {target} in term {term}, but its disk has a vote for {kept_vote or 'nobody'}"
+            return (
+                f"{me} voted for {target} in term {term}, but its disk has a vote for "
+                f"{kept_vote or 'nobody'}"
+            )
         return ""
 
 

@@ -1,4 +1,7 @@
-"""State invariants of a single server. Each reads a bounded part of the state, never the whole log."""
+"""State invariants of a single server.
+
+Each reads a bounded part of the state, never the whole log.
+"""
 
 from abc import ABC, abstractmethod
 from math import isfinite
@@ -27,7 +30,10 @@ class SingleServerInvariant(StateInvariant, ABC):
 
 
 class IndexesInOrder(SingleServerInvariant):
-    """The log has no gap after the snapshot. lastApplied ≤ commitIndex ≤ last index, and only existing entries are synced."""
+    """The log has no gap after the snapshot.
+
+    lastApplied ≤ commitIndex ≤ last index, and only existing entries are synced.
+    """
 
     name = "Indexes In Order"
     section = "Figure 2, §7"
@@ -36,23 +42,41 @@ class IndexesInOrder(SingleServerInvariant):
     @staticmethod
     def find_violation(me: NodeState) -> str:
         log = me.log
-        if not log.base_index <= me.snapshot_index <= me.last_applied <= me.commit_index <= log.last_index:
+        if (
+            not log.base_index
+            <= me.snapshot_index
+            <= me.last_applied
+            <= me.commit_index
+            <= log.last_index
+        ):
             return (
-                f"has a log from {log.base_index} to {log.last_index}, a snapshot up to {me.snapshot_index}, lastApplied {me.last_applied} "
+                f"has a log from {log.base_index} to {log.last_index}, "
+                f"a snapshot up to {me.snapshot_index}, lastApplied {me.last_applied} "
                 f"and commitIndex {me.commit_index}"
             )
         if me.synced_index > log.last_index:
-            return f"counts its log as synced up to {me.synced_index}, but it ends at {log.last_index}"
+            return (
+                f"counts its log as synced up to {me.synced_index}, but it ends at {log.last_index}"
+            )
         if log.last_index != log.base_index + len(log.entries):
-            return f"has last_index {log.last_index}, but {len(log.entries)} entries after index {log.base_index}"
+            return (
+                f"has last_index {log.last_index}, but {len(log.entries)} entries after index "
+                f"{log.base_index}"
+            )
         last_term = log.term_at(log.last_index)
         if log.last_term != last_term:
             return f"has last_term {log.last_term}, but its last entry is of term {last_term}"
-        return f"is in term {me.current_term}, but its log ends in term {last_term}" if last_term > me.current_term else ""
+        return (
+            f"is in term {me.current_term}, but its log ends in term {last_term}"
+            if last_term > me.current_term
+            else ""
+        )
 
 
 class SnapshotMatchesLog(SingleServerInvariant):
-    """The log and the snapshot have the same term at the snapshot's last index, and the same configuration if the log starts there."""
+    """The log and the snapshot have the same term at the snapshot's last index, and the same
+    configuration if the log starts there.
+    """
 
     name = "Snapshot Matches Log"
     section = "§7, Figure 13"
@@ -65,7 +89,10 @@ class SnapshotMatchesLog(SingleServerInvariant):
             return ""  # a case for Indexes In Order
         index = snapshot.last_included_index
         if log.term_at(index) != snapshot.last_included_term:
-            return f"has a snapshot up to {index} of term {snapshot.last_included_term}, but its log has term {log.term_at(index)} there"
+            return (
+                f"has a snapshot up to {index} of term {snapshot.last_included_term}, "
+                f"but its log has term {log.term_at(index)} there"
+            )
         if index == log.base_index and log.configurations[0] != (index, snapshot.configuration):
             return f"has a snapshot up to {index} with another configuration than its log"
         return ""
@@ -85,14 +112,20 @@ class LatestConfigurationInUse(SingleServerInvariant):
         if me.configuration != latest or log.configuration != latest:
             return f"does not use the configuration at index {index}, the latest in its log"
         if not log.base_index <= index <= log.last_index:
-            return f"uses a configuration at index {index}, but its log has {log.base_index} to {log.last_index}"
+            return (
+                f"uses a configuration at index {index}, but its log has {log.base_index} to "
+                f"{log.last_index}"
+            )
         if index > log.base_index and log.entries[index - log.base_index - 1].command != latest:
             return f"uses a configuration at index {index}, where its log has another entry"
         return ""
 
 
 class VotesMatchRole(SingleServerInvariant):
-    """Candidates and leaders have voted for themselves, and candidates count their own vote. There are none in term 0."""
+    """Candidates and leaders have voted for themselves, and candidates count their own vote.
+
+    There are none in term 0.
+    """
 
     name = "Votes Match Role"
     section = "§5.2"
@@ -101,16 +134,27 @@ class VotesMatchRole(SingleServerInvariant):
     @staticmethod
     def find_violation(me: NodeState) -> str:
         if me.role is not FOLLOWER and me.voted_for != me.id:
-            return f"is {me.role.value} in term {me.current_term}, but voted for {me.voted_for or 'nobody'}"
+            return (
+                f"is {me.role.value} in term {me.current_term}, "
+                f"but voted for {me.voted_for or 'nobody'}"
+            )
         if me.role is CANDIDATE and me.id not in me.votes:
             return f"is candidate in term {me.current_term}, but does not count its own vote"
         if me.pre_votes and (me.role is LEADER or me.id not in me.pre_votes):
-            return f"is {me.role.value}, but counts pre-votes of {join_with_and(sorted(me.pre_votes))}"
-        return "has voted or is a candidate in term 0" if me.current_term == 0 and (me.voted_for or me.role is not FOLLOWER) else ""
+            return (
+                f"is {me.role.value}, but counts pre-votes of {join_with_and(sorted(me.pre_votes))}"
+            )
+        return (
+            "has voted or is a candidate in term 0"
+            if me.current_term == 0 and (me.voted_for or me.role is not FOLLOWER)
+            else ""
+        )
 
 
 class LeaderStateOnlyOnLeader(SingleServerInvariant):
-    """Only a leader has a leader's state, with the progress of every other member, and only a leader considers itself the leader."""
+    """Only a leader has a leader's state, with the progress of every other member, and only a
+    leader considers itself the leader.
+    """
 
     name = "Leader State Only On Leader"
     section = "Figure 2, §5.2"
@@ -120,22 +164,38 @@ class LeaderStateOnlyOnLeader(SingleServerInvariant):
     def find_violation(me: NodeState) -> str:
         leads = me.role is LEADER
         if leads is (me.leader_state is None):
-            return "is leader, but has no leader's state" if leads else f"is {me.role.value}, but has a leader's state"
+            return (
+                "is leader, but has no leader's state"
+                if leads
+                else f"is {me.role.value}, but has a leader's state"
+            )
         if leads is not (me.leader_id == me.id):
             return f"is {me.role.value}, but considers {me.leader_id or 'nobody'} the leader"
         if me.role is CANDIDATE and me.leader_id:
             return f"is candidate, but follows {me.leader_id}"
         if not leads:
-            return f"is {me.role.value}, but tracks the progress of {join_with_and(sorted(me.progress))}" if me.progress else ""
+            return (
+                (
+                    f"is {me.role.value}, but tracks the progress of "
+                    f"{join_with_and(sorted(me.progress))}"
+                )
+                if me.progress
+                else ""
+            )
         followers = {*me.peers, *me.removed_peers}
         if me.progress.keys() != followers:
             tracked = join_with_and(sorted(me.progress))
-            return f"replicates to {join_with_and(sorted(followers))}, but tracks the progress of {tracked}"
+            return (
+                f"replicates to {join_with_and(sorted(followers))}, "
+                f"but tracks the progress of {tracked}"
+            )
         return ""
 
 
 class ProgressInOrder(SingleServerInvariant):
-    """For each follower, matchIndex < nextIndex, both within the leader's log, and no more messages are in flight than allowed."""
+    """For each follower, matchIndex < nextIndex, both within the leader's log, and no more messages
+    are in flight than allowed.
+    """
 
     name = "Progress In Order"
     section = "Figure 2, §5.3"
@@ -146,7 +206,10 @@ class ProgressInOrder(SingleServerInvariant):
         for follower, progress in me.progress.items():
             wrong = _check_progress(me, progress)
             if wrong:
-                return f"has matchIndex {progress.match_index} and nextIndex {progress.next_index} for {follower}; {wrong}"
+                return (
+                    f"has matchIndex {progress.match_index} and nextIndex {progress.next_index} "
+                    f"for {follower}; {wrong}"
+                )
         return ""
 
 
@@ -155,10 +218,18 @@ def _check_progress(me: NodeState, it: Progress) -> str:
     if not 0 <= it.match_index < it.next_index <= last_index + 1:
         return f"its own log ends at {last_index}"
     if (it.state is SNAPSHOT) is (it.snapshot is None):
-        return "it is sending a snapshot and has none" if it.state is SNAPSHOT else "it has a snapshot and is not sending it"
+        return (
+            "it is sending a snapshot and has none"
+            if it.state is SNAPSHOT
+            else "it has a snapshot and is not sending it"
+        )
     if it.snapshot and not 0 <= it.offset <= len(it.snapshot.data):
         return f"{it.offset} of {len(it.snapshot.data)} bytes of the snapshot have arrived"
-    limit = me.config.max_messages_in_flight if it.state not in (PROBE, SNAPSHOT) else int(it.state is PROBE)
+    limit = (
+        me.config.max_messages_in_flight
+        if it.state not in (PROBE, SNAPSHOT)
+        else int(it.state is PROBE)
+    )
     if len(in_flight) > limit:
         return f"{len(in_flight)} messages are in flight, with a limit of {limit}"
     if in_flight and not it.match_index < in_flight[0] <= in_flight[-1] <= last_index:
@@ -167,7 +238,9 @@ def _check_progress(me: NodeState, it: Progress) -> str:
 
 
 class RoundsInOrder(SingleServerInvariant):
-    """The heartbeat rounds that a leader keeps are in order and not after the latest, and no server has answered a later one."""
+    """The heartbeat rounds that a leader keeps are in order and not after the latest, and no server
+    has answered a later one.
+    """
 
     name = "Rounds In Order"
     section = "thesis 6.4"
@@ -177,19 +250,37 @@ class RoundsInOrder(SingleServerInvariant):
     def find_violation(me: NodeState) -> str:
         leader_state = me.leader_state
         assert leader_state
-        ahead = next((name for name, number in leader_state.answered.items() if number > leader_state.round), "")
+        ahead = next(
+            (name for name, number in leader_state.answered.items() if number > leader_state.round),
+            "",
+        )
         if ahead:
-            return f"counts round {leader_state.answered[ahead]} as answered by {ahead}, but its latest round is {leader_state.round}"
+            return (
+                f"counts round {leader_state.answered[ahead]} as answered by {ahead}, "
+                f"but its latest round is {leader_state.round}"
+            )
         if leader_state.round and leader_state.answered.get(me.id) != leader_state.round:
-            return f"is in round {leader_state.round}, but has itself answered round {leader_state.answered.get(me.id, 0)}"
+            return (
+                f"is in round {leader_state.round}, but has itself answered round "
+                f"{leader_state.answered.get(me.id, 0)}"
+            )
         sent = leader_state.sent
-        if sent and not (0 < sent[0][0] <= sent[-1][0] <= leader_state.round and len(sent) <= sent[-1][0] - sent[0][0] + 1):
-            return f"keeps {len(sent)} rounds from {sent[0][0]} to {sent[-1][0]}, but its latest round is {leader_state.round}"
+        if sent and not (
+            0 < sent[0][0] <= sent[-1][0] <= leader_state.round
+            and len(sent) <= sent[-1][0] - sent[0][0] + 1
+        ):
+            return (
+                f"keeps {len(sent)} rounds from {sent[0][0]} to {sent[-1][0]}, "
+                f"but its latest round is {leader_state.round}"
+            )
         return ""
 
 
 class ReadsInOrder(SingleServerInvariant):
-    """Reads wait in the order of their rounds, none for a future round. Only before a leader's first commit do reads wait for it."""
+    """Reads wait in the order of their rounds, none for a future round.
+
+    Only before a leader's first commit do reads wait for it.
+    """
 
     name = "Reads In Order"
     section = "thesis 6.4"
@@ -201,16 +292,24 @@ class ReadsInOrder(SingleServerInvariant):
         assert leader_state
         reads = leader_state.reads
         if reads and not reads[0].round <= reads[-1].round <= leader_state.round:
-            return f"has reads that wait for rounds {reads[0].round} to {reads[-1].round}, but its latest round is {leader_state.round}"
+            return (
+                f"has reads that wait for rounds {reads[0].round} to {reads[-1].round}, "
+                f"but its latest round is {leader_state.round}"
+            )
         if leader_state.early_reads and has_committed_in_its_term(me):
-            return f"has committed an entry of its term {me.current_term}, but {len(leader_state.early_reads)} reads still wait for that"
+            return (
+                f"has committed an entry of its term {me.current_term}, "
+                f"but {len(leader_state.early_reads)} reads still wait for that"
+            )
         return ""
 
 
 class DeadlinesInBounds(StateInvariant):
-    """A timer runs no longer than the longest timeout by the server's clock, and no recorded time is in the future.
+    """A timer runs no longer than the longest timeout by the server's clock, and no recorded time
+    is in the future.
 
-    A follower's election timer does not run out before the shortest election timeout since it heard from the leader: leases rely on that.
+    A follower's election timer does not run out before the shortest election timeout since it heard
+    from the leader: leases rely on that.
     """
 
     name = "Deadlines In Bounds"
@@ -219,12 +318,18 @@ class DeadlinesInBounds(StateInvariant):
 
     @staticmethod
     def find_violation(me: NodeState, now_ms: float) -> str:
-        """The violation as a predicate of the server, or "". now_ms: by the same clock as the times in the server's state."""
+        """The violation as a predicate of the server, or "".
+
+        now_ms: by the same clock as the times in the server's state.
+        """
         tolerance_ms = rounding_ms(now_ms)
         soon_ms = now_ms + tolerance_ms
         longest_ms = max(me.max_timeout_ms, me.heartbeat_ms)
         if not isfinite(me.deadline_ms) or me.deadline_ms > soon_ms + longest_ms:
-            return f"has a timer until {me.deadline_ms:.3f} ms, but it is {now_ms:.3f} ms and the longest timeout is {longest_ms:.3f} ms"
+            return (
+                f"has a timer until {me.deadline_ms:.3f} ms, but it is {now_ms:.3f} ms and the "
+                f"longest timeout is {longest_ms:.3f} ms"
+            )
         if me.leader_heard_ms > soon_ms:
             return f"heard from a leader at {me.leader_heard_ms:.3f} ms, but it is {now_ms:.3f} ms"
         if me.leader_state:
@@ -236,22 +341,33 @@ def _check_election_timer(me: NodeState, now_ms: float, tolerance_ms: float) -> 
     earliest_ms = me.leader_heard_ms + me.min_timeout_ms - tolerance_ms
     if not now_ms < me.deadline_ms < earliest_ms:
         return ""
-    heard = f"heard from its leader at {me.leader_heard_ms:.3f} ms and has a timer until {me.deadline_ms:.3f} ms"
+    heard = (
+        f"heard from its leader at {me.leader_heard_ms:.3f} ms and has a timer until "
+        f"{me.deadline_ms:.3f} ms"
+    )
     return f"{heard}, but the shortest election timeout is {me.min_timeout_ms:.3f} ms"
 
 
-def _check_leader_times(me: NodeState, leader_state: LeaderState, now_ms: float, tolerance_ms: float) -> str:
+def _check_leader_times(
+    me: NodeState, leader_state: LeaderState, now_ms: float, tolerance_ms: float
+) -> str:
     now, soon_ms = f"but it is {now_ms:.3f} ms", now_ms + tolerance_ms
     if leader_state.quorum_heard_ms > soon_ms:
         return f"heard from a quorum at {leader_state.quorum_heard_ms:.3f} ms, {now}"
     if leader_state.lease_until_ms > leader_state.quorum_heard_ms + me.lease_ms + tolerance_ms:
-        return f"has a lease until {leader_state.lease_until_ms:.3f} ms, but heard from a quorum at {leader_state.quorum_heard_ms:.3f} ms"
+        return (
+            f"has a lease until {leader_state.lease_until_ms:.3f} ms, "
+            f"but heard from a quorum at {leader_state.quorum_heard_ms:.3f} ms"
+        )
     if leader_state.transfer and leader_state.transfer.deadline_ms > soon_ms + me.max_timeout_ms:
         return f"transfers its leadership until {leader_state.transfer.deadline_ms:.3f} ms, {now}"
     if leader_state.change and leader_state.change.began_ms > soon_ms:
         return f"started a membership change at {leader_state.change.began_ms:.3f} ms, {now}"
     if leader_state.sent and not leader_state.sent[0][1] <= leader_state.sent[-1][1] <= soon_ms:
-        return f"sent rounds from {leader_state.sent[0][1]:.3f} ms to {leader_state.sent[-1][1]:.3f} ms, {now}"
+        return (
+            f"sent rounds from {leader_state.sent[0][1]:.3f} ms to "
+            f"{leader_state.sent[-1][1]:.3f} ms, {now}"
+        )
     return ""
 
 
@@ -263,31 +379,64 @@ ANY_ROLE: tuple[type[SingleServerInvariant], ...] = (
     LeaderStateOnlyOnLeader,
 )
 
-LEADERS_ONLY: tuple[type[SingleServerInvariant], ...] = (ProgressInOrder, RoundsInOrder, ReadsInOrder)
+LEADERS_ONLY: tuple[type[SingleServerInvariant], ...] = (
+    ProgressInOrder,
+    RoundsInOrder,
+    ReadsInOrder,
+)
 """They check a state that only leaders have (Leader State Only On Leader)."""
 
 SINGLE_SERVER_INVARIANTS = (*ANY_ROLE, *LEADERS_ONLY)
 
 
 _INPUTS = attrgetter(
-    "role", "current_term", "voted_for", "leader_id", "commit_index", "last_applied", "synced_index", "snapshot", "configuration",
+    "role",
+    "current_term",
+    "voted_for",
+    "leader_id",
+    "commit_index",
+    "last_applied",
+    "synced_index",
+    "snapshot",
+    "configuration",
     "removed_peers",
-    "log", "log.version", "log.base_index", "log.last_index", "log.last_term", "log.configuration",
-)  # fmt: skip
+    "log",
+    "log.version",
+    "log.base_index",
+    "log.last_index",
+    "log.last_term",
+    "log.configuration",
+)
 
 
 def inputs_of_any_role(me: NodeState) -> tuple[object, ...] | None:
-    """The values that the ANY_ROLE invariants depend on: while these are equal, so is the result. None for a candidate or pre-candidate."""
+    """The values that the ANY_ROLE invariants depend on: while these are equal, so is the result.
+
+    None for a candidate or pre-candidate.
+    """
     if me.pre_votes or me.role is CANDIDATE:
         return None
-    return *_INPUTS(me), len(me.log.entries), len(me.log.configurations), me.leader_state is None, *me.progress
+    return (
+        *_INPUTS(me),
+        len(me.log.entries),
+        len(me.log.configurations),
+        me.leader_state is None,
+        *me.progress,
+    )
 
 
 def check_server(me: NodeState, now_ms: float, unchanged: bool = False) -> list[StateViolation]:
-    """The violations of a server. unchanged: `inputs_of_any_role` is the same as at the last check, which can skip ANY_ROLE."""
+    """The violations of a server.
+
+    unchanged: `inputs_of_any_role` is the same as at the last check, which can skip ANY_ROLE.
+    """
     found: list[StateViolation] = []
     leads = me.leader_state is not None
-    state_invariants = (LEADERS_ONLY if leads else ()) if unchanged else (SINGLE_SERVER_INVARIANTS if leads else ANY_ROLE)
+    state_invariants = (
+        (LEADERS_ONLY if leads else ())
+        if unchanged
+        else (SINGLE_SERVER_INVARIANTS if leads else ANY_ROLE)
+    )
     for invariant in state_invariants:
         wrong = invariant.find_violation(me)
         if wrong:

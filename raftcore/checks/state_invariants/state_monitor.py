@@ -1,7 +1,9 @@
-"""Checks all state invariants in a simulated cluster: after each step, those of the servers that took part in it.
+"""Checks all state invariants in a simulated cluster: after each step, those of the servers that
+took part in it.
 
-It keeps what the states no longer show: the delivered rounds, the contents of the disks, and the latest leader. The cost of a step depends
-on the number of servers, not on the length of the log or the run.
+It keeps what the states no longer show: the delivered rounds, the contents of the disks, and the
+latest leader. The cost of a step depends on the number of servers, not on the length of the log or
+the run.
 """
 
 from collections.abc import Callable, Mapping
@@ -17,7 +19,13 @@ from raftcore.checks.state_invariants.cross_server import (
     TermAndVoteAreDurable,
 )
 from raftcore.checks.state_invariants.single_server import check_server, inputs_of_any_role
-from raftcore.checks.state_invariants.two_state import Match, ServerSummary, check_step, keep_last_leader, summarize_server
+from raftcore.checks.state_invariants.two_state import (
+    Match,
+    ServerSummary,
+    check_step,
+    keep_last_leader,
+    summarize_server,
+)
 from raftcore.checks.violation import Violation
 from raftcore.consensus.state import NodeState
 from raftcore.trace.trace import Trace
@@ -51,7 +59,10 @@ class Server(Protocol):
 
 
 class DurableState:
-    """The contents of a server's disk: its log up to `index`, a term and a vote. trusted: False once the disk may lose synced data."""
+    """The contents of a server's disk: its log up to `index`, a term and a vote.
+
+    trusted: False once the disk may lose synced data.
+    """
 
     def __init__(self) -> None:
         self.index: Index = 0
@@ -65,7 +76,8 @@ class DurableState:
 
 
 class StateMonitor:
-    """Receives every event of a run through `emit`, which passes it on to the trace, and checks the states in `check`.
+    """Receives every event of a run through `emit`, which passes it on to the trace, and checks the
+    states in `check`.
 
     server_ids: the initial servers. `observe` must be called before the first `check`.
     """
@@ -77,7 +89,8 @@ class StateMonitor:
         self._disks: Mapping[ServerId, Disk] = {}
         self._stepped: dict[ServerId, None] = dict.fromkeys(server_ids)  # in order
         self._summaries: dict[ServerId, ServerSummary] = {}
-        self._inputs: dict[ServerId, tuple[object, ...]] = {}  # of the servers in `_summaries`, at their last check
+        # of the servers in `_summaries`, at their last check
+        self._inputs: dict[ServerId, tuple[object, ...]] = {}
         self._leaders: dict[ServerId, None] = {}
         self._durable: dict[ServerId, DurableState] = {}
         self._delivered_rounds: dict[tuple[ServerId, ServerId], tuple[Term, int]] = {}
@@ -85,7 +98,9 @@ class StateMonitor:
         self._leases = LeasePolicy(server_ids, config)
         self._found: list[StateViolation] = []
         self._reported: set[tuple[str, tuple[ServerId, ...]]] = set()
-        self._handlers: dict[type, Callable[[Any], None]] = dict.fromkeys(ev.ServerEvent.__subclasses__(), self._step_of) | {
+        self._handlers: dict[type, Callable[[Any], None]] = dict.fromkeys(
+            ev.ServerEvent.__subclasses__(), self._step_of
+        ) | {
             ev.MessageSent: self._sent,
             ev.MessageDelivered: self._delivered,
             ev.Synced: self._synced,
@@ -100,7 +115,10 @@ class StateMonitor:
         }
 
     def observe(self, servers: Mapping[ServerId, Server], disks: Mapping[ServerId, Disk]) -> None:
-        """Set the servers and disks to check; both tables may grow. What they have now is synced."""
+        """Set the servers and disks to check; both tables may grow.
+
+        What they have now is synced.
+        """
         self._servers, self._disks = servers, disks
         for name, server in servers.items():
             self._durable_state(name).save(server.node.state)
@@ -123,7 +141,13 @@ class StateMonitor:
             return
         self._stepped[event.source] = None
         kept = self._durable_state(event.source)
-        wrong = TermAndVoteAreDurable.find_violation(event.source, event.target, message, kept.term, kept.vote) if kept.trusted else ""
+        wrong = (
+            TermAndVoteAreDurable.find_violation(
+                event.source, event.target, message, kept.term, kept.vote
+            )
+            if kept.trusted
+            else ""
+        )
         if wrong:
             self._found.append(StateViolation(TermAndVoteAreDurable, wrong, (event.source,)))
 
@@ -133,14 +157,18 @@ class StateMonitor:
         if server is None:
             return
         self._stepped[target] = None
-        if not isinstance(message, AppendEntries | InstallSnapshot) or server.node.state.current_term > message.term:
+        if (
+            not isinstance(message, AppendEntries | InstallSnapshot)
+            or server.node.state.current_term > message.term
+        ):
             return
         pair, now = (target, message.leader_id), (message.term, message.round)
         self._delivered_rounds[pair] = max(now, self._delivered_rounds.get(pair, now))
 
     def _synced(self, event: ev.Synced) -> None:
         self._stepped[event.server] = None
-        if event.server in self._disks and self._disks[event.server].keeps_all:  # the next write has not started yet
+        # the next write has not started yet
+        if event.server in self._disks and self._disks[event.server].keeps_all:
             self._durable_state(event.server).save(self._servers[event.server].node.state)
 
     def _truncated(self, event: ev.LogTruncated) -> None:
@@ -164,7 +192,9 @@ class StateMonitor:
     def _acted(self, event: ev.Acted) -> None:
         self._leases.absorb(event)
         action = event.action
-        if isinstance(action, FlipBit) or (isinstance(action, SetDisk) and action.loses_writes is True):
+        if isinstance(action, FlipBit) or (
+            isinstance(action, SetDisk) and action.loses_writes is True
+        ):
             self._durable_state(action.server).trusted = False
 
     def _durable_state(self, name: ServerId) -> DurableState:
@@ -187,7 +217,14 @@ class StateMonitor:
         found, self._found = self._found, []
         position = len(self._trace) - 1
         return [
-            Violation(it.invariant.name, now_ms, it.sentence, it.servers, (position,), it.invariant.section)
+            Violation(
+                it.invariant.name,
+                now_ms,
+                it.sentence,
+                it.servers,
+                (position,),
+                it.invariant.section,
+            )
             for it in found
             if self._is_new(it)
         ]
@@ -207,7 +244,9 @@ class StateMonitor:
         me: NodeState = server.node.state
         before, keeps_all = self._summaries.get(name), self._disks[name].keeps_all
         inputs = inputs_of_any_role(me), server.paused, keeps_all
-        unchanged = before is not None and inputs[0] is not None and inputs == self._inputs.get(name)
+        unchanged = (
+            before is not None and inputs[0] is not None and inputs == self._inputs.get(name)
+        )
         self._inputs[name] = inputs
         self._found += check_server(me, now_ms, unchanged)
         if unchanged and me.leader_state is None:  # most heartbeats change only a follower's timer
@@ -221,7 +260,9 @@ class StateMonitor:
         self._check_pairs(before, after, me)
         self._check_leases(name, now_ms)
 
-    def _check_durability(self, summary: ServerSummary, server: Server, me: NodeState, keeps_all: bool) -> None:
+    def _check_durability(
+        self, summary: ServerSummary, server: Server, me: NodeState, keeps_all: bool
+    ) -> None:
         kept = self._durable_state(summary.server)
         if keeps_all:
             kept.save(me)
@@ -230,12 +271,19 @@ class StateMonitor:
             return
         wrong = SavedIndexIsDurable.find_violation(summary, max(kept.index, me.snapshot_index))
         if keeps_all and not server.paused and me.synced_index < me.log.last_index:
-            wrong = f"{me.id} has synced its log up to {me.synced_index} of {me.log.last_index}, and no sync is running"
+            wrong = (
+                f"{me.id} has synced its log up to {me.synced_index} of {me.log.last_index}, "
+                "and no sync is running"
+            )
         if wrong:
             self._found.append(StateViolation(SavedIndexIsDurable, wrong, (me.id,)))
 
-    def _check_pairs(self, before: ServerSummary | None, summary: ServerSummary, me: NodeState) -> None:
-        """Check the new values of matchIndex on this server, and those of leaders for this server."""
+    def _check_pairs(
+        self, before: ServerSummary | None, summary: ServerSummary, me: NodeState
+    ) -> None:
+        """Check the new values of matchIndex on this server, and those of leaders for
+        this server.
+        """
         if summary.is_leader:
             checked = before.matches if before else {}
             self._leaders[summary.server] = None
@@ -258,14 +306,26 @@ class StateMonitor:
         if follower.current_term <= leader.term and kept.trusted:
             wrong = MatchIndexIsReplicated.find_violation(leader, match, follower.log, kept.index)
             if wrong:
-                self._found.append(StateViolation(MatchIndexIsReplicated, wrong, (leader.server, match.follower)))
+                self._found.append(
+                    StateViolation(MatchIndexIsReplicated, wrong, (leader.server, match.follower))
+                )
 
     def _check_leases(self, name: ServerId, now_ms: float) -> None:
         """Check all leaders after an election, otherwise only this server."""
         if not self._leases.held_since(now_ms):
             return
-        holders = self._leaders if self._latest_leader[1] == name else [name] if name in self._leaders else []
+        holders = (
+            self._leaders
+            if self._latest_leader[1] == name
+            else [name]
+            if name in self._leaders
+            else []
+        )
         for holder in holders:
-            wrong = LeaseExcludesElection.find_violation(self._servers[holder].node.state, now_ms, self._latest_leader)
+            wrong = LeaseExcludesElection.find_violation(
+                self._servers[holder].node.state, now_ms, self._latest_leader
+            )
             if wrong:
-                self._found.append(StateViolation(LeaseExcludesElection, wrong, (holder, self._latest_leader[1])))
+                self._found.append(
+                    StateViolation(LeaseExcludesElection, wrong, (holder, self._latest_leader[1]))
+                )

@@ -12,7 +12,9 @@ from raftcore.vocabulary.quorum import quorum_index
 
 
 class Match(NamedTuple):
-    """A leader's matchIndex for a follower, with the term of the leader's entry there; None if that is compacted away."""
+    """A leader's matchIndex for a follower, with the term of the leader's entry there; None if that
+    is compacted away.
+    """
 
     follower: ServerId
     match_index: Index
@@ -22,9 +24,10 @@ class Match(NamedTuple):
 class ServerSummary(NamedTuple):
     """The part of a server's state that the next step is compared with.
 
-    leader: the one that it follows, or last followed in this term. Of leaders only: round, the latest heartbeat round; answered, the latest
-    round that each server has answered; quorum_round, the latest that a quorum has answered; oldest_pending_round, the oldest without a
-    quorum, or 0; matches, by follower.
+    leader: the one that it follows, or last followed in this term. Of leaders only: round, the
+    latest heartbeat round; answered, the latest round that each server has answered; quorum_round,
+    the latest that a quorum has answered; oldest_pending_round, the oldest without a quorum, or 0;
+    matches, by follower.
     """
 
     server: ServerId
@@ -44,7 +47,14 @@ class ServerSummary(NamedTuple):
 def summarize_server(me: NodeState) -> ServerSummary:
     """The summary of a server's current state."""
     leader_state = me.leader_state
-    summary = ServerSummary(me.id, me.current_term, me.voted_for, me.synced_index, me.leader_id, me.log.configuration_index)
+    summary = ServerSummary(
+        me.id,
+        me.current_term,
+        me.voted_for,
+        me.synced_index,
+        me.leader_id,
+        me.log.configuration_index,
+    )
     if leader_state is None or me.role is not LEADER:
         return summary
     return summary._replace(
@@ -62,12 +72,18 @@ def _matches(me: NodeState) -> dict[ServerId, Match]:
     for follower, progress in me.progress.items():
         index = progress.match_index
         if index:
-            matches[follower] = Match(follower, index, log.term_at(index) if log.base_index <= index <= log.last_index else None)
+            matches[follower] = Match(
+                follower,
+                index,
+                log.term_at(index) if log.base_index <= index <= log.last_index else None,
+            )
     return matches
 
 
 class OneLeaderPerTerm(StateInvariant):
-    """Within a term, a server votes for at most one candidate and follows at most one leader, even with a time without a leader between."""
+    """Within a term, a server votes for at most one candidate and follows at most one leader, even
+    with a time without a leader between.
+    """
 
     name = "One Leader Per Term"
     section = "§5.2"
@@ -79,14 +95,19 @@ class OneLeaderPerTerm(StateInvariant):
         if before.term != after.term:
             return ""
         if before.voted_for and after.voted_for != before.voted_for:
-            return f"changed its vote in term {after.term} from {before.voted_for} to {after.voted_for or 'nobody'}"
+            return (
+                f"changed its vote in term {after.term} from {before.voted_for} to "
+                f"{after.voted_for or 'nobody'}"
+            )
         if before.leader and after.leader and after.leader != before.leader:
             return f"followed {before.leader} and then {after.leader} in term {after.term}"
         return ""
 
 
 class MonotonicRounds(StateInvariant):
-    """While a server leads, its heartbeat rounds and the answered rounds never decrease, and each is kept until a quorum answers."""
+    """While a server leads, its heartbeat rounds and the answered rounds never decrease, and each
+    is kept until a quorum answers.
+    """
 
     name = "Monotonic Rounds"
     section = "thesis 6.4, 6.2"
@@ -98,18 +119,39 @@ class MonotonicRounds(StateInvariant):
         if not (before.is_leader and after.is_leader and before.term == after.term):
             return ""
         if after.round < before.round:
-            return f"went back from round {before.round} to round {after.round} in term {after.term}"
-        lowered = next((name for name, number in before.answered.items() if after.answered.get(name, 0) < number), "")
+            return (
+                f"went back from round {before.round} to round {after.round} in term {after.term}"
+            )
+        lowered = next(
+            (
+                name
+                for name, number in before.answered.items()
+                if after.answered.get(name, 0) < number
+            ),
+            "",
+        )
         if lowered:
-            return f"lowered the answered round of {lowered} from {before.answered[lowered]} to {after.answered.get(lowered, 0)}"
+            return (
+                f"lowered the answered round of {lowered} from {before.answered[lowered]} to "
+                f"{after.answered.get(lowered, 0)}"
+            )
         quorum_round = max(before.quorum_round, after.quorum_round)
-        is_lost = before.oldest_pending_round > quorum_round and after.oldest_pending_round != before.oldest_pending_round
+        is_lost = (
+            before.oldest_pending_round > quorum_round
+            and after.oldest_pending_round != before.oldest_pending_round
+        )
         if is_lost and before.configuration_index == after.configuration_index:
-            return f"forgot round {before.oldest_pending_round}, but a quorum has answered only up to round {quorum_round}"
+            return (
+                f"forgot round {before.oldest_pending_round}, but a quorum has answered only up to "
+                f"round {quorum_round}"
+            )
         return ""
 
 
-TWO_STATE_INVARIANTS: tuple[type[OneLeaderPerTerm | MonotonicRounds], ...] = (OneLeaderPerTerm, MonotonicRounds)
+TWO_STATE_INVARIANTS: tuple[type[OneLeaderPerTerm | MonotonicRounds], ...] = (
+    OneLeaderPerTerm,
+    MonotonicRounds,
+)
 
 
 def check_step(before: ServerSummary, after: ServerSummary) -> list[StateViolation]:
@@ -123,7 +165,9 @@ def check_step(before: ServerSummary, after: ServerSummary) -> list[StateViolati
 
 
 def keep_last_leader(before: ServerSummary, after: ServerSummary) -> ServerSummary:
-    """The summary after a step; if the server follows no leader now, with the previous one of the same term."""
+    """The summary after a step; if the server follows no leader now, with the previous one of the
+    same term.
+    """
     if before.term == after.term and before.leader and not after.leader:
         return after._replace(leader=before.leader)
     return after

@@ -1,7 +1,8 @@
 """Cluster membership changes (§6, thesis ch. 4).
 
-New servers first catch up as learners (4.2.1). A change of a single voter then takes one step, since any two majorities overlap (4.1); any
-other change uses a joint configuration (4.3). A leader takes each step only after the previous one is committed.
+New servers first catch up as learners (4.2.1). A change of a single voter then takes one step,
+since any two majorities overlap (4.1); any other change uses a joint configuration (4.3). A leader
+takes each step only after the previous one is committed.
 """
 
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
@@ -16,14 +17,19 @@ MAX_CATCH_UP_ROUNDS = 10
 """Rounds that new servers have to catch up (thesis 4.2.1)."""
 
 MAX_TIMEOUTS_PER_ROUND = 10
-"""Election timeouts that one round may take. After that, a new server is considered down or too slow."""
+"""Election timeouts that one round may take.
+
+After that, a new server is considered down or too slow.
+"""
 
 
 CHANGE_IN_PROGRESS = "another membership change is in progress; wait until it is done"
 
 
 def why_no_change(me: NodeState, wanted: Configuration) -> str:
-    """Why this server can't start to change the configuration to `wanted`, as a sentence; "" if it can."""
+    """Why this server can't start to change the configuration to `wanted`, as a sentence; "" if it
+    can.
+    """
     if me.leader_state is None:
         return f"{me.id} does not lead"
     if not wanted.voters:
@@ -31,9 +37,14 @@ def why_no_change(me: NodeState, wanted: Configuration) -> str:
     both = [name for name in wanted.learners if name in wanted.voters]
     if both:
         return f"{both[0]} can't be a voter and a learner at once; name it once"
-    if me.leader_state.change or me.configuration.is_joint or me.log.configuration_index > me.commit_index:
+    if (
+        me.leader_state.change
+        or me.configuration.is_joint
+        or me.log.configuration_index > me.commit_index
+    ):
         return CHANGE_IN_PROGRESS
-    if not has_committed_in_its_term(me):  # else two leaders could change it at once (raft-dev, 2015)
+    # else two leaders could change it at once (raft-dev, 2015)
+    if not has_committed_in_its_term(me):
         return f"{me.id} has not committed an entry of its own term yet; wait until it has"
     if wanted == me.configuration:
         return "the cluster has these voters and learners already"
@@ -47,13 +58,21 @@ def start_change(me: NodeState, wanted: Configuration) -> None:
 
 
 def advance_change(me: NodeState) -> None:
-    """Take the next step, if the previous one is committed. A new leader completes a joint configuration that it finds in its log."""
+    """Take the next step, if the previous one is committed.
+
+    A new leader completes a joint configuration that it finds in its log.
+    """
     leader_state, now = me.leader_state, me.configuration
     if leader_state is None or me.log.configuration_index > me.commit_index:
         return
     if now.is_joint:
         if has_committed_in_its_term(me):
-            append_configuration(me, Configuration(now.next_voters, learners=sorted_unique(now.learners + now.learners_next)))
+            append_configuration(
+                me,
+                Configuration(
+                    now.next_voters, learners=sorted_unique(now.learners + now.learners_next)
+                ),
+            )
     elif leader_state.change is None or now == leader_state.change.wanted:
         end_change(me)
     else:
@@ -63,7 +82,9 @@ def advance_change(me: NodeState) -> None:
 
 
 def next_step(me: NodeState, now: Configuration, change: ConfChange) -> Configuration | None:
-    """The next configuration on the way to the wanted one; None while new servers are catching up."""
+    """The next configuration on the way to the wanted one; None while new servers are
+    catching up.
+    """
     wanted = change.wanted
     new_voters = without(wanted.voters, now.voters)
     missing_learners = without(new_voters, now.learners)
@@ -77,7 +98,9 @@ def next_step(me: NodeState, now: Configuration, change: ConfChange) -> Configur
 
 
 def joint(now: Configuration, wanted: Configuration) -> Configuration:
-    """The joint configuration C_old,new of §6. A voter that is to become a learner stays a voter until the joint phase ends.
+    """The joint configuration C_old,new of §6.
+
+    A voter that is to become a learner stays a voter until the joint phase ends.
 
     >>> joint(Configuration(("S1", "S2", "S3")), Configuration(("S1", "S4"), learners=("S3", "S5")))
     Configuration(voters=('S1', 'S2', 'S3'), next_voters=('S1', 'S4'), learners=('S5',), learners_next=('S3',))
@@ -87,18 +110,34 @@ def joint(now: Configuration, wanted: Configuration) -> Configuration:
 
 
 def have_caught_up(me: NodeState, change: ConfChange, new_voters: tuple[ServerId, ...]) -> bool:
-    """Whether the new servers received a round's entries within an election timeout, so that they will not delay commits (thesis 4.2.1).
+    """Whether the new servers received a round's entries within an election timeout, so that they
+    will not delay commits (thesis 4.2.1).
 
-    Starts the next round if they took longer, and gives the change up after too many rounds or too much time.
+    Starts the next round if they took longer, and gives the change up after too many rounds or too
+    much time.
     """
     took_ms = me.now_ms - change.began_ms
-    behind = [name for name in new_voters if name not in me.progress or me.progress[name].match_index < change.target_index]
+    behind = [
+        name
+        for name in new_voters
+        if name not in me.progress or me.progress[name].match_index < change.target_index
+    ]
     if not behind:
         if took_ms <= me.max_timeout_ms:
             return True
-        change.target_index, change.began_ms, change.rounds = me.log.last_index, me.now_ms, change.rounds + 1
+        change.target_index, change.began_ms, change.rounds = (
+            me.log.last_index,
+            me.now_ms,
+            change.rounds + 1,
+        )
     if change.rounds > MAX_CATCH_UP_ROUNDS or took_ms > MAX_TIMEOUTS_PER_ROUND * me.max_timeout_ms:
-        end_change(me, f"{', '.join(behind or new_voters)} did not catch up in time, so no new server gets a vote")
+        end_change(
+            me,
+            (
+                f"{', '.join(behind or new_voters)} did not catch up in time, "
+                "so no new server gets a vote"
+            ),
+        )
     return False
 
 
@@ -109,7 +148,9 @@ def append_configuration(me: NodeState, configuration: Configuration) -> None:
 
 
 def end_change(me: NodeState, why: str = "") -> None:
-    """End the requested change: its configuration is committed, or it has failed for the reason `why`."""
+    """End the requested change: its configuration is committed, or it has failed for the reason
+    `why`.
+    """
     assert me.leader_state
     if me.leader_state.change:
         me.leader_state.change = None
@@ -117,7 +158,9 @@ def end_change(me: NodeState, why: str = "") -> None:
 
 
 def is_removed(me: NodeState) -> bool:
-    """Whether a configuration without this server's vote is committed, so that a leader's work is done (4.2.2)."""
+    """Whether a configuration without this server's vote is committed, so that a leader's work is
+    done (4.2.2).
+    """
     return not me.is_voter and me.log.configuration_index <= me.commit_index
 
 

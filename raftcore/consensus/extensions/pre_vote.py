@@ -7,7 +7,9 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def start_pre_vote(me: NodeState) -> None:
-    """Ask every other voter whether it would vote for this server, without starting a new term (thesis 9.6)."""
+    """Ask every other voter whether it would vote for this server, without starting a new term
+    (thesis 9.6).
+    """
     me.reset_election_timer()
     me.leader_id = None
     me.pre_votes = set()
@@ -17,15 +19,20 @@ def start_pre_vote(me: NodeState) -> None:
     count_pre_vote(me, me.id)
     for voter in me.configuration.all_voters:
         if voter != me.id:
-            me.send(voter, PreVote(next_term, me.id, me.log.last_index, me.log.last_term, me.asked_ms))
+            me.send(
+                voter, PreVote(next_term, me.id, me.log.last_index, me.log.last_term, me.asked_ms)
+            )
 
 
 def answer_pre_vote(me: NodeState, request: PreVote) -> PreVoteReply:
-    """Answer whether this server would grant the vote. The answer changes neither its term, nor its vote, nor its timer.
+    """Answer whether this server would grant the vote.
 
-    If this server is asking for pre-votes too, it withdraws in favour of the lower server name, since two candidates may split the vote
-    (§5.2). It does so once in a term: the other server may reach no majority, and this one may be the only server that can. The thesis has
-    no such rule. It only affects when a server stands for election, never whom it votes for.
+    The answer changes neither its term, nor its vote, nor its timer.
+
+    If this server is asking for pre-votes too, it withdraws in favour of the lower server name,
+    since two candidates may split the vote (§5.2). It does so once in a term: the other server may
+    reach no majority, and this one may be the only server that can. The thesis has no such rule. It
+    only affects when a server stands for election, never whom it votes for.
     """
     reason = None
     if request.next_term < me.current_term:
@@ -38,16 +45,30 @@ def answer_pre_vote(me: NodeState, request: PreVote) -> PreVoteReply:
         me.pre_votes = set()
         me.withdrew_pre_vote = True
         me.emit(PreVoteWithdrawn(me.now_ms, me.id, request.candidate_id, me.current_term + 1))
-    return PreVoteReply(me.current_term, request.next_term, me.id, reason is None, reason, request.asked_ms)
+    return PreVoteReply(
+        me.current_term, request.next_term, me.id, reason is None, reason, request.asked_ms
+    )
 
 
 def deny_pre_vote(me: NodeState, request: PreVote, reason: Reason) -> PreVoteReply:
-    return PreVoteReply(me.current_term, request.next_term, me.id, vote_granted=False, reason=reason, asked_ms=request.asked_ms)
+    return PreVoteReply(
+        me.current_term,
+        request.next_term,
+        me.id,
+        vote_granted=False,
+        reason=reason,
+        asked_ms=request.asked_ms,
+    )
 
 
 def handle_pre_vote_reply(me: NodeState, reply: PreVoteReply) -> None:
-    """Count a pre-vote. One for an earlier attempt is ignored: its voter may hear from a leader by now."""
-    still_asked = me.pre_votes and reply.next_term == me.current_term + 1 and reply.asked_ms == me.asked_ms
+    """Count a pre-vote.
+
+    One for an earlier attempt is ignored: its voter may hear from a leader by now.
+    """
+    still_asked = (
+        me.pre_votes and reply.next_term == me.current_term + 1 and reply.asked_ms == me.asked_ms
+    )
     if still_asked and reply.vote_granted:
         count_pre_vote(me, reply.voter_id)
 

@@ -1,7 +1,8 @@
 """Log compaction and InstallSnapshot (§7, Figure 13).
 
-A snapshot covers only committed and applied entries, so installing one never removes an entry that a follower acknowledged. Chunks are sent
-one at a time, and each reply gives the number of bytes received, so lost, repeated and reordered messages do no harm.
+A snapshot covers only committed and applied entries, so installing one never removes an entry that
+a follower acknowledged. Chunks are sent one at a time, and each reply gives the number of bytes
+received, so lost, repeated and reordered messages do no harm.
 """
 
 from raftcore.consensus.state import NodeState, SnapshotTransfer
@@ -17,8 +18,9 @@ from raftcore.vocabulary.reasons import STALE_TERM
 def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
     """Store the state machine's data as of `index`, which has been applied, and compact the log.
 
-    Some entries before `index` are kept, so that a follower that is slightly behind needs no snapshot. So are the entries that a follower
-    needs after the snapshot that it is receiving or has just installed.
+    Some entries before `index` are kept, so that a follower that is slightly behind needs no
+    snapshot. So are the entries that a follower needs after the snapshot that it is receiving or
+    has just installed.
     """
     if index <= me.snapshot_index:
         return
@@ -35,10 +37,11 @@ def max_entries_in_flight(me: NodeState) -> int:
 
 
 def needed_by_followers(me: NodeState, index: Index) -> list[Index]:
-    """The indexes after which followers that catch up by snapshot need all entries; without them they would need another snapshot.
+    """The indexes after which followers that catch up by snapshot need all entries; without them
+    they would need another snapshot.
 
-    A follower that has fallen behind by more entries than could have been sent during the transfer is too slow or down, and is left out.
-    This bounds the log.
+    A follower that has fallen behind by more entries than could have been sent during the transfer
+    is too slow or down, and is left out. This bounds the log.
     """
     assert me.snapshot
     chunks = len(me.snapshot.data) // me.config.snapshot_chunk_bytes + 1
@@ -50,7 +53,10 @@ def needed_by_followers(me: NodeState, index: Index) -> list[Index]:
         lag = index - needed_after
         if lag <= max_entries_in_flight(me) * chunks:
             needed.append(needed_after)
-        progress.catching_up = progress.catching_up and max_entries_in_flight(me) < lag <= max_entries_in_flight(me) * chunks
+        progress.catching_up = (
+            progress.catching_up
+            and max_entries_in_flight(me) < lag <= max_entries_in_flight(me) * chunks
+        )
     return needed
 
 
@@ -68,36 +74,63 @@ def start_install_snapshot(me: NodeState, follower: ServerId) -> None:
 def send_chunk(me: NodeState, follower: ServerId) -> None:
     """Send the next chunk of the snapshot.
 
-    The latest snapshot replaces the one before if the follower has not answered for an election timeout. If it did at once, a busy leader
-    that takes snapshots often would not understand the replies to the one before.
+    The latest snapshot replaces the one before if the follower has not answered for an election
+    timeout. If it did at once, a busy leader that takes snapshots often would not understand the
+    replies to the one before.
     """
     progress = me.progress[follower]
-    if progress.offset == 0 and me.snapshot and me.now_ms - progress.snapshot_ms >= me.max_timeout_ms:
+    if (
+        progress.offset == 0
+        and me.snapshot
+        and me.now_ms - progress.snapshot_ms >= me.max_timeout_ms
+    ):
         progress.send_snapshot(me.snapshot, me.now_ms)
     snapshot, leader_state = progress.snapshot, me.leader_state
     assert snapshot
     assert leader_state
     end = progress.offset + me.config.snapshot_chunk_bytes
     chunk = InstallSnapshot(
-        me.current_term, me.id, snapshot.last_included_index, snapshot.last_included_term, snapshot.configuration,
-        progress.offset, snapshot.data[progress.offset : end], end >= len(snapshot.data), leader_state.round,
-    )  # fmt: skip
+        me.current_term,
+        me.id,
+        snapshot.last_included_index,
+        snapshot.last_included_term,
+        snapshot.configuration,
+        progress.offset,
+        snapshot.data[progress.offset : end],
+        end >= len(snapshot.data),
+        leader_state.round,
+    )
     me.send(follower, chunk)
 
 
 def handle_install_snapshot_reply(me: NodeState, reply: InstallSnapshotReply) -> None:
-    """Send the next chunk, or continue with entries once the snapshot is installed. A reply to an earlier term is ignored."""
+    """Send the next chunk, or continue with entries once the snapshot is installed.
+
+    A reply to an earlier term is ignored.
+    """
     progress, leader_state = me.progress.get(reply.follower_id), me.leader_state
-    if progress is None or leader_state is None or reply.term != me.current_term or reply.reason is STALE_TERM:
+    if (
+        progress is None
+        or leader_state is None
+        or reply.term != me.current_term
+        or reply.reason is STALE_TERM
+    ):
         return
     if reply.round > leader_state.answered.get(reply.follower_id, 0):
         leader_state.answered[reply.follower_id] = reply.round
     progress.snapshot_ms = me.now_ms
-    is_current = progress.snapshot is not None and reply.last_included_index == progress.snapshot.last_included_index
+    is_current = (
+        progress.snapshot is not None
+        and reply.last_included_index == progress.snapshot.last_included_index
+    )
     if reply.installed:
         if progress.update_match(reply.last_included_index, leader_state.round):
             me.emit_progress(reply.follower_id)
-    elif is_current and progress.state is SNAPSHOT and progress.update_offset(reply.offset, reply.round, leader_state.round):
+    elif (
+        is_current
+        and progress.state is SNAPSHOT
+        and progress.update_offset(reply.offset, reply.round, leader_state.round)
+    ):
         send_chunk(me, reply.follower_id)
 
 
@@ -108,11 +141,15 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
     """InstallSnapshot RPC, receiver (Figure 13). The step numbers are the paper's."""
     index = request.last_included_index
     if request.term < me.current_term:  # 1
-        return InstallSnapshotReply(me.current_term, me.id, 0, 0, installed=False, reason=STALE_TERM)
+        return InstallSnapshotReply(
+            me.current_term, me.id, 0, 0, installed=False, reason=STALE_TERM
+        )
 
     me.follow(request.leader_id, request.round)
     if index <= me.commit_index:  # an old snapshot must not shorten the log
-        return InstallSnapshotReply(me.current_term, me.id, index, 0, installed=True, round=request.round)
+        return InstallSnapshotReply(
+            me.current_term, me.id, index, 0, installed=True, round=request.round
+        )
 
     if me.incoming_snapshot is None or not me.incoming_snapshot.matches(request):  # 2
         me.incoming_snapshot = SnapshotTransfer(request)
@@ -120,9 +157,16 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
     if request.offset == len(received):  # 3
         received += request.data
         if request.done:
-            install_snapshot(me, Snapshot(index, request.last_included_term, request.configuration, bytes(received)))
-            return InstallSnapshotReply(me.current_term, me.id, index, 0, installed=True, round=request.round)
-    return InstallSnapshotReply(me.current_term, me.id, index, len(received), installed=False, round=request.round)  # 4
+            install_snapshot(
+                me,
+                Snapshot(index, request.last_included_term, request.configuration, bytes(received)),
+            )
+            return InstallSnapshotReply(
+                me.current_term, me.id, index, 0, installed=True, round=request.round
+            )
+    return InstallSnapshotReply(
+        me.current_term, me.id, index, len(received), installed=False, round=request.round
+    )  # 4
 
 
 def install_snapshot(me: NodeState, snapshot: Snapshot) -> None:

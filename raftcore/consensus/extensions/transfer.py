@@ -1,6 +1,8 @@
-"""Leadership transfer (thesis 3.10): the leader stops accepting commands, brings the target up to date and sends it TimeoutNow.
+"""Leadership transfer (thesis 3.10): the leader stops accepting commands, brings the target up to
+date and sends it TimeoutNow.
 
-As in etcd, a transfer to another server replaces the one in progress, and a transfer to the leader itself cancels it.
+As in etcd, a transfer to another server replaces the one in progress, and a transfer to the leader
+itself cancels it.
 """
 
 from math import inf
@@ -27,14 +29,23 @@ def why_no_transfer(me: NodeState, target: ServerId) -> str:
     if target in me.configuration.learners:
         return f"{target} is a learner, and a learner can't lead; make it a voter first"
     if target not in me.configuration.all_voters:
-        return f"{target} is not a voter of this cluster; choose one of {', '.join(me.configuration.all_voters)}"
+        return (
+            f"{target} is not a voter of this cluster; choose one of "
+            f"{', '.join(me.configuration.all_voters)}"
+        )
     if current and current.target == target:
-        return f"{me.id} is already transferring its leadership to {target}; wait, name another voter, or name {me.id} to cancel"
+        return (
+            f"{me.id} is already transferring its leadership to {target}; wait, "
+            f"name another voter, or name {me.id} to cancel"
+        )
     return ""
 
 
 def start_transfer(me: NodeState, target: ServerId) -> None:
-    """Start a transfer, which replaces one in progress. It is cancelled after an election timeout. `target` is this server: only cancel."""
+    """Start a transfer, which replaces one in progress.
+
+    It is cancelled after an election timeout. `target` is this server: only cancel.
+    """
     assert me.leader_state
     cancel_transfer(me, me.leader_state)
     if target == me.id:
@@ -45,21 +56,34 @@ def start_transfer(me: NodeState, target: ServerId) -> None:
 
 
 def advance_transfer(me: NodeState) -> None:
-    """Send TimeoutNow once the target's log is complete. Cancel when the time is up or the target is no longer a voter."""
+    """Send TimeoutNow once the target's log is complete.
+
+    Cancel when the time is up or the target is no longer a voter.
+    """
     transfer = me.leader_state.transfer if me.leader_state else None
     if me.leader_state is None or transfer is None:
         return
     if me.now_ms >= transfer.deadline_ms or transfer.target not in me.configuration.all_voters:
         cancel_transfer(me, me.leader_state)
-    elif transfer.target in me.progress and me.progress[transfer.target].match_index == me.log.last_index:
+    elif (
+        transfer.target in me.progress
+        and me.progress[transfer.target].match_index == me.log.last_index
+    ):
         me.leader_state.transferred = True
         me.send(
-            transfer.target, TimeoutNow(me.current_term, me.id, me.leader_state.round, me.leader_state.answered.get(transfer.target, 0))
+            transfer.target,
+            TimeoutNow(
+                me.current_term,
+                me.id,
+                me.leader_state.round,
+                me.leader_state.answered.get(transfer.target, 0),
+            ),
         )
 
 
 def cancel_transfer(me: NodeState, leader_state: LeaderState) -> None:
-    """Cancel the transfer and start a new heartbeat round, which makes a TimeoutNow that is still in flight out of date.
+    """Cancel the transfer and start a new heartbeat round, which makes a TimeoutNow that is still
+    in flight out of date.
 
     If the target receives that TimeoutNow first, it starts an election, which is safe.
     """
@@ -67,25 +91,42 @@ def cancel_transfer(me: NodeState, leader_state: LeaderState) -> None:
         me.emit(TransferEnded(me.now_ms, me.id, leader_state.transfer.target, done=False))
         leader_state.transfer = None
         start_round(me)
-        leader_state.round_is_sent = True  # the next messages carry its number; a later read needs a new round
+        # the next messages carry its number; a later read needs a new round
+        leader_state.round_is_sent = True
 
 
 # ---- target
 
 
 def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
-    """Whether to start an election at once, because the leader transfers its leadership to this server (thesis 3.10).
+    """Whether to start an election at once, because the leader transfers its leadership to this
+    server (thesis 3.10).
 
-    A late request must be ignored: the leader may have cancelled the transfer and serve clients again. Requests carry the leader's
-    heartbeat round, so one that is older than the latest round received is late. A server that has just restarted, or heard no leader for
-    an election timeout, does not know the latest round. It accepts only a request that was sent after the leader received a reply to a
-    round that this server has seen since.
+    A late request must be ignored: the leader may have cancelled the transfer and serve clients
+    again. Requests carry the leader's heartbeat round, so one that is older than the latest round
+    received is late. A server that has just restarted, or heard no leader for an election timeout,
+    does not know the latest round. It accepts only a request that was sent after the leader
+    received a reply to a round that this server has seen since.
     """
-    still_wanted = request.term == me.current_term and request.leader_id == me.leader_id and request.round >= me.leader_round
-    return still_wanted and request.answered >= me.first_round and me.role is FOLLOWER and me.can_campaign
+    still_wanted = (
+        request.term == me.current_term
+        and request.leader_id == me.leader_id
+        and request.round >= me.leader_round
+    )
+    return (
+        still_wanted
+        and request.answered >= me.first_round
+        and me.role is FOLLOWER
+        and me.can_campaign
+    )
 
 
 def mark_as_transferred(me: NodeState) -> None:
-    """End leader stickiness, here and by the requests for votes also at the voters: the leader asked for this election (thesis 4.2.3)."""
+    """End leader stickiness, here and by the requests for votes also at the voters: the leader
+    asked for this election (thesis 4.2.3).
+    """
     me.leader_heard_ms = -inf
-    me.outbox = [(to, replace(message, transferred=True) if isinstance(message, RequestVote) else message) for to, message in me.outbox]
+    me.outbox = [
+        (to, replace(message, transferred=True) if isinstance(message, RequestVote) else message)
+        for to, message in me.outbox
+    ]

@@ -14,4 +14,13 @@ from raftcore.course.challenges.challenge import Challenge, GoalMissed
 from raftcore.course.challenges.starts import cluster_with_leader, with_logs
 from raftcore.course.challenges.verify import verify
 
-__all__ = ["CHALLENGES", "Challenge", "GoalMissed", "Judgement", "cluster_with_leader", "find_challenge", "verify", "with_logs"]
+__all__ = [
+    "CHALLENGES",
+    "Challenge",
+    "GoalMissed",
+    "Judgement",
+    "cluster_with_leader",
+    "find_challenge",
+    "verify",
+    "with_logs",
+]

@@ -5,7 +5,13 @@ from bisect import bisect_right
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.course.challenges.challenge import LIMIT_MS, MAX_POINTS, GoalMissed, Start, name_action
+from raftcore.course.challenges.challenge import (
+    LIMIT_MS,
+    MAX_POINTS,
+    GoalMissed,
+    Start,
+    name_action,
+)
 from raftcore.trace.fold import apply_event
 from raftcore.trace.run import Run
 from raftcore.vocabulary.actions import Action, SetLink
@@ -14,7 +20,10 @@ from raftcore.vocabulary.scenario import Scenario
 
 
 class Judgement(Struct, frozen=True):
-    """The state of an attempt. text: the status in words, or why the attempt does not count. actions: how many were used."""
+    """The state of an attempt.
+
+    text: the status in words, or why the attempt does not count. actions: how many were used.
+    """
 
     text: str
     solved: bool = False
@@ -36,7 +45,8 @@ class Attempt:
         self._judge = start.challenge.judge(start.view)
         self._view, self._position = start.view, start.position
         self._latest_action: Action | None = None
-        self._judgements = [(0, Judgement(next(self._judge)))]  # each with the position from which it holds
+        # each with the position from which it holds
+        self._judgements = [(0, Judgement(next(self._judge)))]
 
     def judgement_at(self, position: int) -> Judgement:
         """The judgement on the first so many events."""
@@ -52,7 +62,9 @@ class Attempt:
 
     def _read(self, until: int) -> None:
         """Judge the events up to there, or until the attempt is over."""
-        if self._position == self._start.position and (why := why_other_start(self._start, self._run.scenario)):
+        if self._position == self._start.position and (
+            why := why_other_start(self._start, self._run.scenario)
+        ):
             self._judgements.append((self._position + 1, Judgement(why, over=True)))
             return
         for event in self._run.trace[self._position : until]:
@@ -67,7 +79,11 @@ class Attempt:
     def _judge_next(self, event: Event) -> Judgement:
         judged = self._judgements[-1][1]
         if event.at_ms > self._start.at_ms + LIMIT_MS:
-            return replace(judged, text=f"{LIMIT_MS / 1000:g} simulated seconds are over. Start again.", over=True)
+            return replace(
+                judged,
+                text=f"{LIMIT_MS / 1000:g} simulated seconds are over. Start again.",
+                over=True,
+            )
         if isinstance(event, Acted):
             judged = self._count(judged, event.action)
         if judged.over:
@@ -75,7 +91,9 @@ class Attempt:
         try:
             return replace(judged, text=self._judge.send((event, self._view)))
         except StopIteration as end:
-            return replace(judged, text=end.value, solved=True, points=self._challenge.points(judged.actions))
+            return replace(
+                judged, text=end.value, solved=True, points=self._challenge.points(judged.actions)
+            )
         except GoalMissed as missed:
             return replace(judged, text=f"{missed} Undo that, or start again.", over=True)
 
@@ -84,11 +102,16 @@ class Attempt:
         challenge = self._challenge
         if not isinstance(action, challenge.allowed):
             return refuse(action, judged)
-        is_same = self._latest_action is not None and is_other_direction(self._latest_action, action)
+        is_same = self._latest_action is not None and is_other_direction(
+            self._latest_action, action
+        )
         self._latest_action = None if is_same else action
         used = judged.actions + (not is_same)
         if used > challenge.budget:
-            text = f"That was action {used}, and {challenge.budget} are allowed. Undo it, or start again."
+            text = (
+                f"That was action {used}, and {challenge.budget} are allowed. Undo it, "
+                "or start again."
+            )
             return replace(judged, text=text, actions=used, over=True)
         return replace(judged, actions=used)
 
@@ -100,7 +123,10 @@ def refuse(action: Action, judged: Judgement) -> Judgement:
 
 
 def is_other_direction(one: Action, other: Action) -> bool:
-    """Whether these actions, one right after the other, change both directions of a link alike. That counts as one action."""
+    """Whether these actions, one right after the other, change both directions of a link alike.
+
+    That counts as one action.
+    """
     return (
         isinstance(one, SetLink)
         and isinstance(other, SetLink)
@@ -116,6 +142,11 @@ def why_other_start(start: Start, scenario: Scenario) -> str:
             return f"This run began with another {field} than the challenge. Start again."
     count = len(begun.actions)
     later = scenario.actions[count : count + 1]
-    if scenario.actions[:count] != begun.actions or any(action.at_ms < start.at_ms for action in later):
-        return f"This run differs from the challenge before its start at {start.at_ms:,.0f} ms. Start again."
+    if scenario.actions[:count] != begun.actions or any(
+        action.at_ms < start.at_ms for action in later
+    ):
+        return (
+            f"This run differs from the challenge before its start at {start.at_ms:,.0f} ms. "
+            "Start again."
+        )
     return ""

@@ -13,14 +13,28 @@ from raftcore.course.challenges.timing import TIMING
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 
-TOPICS = (ELECTIONS, REPLICATION, PARTITIONS, SAFETY, PERSISTENCE, SNAPSHOTS, MEMBERSHIP, CLIENTS, TIMING)
+TOPICS = (
+    ELECTIONS,
+    REPLICATION,
+    PARTITIONS,
+    SAFETY,
+    PERSISTENCE,
+    SNAPSHOTS,
+    MEMBERSHIP,
+    CLIENTS,
+    TIMING,
+)
 
-CHALLENGES: dict[str, Challenge] = {challenge.name: challenge for topic in TOPICS for challenge in topic}
+CHALLENGES: dict[str, Challenge] = {
+    challenge.name: challenge for topic in TOPICS for challenge in topic
+}
 
 
 def find_challenge(name: str) -> Challenge:
     """The challenge of this name. Raises ConfigError."""
     challenge = CHALLENGES.get(str(name))
     if challenge is None:
-        raise ConfigError(f"there is no challenge {short_repr(name)}; choose from {', '.join(CHALLENGES)}")
+        raise ConfigError(
+            f"there is no challenge {short_repr(name)}; choose from {', '.join(CHALLENGES)}"
+        )
     return challenge

@@ -1,7 +1,8 @@
 """What a challenge consists of.
 
-Its judge is a generator: it receives each event with the cluster's view after it, yields the status in words, and returns a sentence once
-the goal is reached, or raises GoalMissed. It must not look back over the run, so that its cost does not grow.
+Its judge is a generator: it receives each event with the cluster's view after it, yields the status
+in words, and returns a sentence once the goal is reached, or raises GoalMissed. It must not look
+back over the run, so that its cost does not grow.
 """
 
 from collections.abc import Callable, Generator, Mapping
@@ -11,7 +12,16 @@ from msgspec import Struct
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Action, SetClockRate, SetConfig, SetDisk, SetLink, Submit, SwapRules, method_name
+from raftcore.vocabulary.actions import (
+    Action,
+    SetClockRate,
+    SetConfig,
+    SetDisk,
+    SetLink,
+    Submit,
+    SwapRules,
+    method_name,
+)
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.scenario import Scenario
@@ -34,12 +44,15 @@ LIMIT_MS = 60_000.0
 class Challenge(Struct, frozen=True, kw_only=True):
     """A situation, and a goal to reach in it by few actions.
 
-    - goal, hints: may contain {leader}, the leader at the start, and {other}, the server after it in the ring; without a leader, S1 and S2
-    - start: makes the cluster from a seed, by ordinary actions. Each seed must be solvable, and none may solve itself.
+    - goal, hints: may contain {leader}, the leader at the start, and {other}, the server after it
+      in the ring; without a leader, S1 and S2 - start: makes the cluster from a seed, by ordinary
+      actions. Each seed must be solvable, and none may solve itself.
     - allowed: the kinds of actions that count towards the goal; any other one ends the attempt
-    - budget: the highest number of actions. par: how many the solution needs; nobody gets more points for fewer
+    - budget: the highest number of actions. par: how many the solution needs; nobody gets more
+      points for fewer
     - judge: receives the view at the start
-    - solution: solves the challenge from its start; where an election may be split by chance, with 98 of 100 seeds
+    - solution: solves the challenge from its start; where an election may be split by chance, with
+      98 of 100 seeds
     - section: of the paper or the thesis. teaches: what one knows afterwards, in a sentence
     """
 
@@ -85,7 +98,10 @@ def name_action(kind: type[Action]) -> str:
 
 
 class Start:
-    """The beginning of a challenge for one seed, as `challenge.start` has made it. position: how many events there are by then."""
+    """The beginning of a challenge for one seed, as `challenge.start` has made it.
+
+    position: how many events there are by then.
+    """
 
     def __init__(self, challenge: Challenge, cluster: Cluster) -> None:
         self.challenge = challenge
@@ -101,7 +117,9 @@ class Start:
 
 
 def in_ring_order(view: ClusterView) -> list[ServerId]:
-    """The leader, or without one the first server, and the others after it in the order of the ring."""
+    """The leader, or without one the first server, and the others after it in the order of the
+    ring.
+    """
     names = list(view.servers)
     first = names.index(view.leader) if view.leader else 0
     return names[first:] + names[:first]

@@ -4,7 +4,16 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import DropMessage, DuplicateMessage, Heal, Isolate, Partition, SetClockRate, SetLink, Submit
+from raftcore.vocabulary.actions import (
+    DropMessage,
+    DuplicateMessage,
+    Heal,
+    Isolate,
+    Partition,
+    SetClockRate,
+    SetLink,
+    Submit,
+)
 from raftcore.vocabulary.basic_types import ClientId, Index
 from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
@@ -13,7 +22,9 @@ from raftcore.vocabulary.events import Applied, Completed, Invoked
 # ---- an old value
 
 LEASES = Config(reads=ReadMode.LEASE, election_timeout_ms=(800.0, 850.0))
-"""The narrow range leaves time for a write between the election of a new leader and the end of the old one's lease."""
+"""The narrow range leaves time for a write between the election of a new leader and the end of the
+old one's lease.
+"""
 
 
 def judge_old_value(start: ClusterView) -> Judge:
@@ -26,8 +37,13 @@ def judge_old_value(start: ClusterView) -> Judge:
         if isinstance(event, Completed) and event.ok:
             if not isinstance(event.command, Get):
                 written = max(written, event.index)
-            elif event.command.mode is not ReadMode.STALE and event.index < known.get(event.client, 0):
-                return f"{event.client} read {event.command.key} = {event.value}, although a later write was complete before"
+            elif event.command.mode is not ReadMode.STALE and event.index < known.get(
+                event.client, 0
+            ):
+                return (
+                    f"{event.client} read {event.command.key} = {event.value}, "
+                    "although a later write was complete before"
+                )
 
 
 def solve_old_value(cluster: Cluster) -> None:
@@ -36,7 +52,11 @@ def solve_old_value(cluster: Cluster) -> None:
     cluster.isolate(leader)
     cluster.run_until(lambda view: view.leader not in (leader, None))
     cluster.submit("C2", "SET x 1", through=cluster.view.leader)
-    cluster.run_until(lambda view: any(done.client == "C2" and done.command == Set("x", "1") for done in view.completed))
+    cluster.run_until(
+        lambda view: any(
+            done.client == "C2" and done.command == Set("x", "1") for done in view.completed
+        )
+    )
     cluster.submit("C1", "GET x", through=leader)
     cluster.run_for(100)
 
@@ -48,13 +68,18 @@ def judge_repeated(start: ClusterView) -> Judge:
     while True:
         event, _ = yield "Every command is in the log once"
         if isinstance(event, Applied) and event.repeated:
-            return f"Entry {event.index} repeats a command, and {event.server} has not applied it again"
+            return (
+                f"Entry {event.index} repeats a command, and {event.server} has not "
+                "applied it again"
+            )
 
 
 def lose_answer(cluster: Cluster) -> None:
     """Drop the next message to C1."""
     cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
-    cluster.drop_message(next(number for number, sent in cluster.view.messages.items() if sent.target == "C1"))
+    cluster.drop_message(
+        next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
+    )
 
 
 def solve_repeated(cluster: Cluster) -> None:
@@ -77,7 +102,8 @@ def judge_applied_twice(start: ClusterView) -> Judge:
             first = applied.setdefault((entry.client_id, entry.sequence_num), event.index)
             if first != event.index:
                 return (
-                    f"{event.server} has appended {entry.command.value} to {entry.command.key} twice, for entries {first} and {event.index}"
+                    f"{event.server} has appended {entry.command.value} to {entry.command.key} "
+                    f"twice, for entries {first} and {event.index}"
                 )
 
 
@@ -98,7 +124,11 @@ def judge_unknown(start: ClusterView) -> Judge:
         if isinstance(event, Applied):
             entry = view.servers[event.server].log[event.index]
             applied.add((entry.client_id, entry.sequence_num))
-        if isinstance(event, Completed) and event.ok is None and (event.client, event.sequence_num) in applied:
+        if (
+            isinstance(event, Completed)
+            and event.ok is None
+            and (event.client, event.sequence_num) in applied
+        ):
             return f"{event.client} has given up, although its command took effect"
 
 
@@ -111,20 +141,34 @@ def solve_unknown(cluster: Cluster) -> None:
 CLIENTS = (
     Challenge(
         name="Old value",
-        goal="These leaders answer reads under a lease. Let C1 read an old value of x, after C2's write was complete.",
+        goal=(
+            "These leaders answer reads under a lease. Let C1 read an old value of x, "
+            "after C2's write was complete."
+        ),
         start=lambda seed: cluster_with_leader(seed, size=3, config=LEASES, clients=2),
         allowed=(SetClockRate, Submit, Partition, Isolate, SetLink, Heal),
         budget=7,
         par=4,
         judge=judge_old_value,
         hints=(
-            "A lease is safe as long as clocks run equally fast. Slow down the clock of {leader}: click it, More … and ½×.",
-            "Isolate {leader}. When the others have a new leader, pause, and let C2 set x to 1 via that one. Then go on.",
-            "As soon as C2 has its answer, pause again, and let C1 get x via {leader}, which still trusts its lease.",
+            (
+                "A lease is safe as long as clocks run equally fast. "
+                "Slow down the clock of {leader}: click it, More … and ½×."
+            ),
+            (
+                "Isolate {leader}. When the others have a new leader, pause, "
+                "and let C2 set x to 1 via that one. Then go on."
+            ),
+            (
+                "As soon as C2 has its answer, pause again, and let C1 get x via {leader}, "
+                "which still trusts its lease."
+            ),
         ),
         solution=solve_old_value,
         section="thesis 6.4.1",
-        teaches="Leases trade a promise about clocks for faster reads. ReadIndex needs no such promise.",
+        teaches=(
+            "Leases trade a promise about clocks for faster reads. ReadIndex needs no such promise."
+        ),
     ),
     Challenge(
         name="Sent twice, applied once",
@@ -136,7 +180,10 @@ CLIENTS = (
         judge=judge_repeated,
         hints=(
             "A client that gets no answer sends its command again.",
-            "Set 1 s here = to 10 ms. Let C1 send a command, click Play, and pause when the answer is on its way.",
+            (
+                "Set 1 s here = to 10 ms. Let C1 send a command, click Play, "
+                "and pause when the answer is on its way."
+            ),
             "Click the answer, then Drop. Wait until C1 tries again.",
         ),
         solution=solve_repeated,
@@ -145,8 +192,13 @@ CLIENTS = (
     ),
     Challenge(
         name="Applied twice",
-        goal="These servers keep no client sessions. Let C1 append 1 to x once, and have it appended twice.",
-        start=lambda seed: cluster_with_leader(seed, size=3, config=Config(client_sessions=False, client_retry_ms=100.0), clients=1),
+        goal=(
+            "These servers keep no client sessions. Let C1 append 1 to x once, "
+            "and have it appended twice."
+        ),
+        start=lambda seed: cluster_with_leader(
+            seed, size=3, config=Config(client_sessions=False, client_retry_ms=100.0), clients=1
+        ),
         allowed=(Submit, DropMessage, DuplicateMessage, SetLink, Heal),
         budget=4,
         par=2,
@@ -162,15 +214,23 @@ CLIENTS = (
     ),
     Challenge(
         name="Done, but nobody knows",
-        goal="Let C1 give up on a command that has taken effect. Here clients ask once, and give up after a second.",
-        start=lambda seed: cluster_with_leader(seed, size=3, config=Config(client_retry_ms=2_000.0, client_limit_ms=1_000.0), clients=1),
+        goal=(
+            "Let C1 give up on a command that has taken effect. Here clients ask once, "
+            "and give up after a second."
+        ),
+        start=lambda seed: cluster_with_leader(
+            seed, size=3, config=Config(client_retry_ms=2_000.0, client_limit_ms=1_000.0), clients=1
+        ),
         allowed=(Submit, SetLink, DropMessage, Partition, Isolate, Heal),
         budget=5,
         par=2,
         judge=judge_unknown,
         hints=(
             "The command must reach {leader}, but no answer may reach C1.",
-            "Set 1 s here = to 10 ms. Let C1 send a command, click Play, and pause when the answer is on its way.",
+            (
+                "Set 1 s here = to 10 ms. Let C1 send a command, click Play, "
+                "and pause when the answer is on its way."
+            ),
             "Click the answer, then Drop. Let a second pass.",
         ),
         solution=solve_unknown,

@@ -4,7 +4,16 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Crash, Heal, Isolate, Partition, Restart, SetLink, SetTimers, TimeOut
+from raftcore.vocabulary.actions import (
+    Crash,
+    Heal,
+    Isolate,
+    Partition,
+    Restart,
+    SetLink,
+    SetTimers,
+    TimeOut,
+)
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import RoleChanged, VoteGranted
@@ -41,7 +50,14 @@ def solve_chosen_leader(cluster: Cluster) -> None:
         return run
 
     # rarely, another timer runs out at the same time
-    wait_and_time_out(cluster, next(ms for ms in (140, *range(130, 160)) if wait_and_time_out(cluster.fork(), ms).leader == wanted))
+    wait_and_time_out(
+        cluster,
+        next(
+            ms
+            for ms in (140, *range(130, 160))
+            if wait_and_time_out(cluster.fork(), ms).leader == wanted
+        ),
+    )
 
 
 # ---- split votes
@@ -61,8 +77,13 @@ def judge_split_votes(start: ClusterView) -> Judge:
             term, votes = event.term, {}
         votes[event.server] = event.candidate
         running = {server.id for server in view.servers.values() if server.alive}
-        shares = [{voter for voter in votes if votes[voter] == candidate} for candidate in set(votes.values())]
-        is_split = running <= votes.keys() and not any(is_quorum(view.configuration, share) for share in shares)
+        shares = [
+            {voter for voter in votes if votes[voter] == candidate}
+            for candidate in set(votes.values())
+        ]
+        is_split = running <= votes.keys() and not any(
+            is_quorum(view.configuration, share) for share in shares
+        )
         splits += is_split
     return "Three terms in a row had no winner, though all servers voted"
 
@@ -90,7 +111,10 @@ def judge_two_leaders(start: ClusterView) -> Judge:
         _, view = yield "No more than one leader so far"
         if len(view.leaders) > 1:
             one, other = sorted(view.leaders, key=lambda server: server.current_term)[-2:]
-            return f"{one.id} leads term {one.current_term}, and {other.id} leads term {other.current_term}"
+            return (
+                f"{one.id} leads term {one.current_term}, and {other.id} leads term "
+                f"{other.current_term}"
+            )
 
 
 def solve_two_leaders(cluster: Cluster) -> None:
@@ -102,7 +126,10 @@ def solve_two_leaders(cluster: Cluster) -> None:
 ELECTIONS = (
     Challenge(
         name="Chosen leader",
-        goal="Make {other} the leader. Its clock is slow, so its election timer always runs out last.",
+        goal=(
+            "Make {other} the leader. Its clock is slow, so its election timer "
+            "always runs out last."
+        ),
         start=start_chosen_leader,
         allowed=(Crash, Restart, Isolate, Heal, TimeOut, SetTimers),
         budget=3,
@@ -111,7 +138,10 @@ ELECTIONS = (
         hints=(
             "As long as servers hear from a leader, they vote for nobody else (§6).",
             "Crash {leader}. For 150 ms after the last heartbeat, nobody votes.",
-            "Pause about 140 ms after the crash. Click {other}, then Time out: it asks first, and gets the votes.",
+            (
+                "Pause about 140 ms after the crash. Click {other}, then Time out: it asks first, "
+                "and gets the votes."
+            ),
         ),
         solution=solve_chosen_leader,
         section="§5.2",
@@ -128,7 +158,10 @@ ELECTIONS = (
         hints=(
             "The leader has crashed. A candidate needs three votes, and four servers are left.",
             "Each server has one vote in a term, and a candidate votes for itself.",
-            "Click a running server, More … and Align: all four timers now end together. Pause after each split vote, and repeat it.",
+            (
+                "Click a running server, More … and Align: all four timers now end together. "
+                "Pause after each split vote, and repeat it."
+            ),
         ),
         solution=solve_split_votes,
         section="§5.2",
@@ -149,6 +182,9 @@ ELECTIONS = (
         ),
         solution=solve_two_leaders,
         section="§5.2",
-        teaches="An old leader may believe that it leads, but without a majority it can't commit anything.",
+        teaches=(
+            "An old leader may believe that it leads, but without a majority it can't "
+            "commit anything."
+        ),
     ),
 )

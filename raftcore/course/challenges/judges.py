@@ -9,21 +9,45 @@ from raftcore.vocabulary.messages import Entry
 
 
 def judge_lost_write(start: ClusterView) -> Judge:
-    """Solved when a leader lacks a write that a client was told is done, of an earlier term than the leader's."""
+    """Solved when a leader lacks a write that a client was told is done, of an earlier term than
+    the leader's.
+    """
     acknowledged: dict[Index, Entry] = {}
     while True:
-        event, view = yield f"{len(acknowledged) or 'No'} write{'s' * (len(acknowledged) != 1)} acknowledged, none lost"
+        (
+            event,
+            view,
+        ) = yield (
+            f"{len(acknowledged) or 'No'} write{'s' * (len(acknowledged) != 1)} acknowledged, "
+            "none lost"
+        )
         if isinstance(event, Completed) and event.ok and not isinstance(event.command, Get):
             logs = [server.log for server in view.servers.values()]
-            same = (log[event.index] for log in logs if log.base_index < event.index <= log.last_index)
-            entry = next((entry for entry in same if (entry.client_id, entry.command) == (event.client, event.command)), None)
+            same = (
+                log[event.index] for log in logs if log.base_index < event.index <= log.last_index
+            )
+            entry = next(
+                (
+                    entry
+                    for entry in same
+                    if (entry.client_id, entry.command) == (event.client, event.command)
+                ),
+                None,
+            )
             if entry:
                 acknowledged[event.index] = entry
         if isinstance(event, RoleChanged) and event.role is LEADER:
             log = view.servers[event.server].log
             for index, entry in acknowledged.items():
-                if entry.term < event.term and log.base_index < index and entry not in log.window(index, index):
-                    return f"{event.server} leads term {event.term} without entry {index}, which {entry.client_id} was told is committed"
+                if (
+                    entry.term < event.term
+                    and log.base_index < index
+                    and entry not in log.window(index, index)
+                ):
+                    return (
+                        f"{event.server} leads term {event.term} without entry {index}, "
+                        f"which {entry.client_id} was told is committed"
+                    )
 
 
 def removed_entries(before: ClusterView, event: LogTruncated) -> tuple[tuple[Index, Entry], ...]:

@@ -4,7 +4,15 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import ChangeMembership, Crash, Heal, Isolate, Partition, SetLink, Submit
+from raftcore.vocabulary.actions import (
+    ChangeMembership,
+    Crash,
+    Heal,
+    Isolate,
+    Partition,
+    SetLink,
+    Submit,
+)
 from raftcore.vocabulary.basic_types import ClientId, ServerId, Term
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Invoked, RoleChanged
@@ -26,7 +34,11 @@ def with_new_servers(seed: int) -> Cluster:
 def judge_halfway(start: ClusterView) -> Judge:
     since_ms = None
     while True:
-        _, view = yield "No change is under way" if since_ms is None else "The joint configuration holds. Let a second pass"
+        _, view = (
+            yield "No change is under way"
+            if since_ms is None
+            else "The joint configuration holds. Let a second pass"
+        )
         if not view.configuration.is_joint:
             since_ms = None
         elif since_ms is None:
@@ -46,7 +58,8 @@ def solve_halfway(cluster: Cluster) -> None:
 
 
 def judge_all_replaced(start: ClusterView) -> Judge:
-    view, waiting = start, set[ClientId]()  # the clients that have asked since the old servers are down
+    # the clients that have asked since the old servers are down
+    view, waiting = start, set[ClientId]()
     while True:
         event, view = yield f"The voters are {', '.join(view.configuration.voters)}"
         if isinstance(event, Invoked) and not any(view.servers[name].alive for name in OLD):
@@ -57,7 +70,9 @@ def judge_all_replaced(start: ClusterView) -> Judge:
 
 def solve_all_replaced(cluster: Cluster) -> None:
     cluster.change_membership((*OLD, *NEW))
-    cluster.run_until(lambda view: len(view.configuration.voters) == 6 and not view.configuration.is_joint)
+    cluster.run_until(
+        lambda view: len(view.configuration.voters) == 6 and not view.configuration.is_joint
+    )
     cluster.run_for(100)
     cluster.change_membership(NEW)
     cluster.run_until(lambda view: view.configuration.voters == NEW and view.leader in NEW)
@@ -76,12 +91,19 @@ def judge_removed_server(start: ClusterView) -> Judge:
     first_in_term: dict[Term, ServerId] = {}
     members = start.configuration.members
     while True:
-        event, view = yield "All servers are members" if len(members) == len(start.servers) else f"The members are {', '.join(members)}"
+        event, view = (
+            yield "All servers are members"
+            if len(members) == len(start.servers)
+            else f"The members are {', '.join(members)}"
+        )
         members = view.servers[leader].configuration.members
         if isinstance(event, RoleChanged):
             first = first_in_term.setdefault(event.term, event.server)
             if event.server == leader and leader in members and first not in members:
-                return f"{first}, which was removed, has deposed {leader} by starting term {event.term}"
+                return (
+                    f"{first}, which was removed, has deposed {leader} by starting "
+                    f"term {event.term}"
+                )
 
 
 def solve_removed_server(cluster: Cluster) -> None:
@@ -96,7 +118,10 @@ def solve_removed_server(cluster: Cluster) -> None:
 MEMBERSHIP = (
     Challenge(
         name="Halfway",
-        goal="Begin to make S4, S5 and S6 voters, and stop the change halfway for a second, while both configurations must agree.",
+        goal=(
+            "Begin to make S4, S5 and S6 voters, and stop the change halfway for a second, "
+            "while both configurations must agree."
+        ),
         start=with_new_servers,
         allowed=(ChangeMembership, Partition, Isolate, SetLink, Heal, Crash),
         budget=5,
@@ -105,7 +130,10 @@ MEMBERSHIP = (
         hints=(
             "During a change, a decision needs a majority of the old voters and one of the new.",
             "Select S4, S5 and S6 with Shift + click. Then click More … and Voter.",
-            "When the joint configuration is in the leader's log, cut S4, S5 and S6 off from the others.",
+            (
+                "When the joint configuration is in the leader's log, cut S4, "
+                "S5 and S6 off from the others."
+            ),
         ),
         solution=solve_halfway,
         section="§6",
@@ -113,7 +141,9 @@ MEMBERSHIP = (
     ),
     Challenge(
         name="All servers replaced",
-        goal="Replace S1, S2 and S3 by S4, S5 and S6, crash the old ones, and have a client served.",
+        goal=(
+            "Replace S1, S2 and S3 by S4, S5 and S6, crash the old ones, and have a client served."
+        ),
         start=with_new_servers,
         allowed=(ChangeMembership, Crash, Submit),
         budget=10,
@@ -121,8 +151,14 @@ MEMBERSHIP = (
         judge=judge_all_replaced,
         hints=(
             "S4, S5 and S6 must have the data before the others go.",
-            "Select S4, S5 and S6 with Shift + click, then click More … and Voter. When that is done, remove the others in the same way.",
-            "Wait until one of the new servers leads. Only then crash S1, S2 and S3, and let C1 send a command.",
+            (
+                "Select S4, S5 and S6 with Shift + click, then click More … and Voter. "
+                "When that is done, remove the others in the same way."
+            ),
+            (
+                "Wait until one of the new servers leads. Only then crash S1, S2 and S3, "
+                "and let C1 send a command."
+            ),
         ),
         solution=solve_all_replaced,
         section="§6",
@@ -130,19 +166,33 @@ MEMBERSHIP = (
     ),
     Challenge(
         name="Removed server",
-        goal="Let a server that was removed depose {leader}. These servers have neither pre-vote nor leader stickiness.",
-        start=lambda seed: cluster_with_leader(seed, size=4, config=Config(pre_vote=False, leader_guard=False)),
+        goal=(
+            "Let a server that was removed depose {leader}. These servers have neither pre-vote "
+            "nor leader stickiness."
+        ),
+        start=lambda seed: cluster_with_leader(
+            seed, size=4, config=Config(pre_vote=False, leader_guard=False)
+        ),
         allowed=(ChangeMembership, Isolate, Partition, SetLink, Heal),
         budget=6,
         par=3,
         judge=judge_removed_server,
         hints=(
-            "A server that learns of its removal keeps quiet. One that does not still wants to be elected.",
+            (
+                "A server that learns of its removal keeps quiet. "
+                "One that does not still wants to be elected."
+            ),
             "Isolate {other}. Then click More … and Remove.",
-            "Click Heal. {other} gets no heartbeats, and starts elections in later and later terms.",
+            (
+                "Click Heal. {other} gets no heartbeats, and starts elections in later "
+                "and later terms."
+            ),
         ),
         solution=solve_removed_server,
         section="thesis 4.2.3",
-        teaches="Servers must ignore requests for votes while they hear from a leader, or removed servers disturb them.",
+        teaches=(
+            "Servers must ignore requests for votes while they hear from a leader, "
+            "or removed servers disturb them."
+        ),
     ),
 )

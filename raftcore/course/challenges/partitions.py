@@ -14,7 +14,9 @@ from raftcore.vocabulary.events import Completed, Invoked, LinkChanged, RoleChan
 
 def is_cut(view: ClusterView, one: ServerId, other: ServerId) -> bool:
     """Whether no message gets through between two servers, in either direction."""
-    return all(ends in view.links and not view.links[ends].carries for ends in ((one, other), (other, one)))
+    return all(
+        ends in view.links and not view.links[ends].carries for ends in ((one, other), (other, one))
+    )
 
 
 # ---- no majority
@@ -23,7 +25,9 @@ def is_cut(view: ClusterView, one: ServerId, other: ServerId) -> bool:
 def judge_no_majority(start: ClusterView) -> Judge:
     since_ms = None
     while True:
-        _, view = yield "A server leads" if since_ms is None else "No server leads. Let two seconds pass"
+        _, view = (
+            yield "A server leads" if since_ms is None else "No server leads. Let two seconds pass"
+        )
         if view.leaders:
             since_ms = None
         elif since_ms is None:
@@ -114,7 +118,10 @@ PARTITIONS = (
         hints=(
             "A candidate needs three of five votes.",
             "In a group of two servers, nobody gets three votes.",
-            "Select two servers with Shift + click, then click Partition. Isolate one of the other three.",
+            (
+                "Select two servers with Shift + click, then click Partition. "
+                "Isolate one of the other three."
+            ),
         ),
         solution=solve_no_majority,
         section="§5.2",
@@ -123,19 +130,33 @@ PARTITIONS = (
     Challenge(
         name="One cut link",
         goal="Cut a single link, so that the leader changes twice. These servers have no pre-vote.",
-        start=lambda seed: cluster_with_leader(seed, config=Config(pre_vote=False, leader_guard=False)),
+        start=lambda seed: cluster_with_leader(
+            seed, config=Config(pre_vote=False, leader_guard=False)
+        ),
         allowed=(SetLink,),
         budget=1,
         par=1,
         judge=judge_one_cut_link,
         hints=(
-            "A follower that hears nothing from its leader starts an election, even if all others hear it.",
-            "It wins in a later term. But the old leader does not hear it, and soon starts an election as well.",
-            "Click the line between {leader} and a follower, then Cut both directions. Let some seconds pass.",
+            (
+                "A follower that hears nothing from its leader starts an election, "
+                "even if all others hear it."
+            ),
+            (
+                "It wins in a later term. But the old leader does not hear it, "
+                "and soon starts an election as well."
+            ),
+            (
+                "Click the line between {leader} and a follower, then Cut both directions. "
+                "Let some seconds pass."
+            ),
         ),
         solution=solve_one_cut_link,
         section="thesis 9.6",
-        teaches="Without pre-vote, one server behind a broken link can depose leaders that all others hear.",
+        teaches=(
+            "Without pre-vote, one server behind a broken link can depose leaders that "
+            "all others hear."
+        ),
     ),
     Challenge(
         name="Deaf leader",
@@ -148,24 +169,39 @@ PARTITIONS = (
         hints=(
             "Each direction of a link can be cut alone.",
             "A leader steps down if no majority has answered it for an election timeout.",
-            "Click the line between {leader} and a follower, and cut only what the follower sends. Do that for three of them.",
+            (
+                "Click the line between {leader} and a follower, "
+                "and cut only what the follower sends. Do that for three of them."
+            ),
         ),
         solution=solve_deaf_leader,
         section="thesis 6.2",
-        teaches="With CheckQuorum, a leader that hears no majority gives up, so that another one can serve clients.",
+        teaches=(
+            "With CheckQuorum, a leader that hears no majority gives up, "
+            "so that another one can serve clients."
+        ),
     ),
     Challenge(
         name="Two links are enough",
-        goal="Cut eight of the ten links between servers, and then let a client's command be committed.",
+        goal=(
+            "Cut eight of the ten links between servers, and then let a client's "
+            "command be committed."
+        ),
         start=lambda seed: cluster_with_leader(seed, clients=1),
         allowed=(Partition, Isolate, SetLink, Heal, Submit),
         budget=10,
         par=4,
         judge=judge_two_links,
         hints=(
-            "To commit, the leader needs answers from two followers. Followers need no links to each other.",
+            (
+                "To commit, the leader needs answers from two followers. "
+                "Followers need no links to each other."
+            ),
             "One isolated server takes four links with it, and a second one three more.",
-            "Isolate two followers. Click the line between the two others, then Cut both directions. Then let C1 send a command.",
+            (
+                "Isolate two followers. Click the line between the two others, "
+                "then Cut both directions. Then let C1 send a command."
+            ),
         ),
         solution=solve_two_links,
         section="§5.3",

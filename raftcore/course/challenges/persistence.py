@@ -1,4 +1,6 @@
-"""Challenges about disks (Figure 2: persistent state is on stable storage before a server answers)."""
+"""Challenges about disks (Figure 2: persistent state is on stable storage before a
+server answers).
+"""
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
@@ -59,7 +61,9 @@ def judge_full_disk(start: ClusterView) -> Judge:
     leader = start.leader
     halted = False
     while True:
-        event, _ = yield f"{leader} has halted, and the client still waits" if halted else f"{leader} runs"
+        event, _ = (
+            yield f"{leader} has halted, and the client still waits" if halted else f"{leader} runs"
+        )
         if isinstance(event, Halted) and event.server == leader:
             halted = True
         if isinstance(event, Completed) and event.ok and halted and event.attempts > 1:
@@ -94,7 +98,10 @@ def solve_damaged_disk(cluster: Cluster) -> None:
 PERSISTENCE = (
     Challenge(
         name="Slow disk",
-        goal="Have {leader} replaced, although all servers run and no link is slow. Election timeouts are only 40 to 80 ms here.",
+        goal=(
+            "Have {leader} replaced, although all servers run and no link is slow. "
+            "Election timeouts are only 40 to 80 ms here."
+        ),
         start=lambda seed: cluster_with_leader(seed, size=3, config=SHORT_TIMEOUTS, clients=1),
         allowed=(SetDisk, Submit),
         budget=4,
@@ -111,7 +118,10 @@ PERSISTENCE = (
     ),
     Challenge(
         name="Disks that lose writes",
-        goal="These disks report writes as done that a power failure takes away. Lose a write that a client was told is done.",
+        goal=(
+            "These disks report writes as done that a power failure takes away. "
+            "Lose a write that a client was told is done."
+        ),
         start=start_false_disks,
         allowed=(Submit, Crash, Restart),
         budget=9,
@@ -119,8 +129,14 @@ PERSISTENCE = (
         judge=judge_lost_write,
         hints=(
             "One server that still has the entry is enough to save it.",
-            "Let C1 send a command, and wait for the answer. Then all three servers must lose power.",
-            "Crash all three, and restart {other} and one more. They elect a leader without the entry.",
+            (
+                "Let C1 send a command, and wait for the answer. "
+                "Then all three servers must lose power."
+            ),
+            (
+                "Crash all three, and restart {other} and one more. "
+                "They elect a leader without the entry."
+            ),
         ),
         solution=solve_false_disks,
         section="Figure 2",
@@ -158,6 +174,9 @@ PERSISTENCE = (
         ),
         solution=solve_damaged_disk,
         section="thesis 3.8",
-        teaches="A server that has lost part of its log must not vote, since it may have acknowledged what is lost.",
+        teaches=(
+            "A server that has lost part of its log must not vote, "
+            "since it may have acknowledged what is lost."
+        ),
     ),
 )

@@ -30,7 +30,9 @@ def judge_removed_entries(start: ClusterView) -> Judge:
     while most < 3:
         event, view = yield f"{most} of 3 commands removed at once"
         if isinstance(event, LogTruncated):
-            most = max(most, sum(entry.client_id != "" for _, entry in removed_entries(before, event)))
+            most = max(
+                most, sum(entry.client_id != "" for _, entry in removed_entries(before, event))
+            )
         before = view
     return "A server has removed three commands that were never committed"
 
@@ -57,8 +59,12 @@ def judge_missing_entry(start: ClusterView) -> Judge:
 
 def solve_missing_entry(cluster: Cluster) -> None:
     cluster.submit("C1", "SET x 1")
-    cluster.run_until(lambda view: any(_has_entries(sent.message) for sent in view.messages.values()))
-    cluster.drop_message(next(number for number, sent in cluster.view.messages.items() if _has_entries(sent.message)))
+    cluster.run_until(
+        lambda view: any(_has_entries(sent.message) for sent in view.messages.values())
+    )
+    cluster.drop_message(
+        next(number for number, sent in cluster.view.messages.items() if _has_entries(sent.message))
+    )
     cluster.run_for(200)
 
 
@@ -76,9 +82,15 @@ REPLICATION = (
         par=5,
         judge=judge_removed_entries,
         hints=(
-            "Only entries that are not committed can be removed. A leader without a majority commits nothing.",
+            (
+                "Only entries that are not committed can be removed. "
+                "A leader without a majority commits nothing."
+            ),
             "Isolate {leader}, and let C1, C2 and C3 each send it a command.",
-            "When the others have a new leader, click Heal: {leader} then follows it, and removes what conflicts.",
+            (
+                "When the others have a new leader, click Heal: {leader} then follows it, "
+                "and removes what conflicts."
+            ),
         ),
         solution=solve_removed_entries,
         section="§5.3",
@@ -93,9 +105,18 @@ REPLICATION = (
         par=2,
         judge=judge_missing_entry,
         hints=(
-            "Each AppendEntries names the entry before those that it brings. A follower that lacks it refuses.",
-            "Set 1 s here = to 10 ms. Let C1 send a command, click Play, and pause when {leader} sends it to the followers.",
-            "Click one of these two messages, then Drop. The next heartbeat shows the follower that an entry is missing.",
+            (
+                "Each AppendEntries names the entry before those that it brings. "
+                "A follower that lacks it refuses."
+            ),
+            (
+                "Set 1 s here = to 10 ms. Let C1 send a command, click Play, "
+                "and pause when {leader} sends it to the followers."
+            ),
+            (
+                "Click one of these two messages, then Drop. The next heartbeat shows the follower "
+                "that an entry is missing."
+            ),
         ),
         solution=solve_missing_entry,
         section="§5.3",

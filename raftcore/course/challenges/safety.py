@@ -10,7 +10,16 @@ from raftcore.course.challenges.judges import judge_lost_write, removed_entries
 from raftcore.course.challenges.starts import NO_TIMEOUTS, cluster_with_leader, with_logs
 from raftcore.course.challenges.wrong_rules import vote_for_all, vote_for_any_log
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Crash, Heal, Isolate, Partition, Restart, SetLink, Submit, TimeOut
+from raftcore.vocabulary.actions import (
+    Crash,
+    Heal,
+    Isolate,
+    Partition,
+    Restart,
+    SetLink,
+    Submit,
+    TimeOut,
+)
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.events import Committed, EntriesAppended, LogTruncated, RoleChanged
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B, FIGURE_8_C
@@ -26,7 +35,11 @@ ONE_BY_ONE = replace(NO_TIMEOUTS, max_entries_per_message=1, delay_ms=(10.0, 10.
 def judge_figure_7(start: ClusterView) -> Judge:
     while True:
         event, _ = yield "No leader with fewer than ten entries yet"
-        if isinstance(event, RoleChanged) and event.role is LEADER and start.servers[event.server].log.last_index < 10:
+        if (
+            isinstance(event, RoleChanged)
+            and event.role is LEADER
+            and start.servers[event.server].log.last_index < 10
+        ):
             return f"{event.server} leads with {start.servers[event.server].log.last_index} entries"
 
 
@@ -41,16 +54,25 @@ def solve_figure_7(cluster: Cluster) -> None:
 def judge_figure_8(start: ClusterView) -> Judge:
     before, majority = start, set[tuple[Index, Term]]()
     while True:
-        event, view = yield "An entry is on a majority of the servers" if majority else "No such entry yet"
+        event, view = (
+            yield "An entry is on a majority of the servers" if majority else "No such entry yet"
+        )
         if isinstance(event, EntriesAppended):
             for index, entry in enumerate(event.entries, event.first_index):
-                holders = {server.id for server in view.servers.values() if entry in server.log.window(index, index)}
+                holders = {
+                    server.id
+                    for server in view.servers.values()
+                    if entry in server.log.window(index, index)
+                }
                 if is_quorum(view.configuration, holders):
                     majority.add((index, entry.term))
         if isinstance(event, LogTruncated):
             for index, entry in removed_entries(before, event):
                 if (index, entry.term) in majority:
-                    return f"{event.server} has replaced entry {index} of term {entry.term}, which was on a majority but not committed"
+                    return (
+                        f"{event.server} has replaced entry {index} of term {entry.term}, "
+                        "which was on a majority but not committed"
+                    )
         before = view
 
 
@@ -74,7 +96,11 @@ def solve_figure_8(cluster: Cluster) -> None:
 def judge_figure_8_e(start: ClusterView) -> Judge:
     while True:
         event, view = yield "Entry 2 is not committed"
-        if isinstance(event, Committed) and event.index > 1 and view.servers[event.server].log.term_at(2) == 2:
+        if (
+            isinstance(event, Committed)
+            and event.index > 1
+            and view.servers[event.server].log.term_at(2) == 2
+        ):
             return f"Entry 2 is committed, since entry {event.index} of a new term follows it"
 
 
@@ -96,7 +122,9 @@ def judge_two_commits(start: ClusterView) -> Judge:
             for index in range(before.servers[server.id].commit_index + 1, event.index + 1):
                 term, first = committed.setdefault(index, (server.log.term_at(index), server.id))
                 if term != server.log.term_at(index):
-                    return f"{first} and {server.id} have committed different entries at index {index}"
+                    return (
+                        f"{first} and {server.id} have committed different entries at index {index}"
+                    )
         before = view
 
 
@@ -147,25 +175,45 @@ SAFETY = (
         judge=judge_figure_7,
         hints=(
             "A server votes only for a candidate whose log is at least as up-to-date as its own.",
-            "The last term decides, and only if it is equal, the length. A candidate needs four of seven votes.",
+            (
+                "The last term decides, and only if it is equal, the length. "
+                "A candidate needs four of seven votes."
+            ),
             "S2 has nine entries, and the last one is of term 6. S3, S6 and S7 vote for it.",
         ),
         solution=solve_figure_7,
         section="§5.4.1",
-        teaches="Up-to-date does not mean longest: an entry of a later term counts more than many old ones.",
+        teaches=(
+            "Up-to-date does not mean longest: an entry of a later term counts more "
+            "than many old ones."
+        ),
     ),
     Challenge(
         name="Figure 8",
-        goal="S1 and S2 have an entry of term 2. Bring it to a third server, and then have it replaced, as in Figure 8.",
-        start=lambda seed: with_logs(seed, {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1"}, ONE_BY_ONE),
+        goal=(
+            "S1 and S2 have an entry of term 2. Bring it to a third server, "
+            "and then have it replaced, as in Figure 8."
+        ),
+        start=lambda seed: with_logs(
+            seed, {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1"}, ONE_BY_ONE
+        ),
         allowed=(TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=14,
         par=6,
         judge=judge_figure_8,
         hints=(
-            "Figure 8 (b): S5 wins an election, and has an entry that no other server gets. Isolate it as soon as it leads.",
-            "Figure 8 (c): let S1 time out. It wins, and sends its entry 2 to S3. Crash S1 before it sends the next one.",
-            "Figure 8 (d): click Heal, and let S5 time out. It wins, since its last entry is of a later term than entry 2.",
+            (
+                "Figure 8 (b): S5 wins an election, and has an entry that no other server gets. "
+                "Isolate it as soon as it leads."
+            ),
+            (
+                "Figure 8 (c): let S1 time out. It wins, and sends its entry 2 to S3. "
+                "Crash S1 before it sends the next one."
+            ),
+            (
+                "Figure 8 (d): click Heal, and let S5 time out. It wins, "
+                "since its last entry is of a later term than entry 2."
+            ),
         ),
         solution=solve_figure_8,
         section="§5.4.2",
@@ -173,7 +221,10 @@ SAFETY = (
     ),
     Challenge(
         name="Figure 8 (e)",
-        goal="Three servers have entry 2 of term 2, and S5 could still replace it. Have it committed.",
+        goal=(
+            "Three servers have entry 2 of term 2, and S5 could still replace it. "
+            "Have it committed."
+        ),
         start=lambda seed: with_logs(seed, FIGURE_8_C, NO_TIMEOUTS),
         allowed=(TimeOut, Crash, Isolate),
         budget=3,
@@ -186,20 +237,34 @@ SAFETY = (
         ),
         solution=solve_figure_8_e,
         section="§5.4.2",
-        teaches="Every new leader begins with an entry of its own term, so that older ones can be committed.",
+        teaches=(
+            "Every new leader begins with an entry of its own term, "
+            "so that older ones can be committed."
+        ),
     ),
     Challenge(
         name="Commit by counting",
-        goal="These leaders commit whatever a majority has, also entries of earlier terms. Have two entries committed at one index.",
-        start=lambda seed: with_logs(seed, FIGURE_8_B, ONE_BY_ONE, Rules(advance_commit_index=count_any_term)),
+        goal=(
+            "These leaders commit whatever a majority has, also entries of earlier terms. "
+            "Have two entries committed at one index."
+        ),
+        start=lambda seed: with_logs(
+            seed, FIGURE_8_B, ONE_BY_ONE, Rules(advance_commit_index=count_any_term)
+        ),
         allowed=(TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=8,
         par=4,
         judge=judge_two_commits,
         hints=(
-            "Let S1 time out. Once it leads, it sends its entry 2 to all, and S5 would replace its own. Cut that one link.",
+            (
+                "Let S1 time out. Once it leads, it sends its entry 2 to all, "
+                "and S5 would replace its own. Cut that one link."
+            ),
             "When S3 and S4 have entry 2, S1 commits it by the wrong rule.",
-            "Isolate S1 just then, before they get an entry of the new term. Then let S5 time out: S3 and S4 vote for it.",
+            (
+                "Isolate S1 just then, before they get an entry of the new term. "
+                "Then let S5 time out: S3 and S4 vote for it."
+            ),
         ),
         solution=solve_two_commits,
         section="§5.4.2",
@@ -207,16 +272,27 @@ SAFETY = (
     ),
     Challenge(
         name="Lose a write",
-        goal="These servers vote without comparing logs. Lose a write that a client was told is done.",
-        start=lambda seed: cluster_with_leader(seed, config=NO_TIMEOUTS, rules=Rules(answer_request_vote=vote_for_any_log)),
+        goal=(
+            "These servers vote without comparing logs. Lose a write that a client "
+            "was told is done."
+        ),
+        start=lambda seed: cluster_with_leader(
+            seed, config=NO_TIMEOUTS, rules=Rules(answer_request_vote=vote_for_any_log)
+        ),
         allowed=(Submit, TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=7,
         par=3,
         judge=judge_lost_write,
         hints=(
             "A write is committed when three of five servers have it.",
-            "Keep it from one follower: click the line between {leader} and {other}, and cut what {leader} sends. Then let C1 write.",
-            "When C1 has its answer, click {other}, then Time out. The others vote for it, though it lacks the write.",
+            (
+                "Keep it from one follower: click the line between {leader} and {other}, "
+                "and cut what {leader} sends. Then let C1 write."
+            ),
+            (
+                "When C1 has its answer, click {other}, then Time out. The others vote for it, "
+                "though it lacks the write."
+            ),
         ),
         solution=solve_vote_for_any_log,
         section="§5.4.1",
@@ -226,7 +302,9 @@ SAFETY = (
         name="Two leaders in one term",
         goal="These servers forget for whom they have voted. Elect two leaders in the same term.",
         start=lambda seed: cluster_with_leader(
-            seed, config=replace(NO_TIMEOUTS, delay_ms=(10.0, 10.0)), rules=Rules(answer_request_vote=vote_for_all)
+            seed,
+            config=replace(NO_TIMEOUTS, delay_ms=(10.0, 10.0)),
+            rules=Rules(answer_request_vote=vote_for_all),
         ),
         allowed=(TimeOut, Crash, Restart),
         budget=4,

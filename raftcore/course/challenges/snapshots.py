@@ -4,7 +4,16 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Crash, Heal, Isolate, Partition, Restart, SetLink, Submit, TakeSnapshot
+from raftcore.vocabulary.actions import (
+    Crash,
+    Heal,
+    Isolate,
+    Partition,
+    Restart,
+    SetLink,
+    Submit,
+    TakeSnapshot,
+)
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Crashed, MessageDelivered, SnapshotInstalled
@@ -20,7 +29,9 @@ def judge_needed_snapshot(start: ClusterView) -> Judge:
     while True:
         event, _ = yield "No follower has needed a snapshot"
         if isinstance(event, SnapshotInstalled):
-            return f"{event.server} has installed a snapshot up to entry {event.last_included_index}"
+            return (
+                f"{event.server} has installed a snapshot up to entry {event.last_included_index}"
+            )
 
 
 def solve_needed_snapshot(cluster: Cluster) -> None:
@@ -41,7 +52,11 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
     received: set[ServerId] = set()  # a part of a snapshot
     interrupted: set[ServerId] = set()
     while True:
-        event, _ = yield f"{min(interrupted)} has crashed during a transfer" if interrupted else "No transfer was interrupted"
+        event, _ = (
+            yield f"{min(interrupted)} has crashed during a transfer"
+            if interrupted
+            else "No transfer was interrupted"
+        )
         if isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot):
             received.add(event.target)
         if isinstance(event, Crashed) and event.server in received:
@@ -53,7 +68,9 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
 
 
 def start_interrupted_snapshot(seed: int) -> Cluster:
-    cluster = cluster_with_leader(seed, size=3, config=Config(snapshot_every=0, snapshot_chunk_bytes=32), clients=1)
+    cluster = cluster_with_leader(
+        seed, size=3, config=Config(snapshot_every=0, snapshot_chunk_bytes=32), clients=1
+    )
     leader, other, _ = in_ring_order(cluster.view)
     cluster.crash(other)
     for number in range(6):
@@ -68,7 +85,8 @@ def solve_interrupted_snapshot(cluster: Cluster) -> None:
     before = len(cluster.trace)
     cluster.run_until(
         lambda _: any(
-            isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot) for event in cluster.trace[before:]
+            isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot)
+            for event in cluster.trace[before:]
         )
     )
     cluster.crash(other)
@@ -79,24 +97,38 @@ def solve_interrupted_snapshot(cluster: Cluster) -> None:
 SNAPSHOTS = (
     Challenge(
         name="Too far behind",
-        goal="Let a follower need a snapshot, because the leader no longer has the entries that it lacks.",
+        goal=(
+            "Let a follower need a snapshot, because the leader no longer has the "
+            "entries that it lacks."
+        ),
         start=lambda seed: cluster_with_leader(seed, size=3, config=FEW_IN_FLIGHT, clients=1),
         allowed=(Submit, TakeSnapshot, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=8,
         par=5,
         judge=judge_needed_snapshot,
         hints=(
-            "As long as a leader has the entries, it sends those. A snapshot replaces them in its log.",
-            "Isolate {other}, and let C1 send two commands: the latest entry stays in the log, for followers that are slightly behind.",
+            (
+                "As long as a leader has the entries, it sends those. "
+                "A snapshot replaces them in its log."
+            ),
+            (
+                "Isolate {other}, and let C1 send two commands: the latest entry stays in the log, "
+                "for followers that are slightly behind."
+            ),
             "Click {leader}, More … and Snapshot. Then click Heal.",
         ),
         solution=solve_needed_snapshot,
         section="§7",
-        teaches="Snapshots keep logs short, and bring followers up to date that were away for long.",
+        teaches=(
+            "Snapshots keep logs short, and bring followers up to date that were away for long."
+        ),
     ),
     Challenge(
         name="Interrupted snapshot",
-        goal="{other} was down and needs a snapshot, which takes several messages. Crash it in the middle, and let it catch up.",
+        goal=(
+            "{other} was down and needs a snapshot, which takes several messages. "
+            "Crash it in the middle, and let it catch up."
+        ),
         start=start_interrupted_snapshot,
         allowed=(Crash, Restart),
         budget=5,
@@ -109,6 +141,8 @@ SNAPSHOTS = (
         ),
         solution=solve_interrupted_snapshot,
         section="§7, Figure 13",
-        teaches="A snapshot counts only when it is complete, so a crash during a transfer does no harm.",
+        teaches=(
+            "A snapshot counts only when it is complete, so a crash during a transfer does no harm."
+        ),
     ),
 )

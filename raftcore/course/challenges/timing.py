@@ -4,7 +4,15 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Crash, Isolate, Partition, SetClockRate, SetConfig, SetLink, Submit
+from raftcore.vocabulary.actions import (
+    Crash,
+    Isolate,
+    Partition,
+    SetClockRate,
+    SetConfig,
+    SetLink,
+    Submit,
+)
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Acted, Completed, Crashed, RoleChanged
@@ -75,9 +83,16 @@ def judge_availability(start: ClusterView) -> Judge:
         if since_ms is None:
             continue
         is_served |= isinstance(event, Completed) and event.ok is True
-        status = "Let ten seconds pass without an election" if is_served else "No client has an answer since. Send a command"
+        status = (
+            "Let ten seconds pass without an election"
+            if is_served
+            else "No client has an answer since. Send a command"
+        )
         if is_served and view.at_ms >= since_ms + 10_000 and view.leader:
-            return f"{view.leader} has led for ten seconds and clients get answers, although 30 % of the messages are lost"
+            return (
+                f"{view.leader} has led for ten seconds and clients get answers, "
+                "although 30 % of the messages are lost"
+            )
 
 
 def start_lossy(seed: int) -> Cluster:
@@ -102,13 +117,20 @@ def solve_availability(cluster: Cluster) -> None:
 def judge_slow_clock(start: ClusterView) -> Judge:
     since_ms = None
     while True:
-        _, view = yield "No more than one leader" if since_ms is None else "Two servers lead. That must last a little longer"
+        _, view = (
+            yield "No more than one leader"
+            if since_ms is None
+            else "Two servers lead. That must last a little longer"
+        )
         if len(view.leaders) < 2:
             since_ms = None
         elif since_ms is None:
             since_ms = view.at_ms
         elif view.at_ms >= since_ms + 100:
-            return f"{' and '.join(sorted(server.id for server in view.leaders))} have both led for 100 ms"
+            return (
+                f"{' and '.join(sorted(server.id for server in view.leaders))} have "
+                "both led for 100 ms"
+            )
 
 
 def solve_slow_clock(cluster: Cluster) -> None:
@@ -129,8 +151,14 @@ TIMING = (
         judge=judge_fast_failover,
         hints=(
             "Most of the time passes before anybody notices the crash: 150 to 300 ms.",
-            "The tab Links has sliders for the election timeout, its spread, and the latency of the network.",
-            "Set the latency to 0, the election timeout to 70 ms and its spread to 50 ms. Then crash the leader.",
+            (
+                "The tab Links has sliders for the election timeout, its spread, "
+                "and the latency of the network."
+            ),
+            (
+                "Set the latency to 0, the election timeout to 70 ms and its spread to 50 ms. "
+                "Then crash the leader."
+            ),
         ),
         solution=solve_fast_failover,
         section="§9.3",
@@ -138,7 +166,10 @@ TIMING = (
     ),
     Challenge(
         name="Endless elections",
-        goal="Let ten terms in a row begin without a leader, by a change of the timing only. These servers have no pre-vote.",
+        goal=(
+            "Let ten terms in a row begin without a leader, by a change of the timing only. "
+            "These servers have no pre-vote."
+        ),
         start=lambda seed: cluster_with_leader(seed, config=Config(pre_vote=False)),
         allowed=(SetConfig,),
         budget=2,
@@ -147,15 +178,24 @@ TIMING = (
         hints=(
             "A candidate must get its votes before its next election timeout.",
             "Either the timeouts are too short, or the messages are too slow.",
-            "Set the latency to 200 ms in the tab Links: a vote then comes back after 400 ms, and election timeouts end after 300.",
+            (
+                "Set the latency to 200 ms in the tab Links: a vote then comes back after 400 ms, "
+                "and election timeouts end after 300."
+            ),
         ),
         solution=solve_endless_elections,
         section="§5.6",
-        teaches="Messages must be much faster than the election timeout. Otherwise, Raft is safe but elects nobody.",
+        teaches=(
+            "Messages must be much faster than the election timeout. Otherwise, "
+            "Raft is safe but elects nobody."
+        ),
     ),
     Challenge(
         name="Lossy network",
-        goal="30 % of all messages are lost, and two of five servers are down. Keep one leader for ten seconds, and serve a client.",
+        goal=(
+            "30 % of all messages are lost, and two of five servers are down. "
+            "Keep one leader for ten seconds, and serve a client."
+        ),
         start=start_lossy,
         allowed=(SetConfig, Submit),
         budget=5,
@@ -163,16 +203,27 @@ TIMING = (
         judge=judge_availability,
         hints=(
             "A follower starts an election when it has missed a few heartbeats in a row.",
-            "The more heartbeats fit into an election timeout, the less likely are all of them lost.",
-            "Set the election timeout to 1000 ms, with the slider in the tab Links. Then send a command.",
+            (
+                "The more heartbeats fit into an election timeout, "
+                "the less likely are all of them lost."
+            ),
+            (
+                "Set the election timeout to 1000 ms, with the slider in the tab Links. "
+                "Then send a command."
+            ),
         ),
         solution=solve_availability,
         section="§5.6",
-        teaches="A longer election timeout tolerates a worse network, but a crash is noticed later.",
+        teaches=(
+            "A longer election timeout tolerates a worse network, but a crash is noticed later."
+        ),
     ),
     Challenge(
         name="Slow clock",
-        goal="A leader without a majority steps down after an election timeout. Have two leaders for 100 ms all the same.",
+        goal=(
+            "A leader without a majority steps down after an election timeout. "
+            "Have two leaders for 100 ms all the same."
+        ),
         start=cluster_with_leader,
         allowed=(SetClockRate, Isolate, Partition, SetLink),
         budget=4,

@@ -1,4 +1,7 @@
-"""Checks whether a run solves a challenge, by repeating it from its scenario. So the events that a file contains do not matter."""
+"""Checks whether a run solves a challenge, by repeating it from its scenario.
+
+So the events that a file contains do not matter.
+"""
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, why_other_start
@@ -12,27 +15,49 @@ SLICE_MS = 100.0
 
 
 def verify(run: Run, name: str, seed: int | None = None) -> Judgement:
-    """Whether a cluster or a recording solves the challenge of this name, with its points, or why not.
+    """Whether a cluster or a recording solves the challenge of this name, with its points, or why
+    not.
 
-    seed: the one that the run must have, as for the variant of a student; None accepts any. Raises ConfigError.
+    seed: the one that the run must have, as for the variant of a student; None accepts any. Raises
+    ConfigError.
     """
     require_run(run)
     challenge, scenario = find_challenge(name), run.scenario
     if seed is not None and scenario.seed != seed:
-        return Judgement(f"This run has seed {scenario.seed}, and the challenge was to be solved with seed {seed}.", over=True)
+        return Judgement(
+            (
+                f"This run has seed {scenario.seed}, and the challenge was to be solved "
+                f"with seed {seed}."
+            ),
+            over=True,
+        )
     start = Start(challenge, challenge.start(scenario.seed))
     if why := why_other_start(start, scenario):
         return Judgement(why, over=True)
-    # An action that is not allowed ends the attempt, and it may not be possible to repeat: custom rules are not in the file.
+    # An action that is not allowed ends the attempt, and it may not be possible to repeat: custom
+    # rules are not in the file.
     first = len(start.scenario.actions)
-    place = next((place for place, action in enumerate(scenario.actions[first:], first) if not isinstance(action, challenge.allowed)), None)
-    end_ms = min(run.now_ms if place is None else scenario.actions[place].at_ms, start.at_ms + LIMIT_MS)
+    place = next(
+        (
+            place
+            for place, action in enumerate(scenario.actions[first:], first)
+            if not isinstance(action, challenge.allowed)
+        ),
+        None,
+    )
+    end_ms = min(
+        run.now_ms if place is None else scenario.actions[place].at_ms, start.at_ms + LIMIT_MS
+    )
     try:
         replayed = Cluster.from_scenario(scenario.until(end_ms, place), checks=False)
         judged = _judge(Attempt(start, replayed), replayed, end_ms)
     except RaftLabError as error:
         return Judgement(f"This run can't be repeated: {error}", over=True)
-    return judged if judged.solved or judged.over or place is None else refuse(scenario.actions[place], judged)
+    return (
+        judged
+        if judged.solved or judged.over or place is None
+        else refuse(scenario.actions[place], judged)
+    )
 
 
 def _judge(attempt: Attempt, cluster: Cluster, end_ms: float) -> Judgement:

@@ -10,7 +10,8 @@ from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 def vote_for_any_log(me: NodeState, request: RequestVote) -> RequestVoteReply:
     """Vote without comparing the logs."""
     same = replace(request, last_log_index=me.log.last_index, last_log_term=me.log.last_term)
-    return election.answer_request_vote(me, same)  # wrong: the candidate may lack committed entries (§5.4.1)
+    # wrong: the candidate may lack committed entries (§5.4.1)
+    return election.answer_request_vote(me, same)
 
 
 def vote_for_all(me: NodeState, request: RequestVote) -> RequestVoteReply:

@@ -4,8 +4,9 @@ from raftcore.course.grading import grade
 
 report = grade(answer_request_vote=mine)
 
-Each exercise is one rule of Figure 2 or of the thesis (EXERCISES). A solution is compared with Raft's own rule in thousands of recorded
-calls, and then runs in whole clusters with faults. Amounts of work are fixed, so the same function always gets the same points.
+Each exercise is one rule of Figure 2 or of the thesis (EXERCISES). A solution is compared with
+Raft's own rule in thousands of recorded calls, and then runs in whole clusters with faults. Amounts
+of work are fixed, so the same function always gets the same points.
 """
 
 from raftcore.course.challenges import verify
@@ -15,4 +16,14 @@ from raftcore.course.grading.grade import grade
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.vocabulary.student_seed import student_seed
 
-__all__ = ["EXERCISES", "Criterion", "Exercise", "Grade", "Report", "Result", "grade", "student_seed", "verify"]
+__all__ = [
+    "EXERCISES",
+    "Criterion",
+    "Exercise",
+    "Grade",
+    "Report",
+    "Result",
+    "grade",
+    "student_seed",
+    "verify",
+]

@@ -1,6 +1,8 @@
-"""Turns the notebook of an exercise into the teacher's source notebook for nbgrader or Otter-Grader.
+"""Turns the notebook of an exercise into the teacher's source notebook for nbgrader or
+Otter-Grader.
 
-Both call `grade`, with points for each criterion. Notebooks are dictionaries, as in their JSON files.
+Both call `grade`, with points for each criterion. Notebooks are dictionaries, as in their JSON
+files.
 """
 
 import ast
@@ -24,15 +26,30 @@ def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     answer["source"] = _with_solution_region("".join(answer["source"]), exercise.rule)
     answer["metadata"]["nbgrader"] = _nbgrader_cell("answer", solution=True)
     grading = f"report = grade({exercise.rule}={exercise.rule})\n"
-    points = _cell("code", f"from raftcore.course import grade\n\n{grading}print(report)\nreport.points")
-    points["metadata"]["nbgrader"] = _nbgrader_cell("points", solution=False) | {"points": no_points(exercise, "").max_points}
-    own = next((number for number, cell in enumerate(made["cells"]) if grading in "".join(cell["source"])), len(made["cells"]))
-    made["cells"][own : own + 1] = [points]  # in place of the exercise's own, so that each submission is graded once
+    points = _cell(
+        "code", f"from raftcore.course import grade\n\n{grading}print(report)\nreport.points"
+    )
+    points["metadata"]["nbgrader"] = _nbgrader_cell("points", solution=False) | {
+        "points": no_points(exercise, "").max_points
+    }
+    own = next(
+        (number for number, cell in enumerate(made["cells"]) if grading in "".join(cell["source"])),
+        len(made["cells"]),
+    )
+    # in place of the exercise's own, so that each submission is graded once
+    made["cells"][own : own + 1] = [points]
     return _with_cell_ids(made)
 
 
 def _nbgrader_cell(name: str, *, solution: bool) -> dict[str, Any]:
-    return {"grade_id": name, "solution": solution, "grade": not solution, "locked": not solution, "task": False, "schema_version": 3}
+    return {
+        "grade_id": name,
+        "solution": solution,
+        "grade": not solution,
+        "locked": not solution,
+        "task": False,
+        "schema_version": 3,
+    }
 
 
 def _with_solution_region(text: str, rule: str) -> str:
@@ -44,22 +61,39 @@ def _with_solution_region(text: str, rule: str) -> str:
     last = function.end_lineno or first
     lines = text.splitlines()
     body = lines[first - 1 : last]
-    return "\n".join([*lines[: first - 1], "    ### BEGIN SOLUTION", *body, "    ### END SOLUTION", *lines[last:]])
+    return "\n".join(
+        [
+            *lines[: first - 1],
+            "    ### BEGIN SOLUTION",
+            *body,
+            "    ### END SOLUTION",
+            *lines[last:],
+        ]
+    )
 
 
 def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
-    """The master notebook for `otter assign`, with a test for each criterion. Raises ConfigError."""
+    """The master notebook for `otter assign`, with a test for each criterion.
+
+    Raises ConfigError.
+    """
     made = deepcopy(notebook)
     exercise, position = _find_answer(made)
     criteria = no_points(exercise, "").criteria
     name = f"exercise_{exercise.number}"
-    config = f"# ASSIGNMENT CONFIG\nname: {name}\ninit_cell: true\nexport_cell: false\ngenerate: true\ntests:\n    ok_format: false"
+    config = (
+        f"# ASSIGNMENT CONFIG\nname: {name}\ninit_cell: true\nexport_cell: false\ngenerate: true\n"
+        "tests:\n    ok_format: false"
+    )
     begin = f"# BEGIN QUESTION\nname: {name}\npoints: {sum(it.max_points for it in criteria)}"
     made["cells"][position : position + 1] = [
         _cell("raw", begin),
         made["cells"][position],
         _cell("raw", "# BEGIN TESTS"),
-        *(_cell("code", _otter_test(exercise, number, criterion.max_points)) for number, criterion in enumerate(criteria)),
+        *(
+            _cell("code", _otter_test(exercise, number, criterion.max_points))
+            for number, criterion in enumerate(criteria)
+        ),
         _cell("raw", "# END TESTS"),
         _cell("raw", "# END QUESTION"),
     ]
@@ -90,14 +124,20 @@ def _graded_once(rule: str, function: Callable[..., Any]) -> Grade:
 
 
 def _find_answer(notebook: dict[str, Any]) -> tuple[Exercise, int]:
-    """The exercise of a notebook, and the position of the cell in which students write the function. Raises ConfigError."""
+    """The exercise of a notebook, and the position of the cell in which students write the
+    function. Raises ConfigError.
+    """
     for position, cell in enumerate(notebook["cells"]):
-        statements = list(_statements("".join(cell["source"]))) if cell["cell_type"] == "code" else []
+        statements = (
+            list(_statements("".join(cell["source"]))) if cell["cell_type"] == "code" else []
+        )
         for exercise in EXERCISES.values():
             if any(_defines(node, exercise.rule) for node in statements):
                 return exercise, position
     rules = ", ".join(exercise.rule for exercise in EXERCISES.values())
-    raise ConfigError(f"this is no notebook of an exercise: no cell defines a function named {rules}")
+    raise ConfigError(
+        f"this is no notebook of an exercise: no cell defines a function named {rules}"
+    )
 
 
 def _statements(text: str) -> Iterator[ast.stmt]:
@@ -124,5 +164,8 @@ def _with_cell_ids(notebook: dict[str, Any]) -> dict[str, Any]:
     return notebook
 
 
-NOTEBOOKS: dict[str, Callable[[dict[str, Any]], dict[str, Any]]] = {"nbgrader": nbgrader_notebook, "otter": otter_notebook}
+NOTEBOOKS: dict[str, Callable[[dict[str, Any]], dict[str, Any]]] = {
+    "nbgrader": nbgrader_notebook,
+    "otter": otter_notebook,
+}
 """By the name that the command line uses."""

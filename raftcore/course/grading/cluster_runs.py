@@ -1,4 +1,6 @@
-"""Runs whole clusters in which every server uses the solution, with random faults, and checks all invariants."""
+"""Runs whole clusters in which every server uses the solution, with random faults, and checks all
+invariants.
+"""
 
 from msgspec import Struct
 
@@ -13,16 +15,24 @@ from raftcore.vocabulary.errors import RuleError
 RANDOM_RUNS = 40
 
 EXPECTED_SITUATIONS = (
-    "vote granted", "contested election", "split vote", "leader elected", "leader elected after a commit", "two leaders at once",
-    "entry committed", "entry of an earlier term committed", "truncation",
-)  # fmt: skip
+    "vote granted",
+    "contested election",
+    "split vote",
+    "leader elected",
+    "leader elected after a commit",
+    "two leaders at once",
+    "entry committed",
+    "entry of an earlier term committed",
+    "truncation",
+)
 """Situations that so many clusters with Raft's own rules always reach."""
 
 
 class ClusterRuns(Struct, frozen=True):
     """The result of all runs.
 
-    failed: the seed and the failure of the first run that failed. mistake: what went wrong, in a sentence; "" if nothing did.
+    failed: the seed and the failure of the first run that failed. mistake: what went wrong, in a
+    sentence; "" if nothing did.
     not_reached: expected situations that no run reached.
     """
 
@@ -36,17 +46,22 @@ def run_clusters(exercise: Exercise, solution: Solution, first_seed: int) -> Clu
     reached: set[str] = set()
     for seed in range(first_seed, first_seed + RANDOM_RUNS):
         try:
-            result = run_seed(seed, solution.rules, exercise.faults, None, None, exercise.config, checks=True)
+            result = run_seed(
+                seed, solution.rules, exercise.faults, None, None, exercise.config, checks=True
+            )
         except RuleError as error:
             return ClusterRuns(mistake=solution.own_words(error).partition(": ")[2])
         if result.failure:
             return ClusterRuns((seed, result.failure), solution.own_words(result.failure.violation))
         reached.update(result.situations)
-    return ClusterRuns(not_reached=tuple(name for name in EXPECTED_SITUATIONS if name not in reached))
+    return ClusterRuns(
+        not_reached=tuple(name for name in EXPECTED_SITUATIONS if name not in reached)
+    )
 
 
 def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | None:
-    """A run that ends at the first call that does not return, raises an exception or returns a wrong type; None if there is none.
+    """A run that ends at the first call that does not return, raises an exception or returns a
+    wrong type; None if there is none.
 
     One follower is cut off for so long that it needs a snapshot, if the exercise has snapshots.
     """
@@ -64,5 +79,7 @@ def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | N
         cluster.run_for(2_000)
     except RuleError as error:
         actions = len(cluster.scenario.actions)
-        return Counterexample(0, cluster.scenario, violation_of_exception(cluster, error), actions, solution.rules)
+        return Counterexample(
+            0, cluster.scenario, violation_of_exception(cluster, error), actions, solution.rules
+        )
     return None

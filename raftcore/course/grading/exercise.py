@@ -13,15 +13,25 @@ from raftcore.vocabulary.config import FIGURE_2, Config
 PLAIN = replace(FIGURE_2, client_sessions=True)
 """Figure 2, and client sessions, without which a repeated command is applied twice."""
 
-PLAIN_FAULTS = FaultMix(membership=0, transfers=0, snapshots=0, clocks=0, timing=0, disks=0, bit_flips=0, reads=0, partial_partitions=0)
+PLAIN_FAULTS = FaultMix(
+    membership=0,
+    transfers=0,
+    snapshots=0,
+    clocks=0,
+    timing=0,
+    disks=0,
+    bit_flips=0,
+    reads=0,
+    partial_partitions=0,
+)
 """Faults that Raft tolerates as in Figure 2, without its extensions."""
 
 
 class RecordedCall(Struct, frozen=True, eq=False):
     """A call of Raft's own rule in a random run.
 
-    me: a copy of the server's state, or for exercise 07 a client's session. request: the message or entry, if the rule is given one.
-    expected: what came of it. seed: of the run.
+    me: a copy of the server's state, or for exercise 07 a client's session. request: the message or
+    entry, if the rule is given one. expected: what came of it. seed: of the run.
     useful: the effects that the given function does not have.
     """
 
@@ -35,9 +45,10 @@ class RecordedCall(Struct, frozen=True, eq=False):
 class Criterion(Struct, frozen=True):
     """One step or special case of the rule.
 
-    because: why Raft does it, as the end of a sentence; {me…} and {it…} stand for the server's state and the message. applies: whether a
-    call exercises it; a call counts for the first criterion that applies. effects: if not empty, only these effects count, in every call to
-    which the criterion applies, and they count for no other criterion.
+    because: why Raft does it, as the end of a sentence; {me…} and {it…} stand for the server's
+    state and the message. applies: whether a call exercises it; a call counts for the first
+    criterion that applies. effects: if not empty, only these effects count, in every call to which
+    the criterion applies, and they count for no other criterion.
     """
 
     name: str
@@ -56,8 +67,9 @@ def always(_call: RecordedCall) -> bool:
 class Exercise(Struct, frozen=True, kw_only=True):
     """A rule that a student writes.
 
-    number: "01" … "09". rule: its name in the table of rules. given: the cell in which students write, with imports and a function that
-    does nothing useful; what that does right gives no points by itself. config, faults: of the runs in which a solution is tested.
+    number: "01" … "09". rule: its name in the table of rules. given: the cell in which students
+    write, with imports and a function that does nothing useful; what that does right gives no
+    points by itself. config, faults: of the runs in which a solution is tested.
     """
 
     number: str

@@ -1,4 +1,7 @@
-"""Plays the paper's figures with a solution on every server. They must end as with Raft's own rules."""
+"""Plays the paper's figures with a solution on every server.
+
+They must end as with Raft's own rules.
+"""
 
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -42,7 +45,9 @@ def repair_logs(cluster: Cluster) -> None:
 
 
 def overwrite_old_entry(cluster: Cluster) -> None:
-    """S1 copies its entry of term 2 to S3, which then loses the connection before an entry of term 4 arrives. S5 replaces the old one."""
+    """S1 copies its entry of term 2 to S3, which then loses the connection before an entry of term
+    4 arrives. S5 replaces the old one.
+    """
     cluster.partition({"S1", "S2", "S3"}, {"S4", "S5"})
     time_out(cluster, "S1")
     cluster.run_for(70)
@@ -81,18 +86,41 @@ def first_wrong_play(exercise: Exercise, solution: Solution) -> str:
         right = _end(play, exercise.config, CORRECT)
         for server, state in right.items():
             if wrong[server] != state:
-                return f"{play.name} ({play.section}) ends with {server} as {wrong[server]}. In Raft it ends as {state}."
+                return (
+                    f"{play.name} ({play.section}) ends with {server} as {wrong[server]}. "
+                    f"In Raft it ends as {state}."
+                )
     return ""
 
 
 def _end(play: Play, config: Config, rules: Rulebook) -> dict[ServerId, str]:
     """How a play ends for each server."""
-    manual = replace(config, election_timeout_ms=(10_000.0, 20_000.0), delay_ms=(10.0, 10.0), max_entries_per_message=1, snapshot_every=0)
-    cluster = Cluster(max(5, len(play.logs)), config=manual, rules=rules, checks=False, logs=play.logs, term=play.term)
+    manual = replace(
+        config,
+        election_timeout_ms=(10_000.0, 20_000.0),
+        delay_ms=(10.0, 10.0),
+        max_entries_per_message=1,
+        snapshot_every=0,
+    )
+    cluster = Cluster(
+        max(5, len(play.logs)),
+        config=manual,
+        rules=rules,
+        checks=False,
+        logs=play.logs,
+        term=play.term,
+    )
     play.act(cluster)
     return {name: _state(server) for name, server in cluster.view.servers.items()}
 
 
 def _state(server: ServerView) -> str:
-    log = f"the log {' '.join(str(entry.term) for entry in server.log)}" if len(server.log) else "an empty log"
-    return f"{server.role.value} of term {server.current_term} with {log} and commitIndex {server.commit_index}"
+    log = (
+        f"the log {' '.join(str(entry.term) for entry in server.log)}"
+        if len(server.log)
+        else "an empty log"
+    )
+    return (
+        f"{server.role.value} of term {server.current_term} with {log} and commitIndex "
+        f"{server.commit_index}"
+    )

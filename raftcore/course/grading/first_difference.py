@@ -1,4 +1,6 @@
-"""Finds a moment at which a student's function does something else than Raft's own rule, fast enough for each try."""
+"""Finds a moment at which a student's function does something else than Raft's own rule, fast
+enough for each try.
+"""
 
 from contextlib import suppress
 from typing import Any
@@ -21,29 +23,45 @@ LEAD_MS = 40.0
 
 
 def run_before_difference(exercise: Exercise, rules: Rules) -> Cluster | None:
-    """A cluster with these rules, shortly before they differ from Raft's own; None if they do so in no random run."""
+    """A cluster with these rules, shortly before they differ from Raft's own; None if they do so in
+    no random run.
+    """
     found = [one for seed in range(RUNS) if (one := _difference(exercise, rules, seed))]
     if not found:
         return None
     at_ms, scenario = min(found, key=lambda one: one[0])  # the earliest has the fewest faults
-    cluster = Cluster.from_scenario(scenario.until(at_ms), Rulebook(everywhere=rules, reference=Rules()))
+    cluster = Cluster.from_scenario(
+        scenario.until(at_ms), Rulebook(everywhere=rules, reference=Rules())
+    )
     cluster.run_to(max(0.0, at_ms - LEAD_MS))
     return cluster
 
 
 def _difference(exercise: Exercise, rules: Rules, seed: int) -> tuple[float, Scenario] | None:
-    """When the rules first differ in a random run, and its scenario. None if never, at once, or in a call that is not in the exercise."""
+    """When the rules first differ in a random run, and its scenario.
+
+    None if never, at once, or in a call that is not in the exercise.
+    """
     is_covered = False
 
     def reference(me: Any, *request: Any) -> Any:
         nonlocal is_covered
-        is_covered = case_of(exercise, RecordedCall(me, next(iter(request), None), {}, seed, frozenset())) is not None
+        is_covered = (
+            case_of(exercise, RecordedCall(me, next(iter(request), None), {}, seed, frozenset()))
+            is not None
+        )
         return getattr(RAFT, exercise.rule)(me, *request)
 
     references: dict[str, Any] = {exercise.rule: reference}
     compared = Rulebook(everywhere=rules, reference=Rules(**references))
-    run = RandomRun(seed, compared, exercise.faults, 5, recorded_config(exercise, seed), checks=False)
+    run = RandomRun(
+        seed, compared, exercise.faults, 5, recorded_config(exercise, seed), checks=False
+    )
     with suppress(RuleError):  # it is a difference, too
         run.run_faults(lambda: run.cluster.rule_difference, ROUNDS)
     difference = run.cluster.rule_difference
-    return (difference.at_ms, run.cluster.scenario) if difference and is_covered and difference.at_ms > LEAD_MS else None
+    return (
+        (difference.at_ms, run.cluster.scenario)
+        if difference and is_covered and difference.at_ms > LEAD_MS
+        else None
+    )

@@ -1,4 +1,6 @@
-"""Grades a solution: compares it with Raft's own rule in recorded calls, then runs clusters with it."""
+"""Grades a solution: compares it with Raft's own rule in recorded calls, then runs clusters with
+it.
+"""
 
 import re
 from collections.abc import Callable, Iterator
@@ -10,11 +12,22 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore.consensus.rule_table import Rules
-from raftcore.course.grading.cluster_runs import RANDOM_RUNS, ClusterRuns, run_clusters, run_that_stops
+from raftcore.course.grading.cluster_runs import (
+    RANDOM_RUNS,
+    ClusterRuns,
+    run_clusters,
+    run_that_stops,
+)
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.figures import PLAYS, first_wrong_play
-from raftcore.course.grading.recorded_calls import RECORDED_RUNS, case_of, recorded_calls, recorded_config, recorded_faults
+from raftcore.course.grading.recorded_calls import (
+    RECORDED_RUNS,
+    case_of,
+    recorded_calls,
+    recorded_config,
+    recorded_faults,
+)
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.grading.sentences import explain
 from raftcore.course.grading.solution import Discarded, Endless, Solution, Ungradable
@@ -34,9 +47,9 @@ CLUSTERS, CLUSTER_POINTS = "Keep all invariants in random runs with faults", 4
 def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
     """Grade a student's function, given by the name of its rule: `grade(answer_request_vote=mine)`.
 
-    seed: another one takes the calls from other runs, and runs other clusters. Takes about 20 s at most, unless the function is slow;
-    one that is far too slow gets no points. Raises ConfigError for an unknown exercise, and for a function that does not accept the
-    arguments of the rule.
+    seed: another one takes the calls from other runs, and runs other clusters. Takes about 20 s at
+    most, unless the function is slow; one that is far too slow gets no points. Raises ConfigError
+    for an unknown exercise, and for a function that does not accept the arguments of the rule.
     """
     exercise = find_exercise(solution)
     tested = Solution(exercise, solution[exercise.rule])
@@ -49,7 +62,11 @@ def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
             wrong_play = output.during(first_wrong_play, exercise, tested)
             runs = output.during(run_clusters, exercise, tested, (seed + 1) * 1_000)
     except Ungradable as error:
-        find = partial(run_that_stops, exercise, tested) if isinstance(error, Endless) else lambda: None
+        find = (
+            partial(run_that_stops, exercise, tested)
+            if isinstance(error, Endless)
+            else lambda: None
+        )
         return Report(no_points(exercise, f"{error}."), find)
     results = (*comparison.results(), *_run_results(wrong_play, runs))
     first = comparison.first_difference or wrong_play or runs.mistake
@@ -62,7 +79,10 @@ def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
 def no_points(exercise: Exercise, why: str) -> Grade:
     """No points for any criterion."""
     results = [Result(it.name, it.section, 0, it.points, why) for it in exercise.criteria]
-    results += [Result(FIGURES, "", 0, FIGURE_POINTS, why), Result(CLUSTERS, "", 0, CLUSTER_POINTS, why)]
+    results += [
+        Result(FIGURES, "", 0, FIGURE_POINTS, why),
+        Result(CLUSTERS, "", 0, CLUSTER_POINTS, why),
+    ]
     return Grade(exercise.number, exercise.rule, tuple(results), why)
 
 
@@ -71,15 +91,19 @@ def find_exercise(solution: dict[str, Callable[..., Any]]) -> Exercise:
     names = {exercise.rule: exercise for exercise in EXERCISES.values()}
     if len(solution) != 1 or not solution.keys() <= names.keys():
         given = ", ".join(map(short_repr, solution)) or "nothing"
-        raise ConfigError(f"grade was given {given}; write grade({next(iter(names))}=mine), with one of {', '.join(names)}")
+        raise ConfigError(
+            f"grade was given {given}; write grade({next(iter(names))}=mine), "
+            f"with one of {', '.join(names)}"
+        )
     return names[next(iter(solution))]
 
 
 class Comparison:
     """The outcome of all recorded calls, by criterion. Raises Ungradable.
 
-    right: how many calls went well. wrong: the first that did not, with its effects and the one that differs. is_useful: whether the
-    function did anything right that a function which does nothing would not.
+    right: how many calls went well. wrong: the first that did not, with its effects and the one
+    that differs. is_useful: whether the function did anything right that a function which does
+    nothing would not.
     """
 
     def __init__(self, exercise: Exercise, solution: Solution, seed: int) -> None:
@@ -105,7 +129,12 @@ class Comparison:
             wrong = next((effect for effect in criterion.effects if effect in different), "")
             different.difference_update(criterion.effects)
             self._note(criterion, call, actual, wrong)
-        self._note(case, call, actual, next((effect for effect in call.expected if effect in different), ""))
+        self._note(
+            case,
+            call,
+            actual,
+            next((effect for effect in call.expected if effect in different), ""),
+        )
 
     def _note(self, criterion: Criterion, call: RecordedCall, actual: Effects, wrong: str) -> None:
         """Count the call for a criterion. wrong: the effect that differs, or ""."""
@@ -119,7 +148,13 @@ class Comparison:
         for criterion, right in self.right.items():
             is_right = criterion not in self.wrong and right > 0 and self.is_useful
             text = f"{right:,} calls" if is_right else self._sentence(criterion)
-            yield Result(criterion.name, criterion.section, criterion.points * is_right, criterion.points, text)
+            yield Result(
+                criterion.name,
+                criterion.section,
+                criterion.points * is_right,
+                criterion.points,
+                text,
+            )
 
     @property
     def first_difference(self) -> str:
@@ -156,17 +191,35 @@ UNTESTED = "Your function went wrong before this mattered."
 def _run_results(wrong_play: str, runs: ClusterRuns) -> tuple[Result, Result]:
     """The points for whole clusters."""
     return (
-        Result(FIGURES, "", 0 if wrong_play else FIGURE_POINTS, FIGURE_POINTS, wrong_play or f"{len(PLAYS)} plays"),
-        Result(CLUSTERS, "", 0 if runs.mistake else CLUSTER_POINTS, CLUSTER_POINTS, runs.mistake or f"{RANDOM_RUNS} runs"),
+        Result(
+            FIGURES,
+            "",
+            0 if wrong_play else FIGURE_POINTS,
+            FIGURE_POINTS,
+            wrong_play or f"{len(PLAYS)} plays",
+        ),
+        Result(
+            CLUSTERS,
+            "",
+            0 if runs.mistake else CLUSTER_POINTS,
+            CLUSTER_POINTS,
+            runs.mistake or f"{RANDOM_RUNS} runs",
+        ),
     )
 
 
-def _counterexample(exercise: Exercise, solution: Solution, comparison: Comparison, runs: ClusterRuns) -> Counterexample | None:
-    """The failed run, or else a run in which the function differs from Raft's own rule, with as few actions as possible."""
+def _counterexample(
+    exercise: Exercise, solution: Solution, comparison: Comparison, runs: ClusterRuns
+) -> Counterexample | None:
+    """The failed run, or else a run in which the function differs from Raft's own rule, with as few
+    actions as possible.
+    """
     if runs.failed:
         return minimize(*runs.failed, solution.rules)
     compared = replace(solution.rules, reference=Rules())
-    seeds = dict.fromkeys((*(call.seed for call, _, _ in comparison.wrong.values()), *range(RECORDED_RUNS[0])))
+    seeds = dict.fromkeys(
+        (*(call.seed for call, _, _ in comparison.wrong.values()), *range(RECORDED_RUNS[0]))
+    )
     for seed in seeds if comparison.wrong else ():
         with suppress(RuleError):  # a value that no run can go on with
             faults, config = recorded_faults(exercise), recorded_config(exercise, seed)

@@ -1,4 +1,7 @@
-"""Calls of Raft's own rules, recorded in random runs with faults. For one seed, they are the same in every process."""
+"""Calls of Raft's own rules, recorded in random runs with faults.
+
+For one seed, they are the same in every process.
+"""
 
 from collections import defaultdict, deque
 from collections.abc import Callable
@@ -20,10 +23,14 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.config import Config
 
 RECORDED_RUNS = (50, 500)
-"""At least and at most so many runs are recorded: more than the first number only while a criterion applies to none of their calls."""
+"""At least and at most so many runs are recorded: more than the first number only while a criterion
+applies to none of their calls.
+"""
 
 LATE_MESSAGES = 3
-"""With each message, a server or a session is also given so many of its earlier ones: the network may deliver a message again."""
+"""With each message, a server or a session is also given so many of its earlier ones: the network
+may deliver a message again.
+"""
 
 CALLS_PER_CASE = 1_000
 """So many calls are kept of those to which the same criteria apply."""
@@ -35,7 +42,8 @@ Cases: TypeAlias = dict[tuple[bool, ...], list[RecordedCall]]
 def recorded_calls(exercise: Exercise, seed: int) -> tuple[RecordedCall, ...]:
     """Calls for each criterion, which another seed takes from other runs.
 
-    Those with the shortest logs and the lowest terms come first, and among them the usual before special cases.
+    Those with the shortest logs and the lowest terms come first, and among them the usual before
+    special cases.
     """
     cases: Cases = defaultdict(list)
     least, most = RECORDED_RUNS
@@ -50,18 +58,24 @@ def recorded_calls(exercise: Exercise, seed: int) -> tuple[RecordedCall, ...]:
 def _complexity(exercise: Exercise, call: RecordedCall) -> tuple[int, int, int]:
     me, case = call.me, case_of(exercise, call)
     length, term = (me.log.last_index, me.current_term) if isinstance(me, NodeState) else (0, 0)
-    return length, term, -exercise.criteria.index(case) if case else 0  # the criteria begin with the special cases
+    # the criteria begin with the special cases
+    return length, term, -exercise.criteria.index(case) if case else 0
 
 
 def _covers_all(exercise: Exercise, cases: Cases) -> bool:
     """Whether each criterion can be judged by some call."""
     calls = [alike[0] for alike in cases.values() if alike]
     tested = {case_of(exercise, call) for call in calls}
-    return all(it in tested or (bool(it.effects) and any(map(it.applies, calls))) for it in exercise.criteria)
+    return all(
+        it in tested or (bool(it.effects) and any(map(it.applies, calls)))
+        for it in exercise.criteria
+    )
 
 
 def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
-    """The criterion for which the whole call counts: the first that applies; None where the exercise does not cover it."""
+    """The criterion for which the whole call counts: the first that applies; None where the
+    exercise does not cover it.
+    """
     return next((it for it in exercise.criteria if not it.effects and it.applies(call)), None)
 
 
@@ -77,7 +91,14 @@ def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
         return correct(me, *request)
 
     rules: dict[str, Any] = {exercise.rule: record}
-    RandomRun(seed, Rules(**rules), recorded_faults(exercise), None, recorded_config(exercise, seed), checks=False).run_faults()
+    RandomRun(
+        seed,
+        Rules(**rules),
+        recorded_faults(exercise),
+        None,
+        recorded_config(exercise, seed),
+        checks=False,
+    ).run_faults()
 
 
 def recorded_faults(exercise: Exercise) -> FaultMix:

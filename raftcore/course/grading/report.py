@@ -26,8 +26,9 @@ class Result(Struct, frozen=True):
 class Grade(Struct, frozen=True):
     """The points of a solution, as data: msgspec.json.encode(grade).
 
-    exercise: its number. rule: its name in the table of rules. first_difference: the first thing that is wrong, in a sentence with the
-    line of the solution; "" if nothing is. not_reached: situations that clusters with this function should have reached, and never did.
+    exercise: its number. rule: its name in the table of rules. first_difference: the first thing
+    that is wrong, in a sentence with the line of the solution; "" if nothing is. not_reached:
+    situations that clusters with this function should have reached, and never did.
     """
 
     exercise: str
@@ -52,7 +53,10 @@ class Grade(Struct, frozen=True):
             lines += ["", self.first_difference]
         lines.append("")
         for result in self.criteria:
-            lines.append(f"{result.points} of {result.max_points}  {result.name}{f' ({result.section})' * bool(result.section)}")
+            lines.append(
+                f"{result.points} of {result.max_points}  "
+                f"{result.name}{f' ({result.section})' * bool(result.section)}"
+            )
             if result.points < result.max_points and result.text != self.first_difference:
                 lines.append(f"        {result.text}")
         if self.not_reached:
@@ -60,29 +64,43 @@ class Grade(Struct, frozen=True):
         return "\n".join(lines)
 
     def _repr_html_(self) -> str:
-        """The table is folded: JupyterLab keeps the next cell in view, so the top of a long output is out of view."""
+        """The table is folded: JupyterLab keeps the next cell in view, so the top of a long output
+        is out of view.
+        """
         return (
-            f"<p><b>{escape(self.rule)}: {self.points} of {self.max_points} points</b></p><p>{escape(self.first_difference)}</p>"
-            f"<details><summary>Points for each criterion</summary>{self.criteria_table()}</details>"
+            f"<p><b>{escape(self.rule)}: {self.points} of {self.max_points} "
+            f"points</b></p><p>{escape(self.first_difference)}</p>"
+            "<details><summary>Points for each "
+            f"criterion</summary>{self.criteria_table()}</details>"
         )
 
     def criteria_table(self) -> str:
         """The points and the text of each criterion, as an HTML table."""
         rows = "".join(
-            f"<tr><td style='text-align:right;white-space:nowrap'>{it.points} of {it.max_points}</td>"
-            f"<td style='text-align:left'>{escape(it.name)}</td><td style='text-align:left'>{escape(it.section)}</td>"
+            f"<tr><td style='text-align:right;white-space:nowrap'>{it.points} of "
+            f"{it.max_points}</td>"
+            f"<td style='text-align:left'>{escape(it.name)}</td><td "
+            f"style='text-align:left'>{escape(it.section)}</td>"
             f"<td style='text-align:left;overflow-wrap:anywhere'>{escape(it.text)}</td></tr>"
             for it in self.criteria
         )
-        unreached = f"<p>Never reached with your function: {escape(', '.join(self.not_reached))}.</p>" if self.not_reached else ""
+        unreached = (
+            f"<p>Never reached with your function: {escape(', '.join(self.not_reached))}.</p>"
+            if self.not_reached
+            else ""
+        )
         return (
-            "<table><thead><tr><th>Points</th><th style='text-align:left'>Criterion</th><th style='text-align:left'>Section</th>"
-            f"<th style='text-align:left'>Result</th></tr></thead><tbody>{rows}</tbody></table>{unreached}"
+            "<table><thead><tr><th>Points</th><th style='text-align:left'>Criterion</th><th "
+            "style='text-align:left'>Section</th>"
+            "<th "
+            f"style='text-align:left'>Result</th></tr></thead><tbody>{rows}</tbody></table>{unreached}"
         )
 
 
 class Report:
-    """The result of `grade`. Its last lines say what is wrong; `show()` opens a short run in which that happens.
+    """The result of `grade`.
+
+    Its last lines say what is wrong; `show()` opens a short run in which that happens.
 
     grade: the points as data.
     """
@@ -113,22 +131,34 @@ class Report:
 
     @cached_property
     def counterexample(self) -> Counterexample | None:
-        """A run with few actions in which the function does something wrong; None if there is none. Shrinking it takes some seconds."""
+        """A run with few actions in which the function does something wrong; None if there is none.
+
+        Shrinking it takes some seconds.
+        """
         return self._find()
 
     def show(self) -> Any:
-        """Open the counterexample in a lab beside the notebook, and return the lab. Raises ControlError if there is none."""
+        """Open the counterexample in a lab beside the notebook, and return the lab.
+
+        Raises ControlError if there is none.
+        """
         run = self._example().cluster()
         return viewer("lab")(run).dock()
 
     def to_html(self, path: str | Path) -> None:
-        """Write the counterexample as one HTML page that plays it. Raises ControlError if there is none, and OSError."""
+        """Write the counterexample as one HTML page that plays it.
+
+        Raises ControlError if there is none, and OSError.
+        """
         run = self._example().cluster()
         viewer("html")(run, path)
 
     def _example(self) -> Counterexample:
         if self.counterexample is None:
-            why = self.first_difference or "No run of a cluster differed from one with Raft's own rule."
+            why = (
+                self.first_difference
+                or "No run of a cluster differed from one with Raft's own rule."
+            )
             raise ControlError(f"there is no run to show. {why}")
         return self.counterexample
 
@@ -143,8 +173,13 @@ class Report:
 
 @cache
 def viewer(name: str) -> Callable[..., Any]:
-    """A viewer of runs that an installed package offers (entry point group raftcore.viewers). Raises ControlError."""
+    """A viewer of runs that an installed package offers (entry point group raftcore.viewers).
+
+    Raises ControlError.
+    """
     for found in entry_points(group="raftcore.viewers", name=name):
         show: Callable[..., Any] = found.load()
         return show
-    raise ControlError(f"no installed package shows runs as {name!r}; install the lab again: make setup")
+    raise ControlError(
+        f"no installed package shows runs as {name!r}; install the lab again: make setup"
+    )

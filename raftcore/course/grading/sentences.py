@@ -13,7 +13,10 @@ def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: s
     """On which server the function ran, what it did, what Raft does, and why."""
     because = InWords().format(criterion.because, me=call.me, it=call.request)
     who = f"On {call.me.id}, your function" if isinstance(call.me, NodeState) else "Your function"
-    return f"{who} {difference_text(call.request, call.expected, actual, effect)}, because {because} ({criterion.section})."
+    return (
+        f"{who} {difference_text(call.request, call.expected, actual, effect)}, "
+        f"because {because} ({criterion.section})."
+    )
 
 
 class InWords(Formatter):

@@ -24,7 +24,9 @@ _READERS: dict[str, Callable[[Any], Any]] = {
 
 
 def deciding_line(solution: Solution, call: RecordedCall, effect: str) -> str:
-    """The line that returned, or that last changed the field that the effect names: "Line 7: return …"; "" if there is none."""
+    """The line that returned, or that last changed the field that the effect names: "Line 7: return
+    …"; "" if there is none.
+    """
     code = code_of(solution.function)
     if code is None:
         return ""
@@ -53,7 +55,9 @@ def deciding_line(solution: Solution, call: RecordedCall, effect: str) -> str:
 
 
 def _reader(effect: str) -> Callable[[FrameType], Any]:
-    """Reads the field of the state that an effect such as "left me.voted_for =" names, from a frame of the rule."""
+    """Reads the field of the state that an effect such as "left me.voted_for =" names, from a frame
+    of the rule.
+    """
     name = effect.removeprefix("left me.").removesuffix(" =")
     is_field = name != effect and name.replace(".", "").isidentifier()
     read = _READERS.get(effect) or (attrgetter(name) if is_field else None)

@@ -1,4 +1,6 @@
-"""Questions about how a run continues. The answers are computed from the run, so each seed makes a new question.
+"""Questions about how a run continues.
+
+The answers are computed from the run, so each seed makes a new question.
 
 from raftcore.course.predictions import QUESTIONS, Prediction, score
 """

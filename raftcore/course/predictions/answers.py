@@ -1,7 +1,7 @@
 """The kinds of answers. Each knows the right one, and what to say about a wrong one.
 
-What a student gives is text, a number, or several texts; `parse` checks it. `why` has a sentence about an option, which is shown to those
-who get it wrong.
+What a student gives is text, a number, or several texts; `parse` checks it. `why` has a sentence
+about an option, which is shown to those who get it wrong.
 """
 
 from collections.abc import Iterable, Mapping
@@ -19,7 +19,9 @@ GivenAnswer: TypeAlias = str | float | tuple[str, ...]
 
 
 class Choice(Struct, frozen=True, kw_only=True):
-    """One of several options, such as a server. reason: why it is right, with a section. facts: what one must know to find it.
+    """One of several options, such as a server.
+
+    reason: why it is right, with a section. facts: what one must know to find it.
 
     why: by option. The options are those in `why`, and the right one.
     """
@@ -79,11 +81,19 @@ class Several(Struct, frozen=True, kw_only=True):
 
     @property
     def solution(self) -> str:
-        return join_with_and(option for option in self.options if option in self.right) if self.right else "none"
+        return (
+            join_with_and(option for option in self.options if option in self.right)
+            if self.right
+            else "none"
+        )
 
 
 class Number(Struct, frozen=True, kw_only=True):
-    """A number. tolerance: how far from it an answer may be. unit: what it counts. why: by wrong number, the mistake that leads to it."""
+    """A number.
+
+    tolerance: how far from it an answer may be. unit: what it counts. why: by wrong number, the
+    mistake that leads to it.
+    """
 
     right: float
     reason: str
@@ -135,7 +145,9 @@ class Order(Struct, frozen=True, kw_only=True):
         """The order. Raises ConfigError if something is missing."""
         ordered = _options(given, self.options)
         if len(ordered) != len(self.right):
-            raise ConfigError(f"{short_repr(given)} must contain each of {', '.join(self.options)} once")
+            raise ConfigError(
+                f"{short_repr(given)} must contain each of {', '.join(self.options)} once"
+            )
         return ordered
 
     def is_right(self, given: GivenAnswer) -> bool:
@@ -143,7 +155,14 @@ class Order(Struct, frozen=True, kw_only=True):
 
     def remark(self, given: GivenAnswer) -> str:
         """About the first thing that is not in its place."""
-        place = next((place for place, pair in enumerate(zip(_texts(given), self.right, strict=True)) if pair[0] != pair[1]), None)
+        place = next(
+            (
+                place
+                for place, pair in enumerate(zip(_texts(given), self.right, strict=True))
+                if pair[0] != pair[1]
+            ),
+            None,
+        )
         return "" if place is None else self.why[self.right[place]]
 
     @property
@@ -152,8 +171,16 @@ class Order(Struct, frozen=True, kw_only=True):
 
 
 def yes_or_no(is_so: bool, *, reason: str, not_yes: str, not_no: str, facts: str = "") -> Choice:
-    """The answer to a question with yes or no. not_yes: for who says yes, although it is not so; not_no: the other way round."""
-    return Choice(right="yes" if is_so else "no", why={"no": not_no} if is_so else {"yes": not_yes}, reason=reason, facts=facts)
+    """The answer to a question with yes or no.
+
+    not_yes: for who says yes, although it is not so; not_no: the other way round.
+    """
+    return Choice(
+        right="yes" if is_so else "no",
+        why={"no": not_no} if is_so else {"yes": not_yes},
+        reason=reason,
+        facts=facts,
+    )
 
 
 Answer: TypeAlias = Choice | Several | Number | Order
@@ -165,13 +192,17 @@ def _texts(given: GivenAnswer) -> tuple[str, ...]:
 
 def _option(given: object, options: Iterable[str]) -> str:
     if not isinstance(given, str) or given not in options:
-        raise ConfigError(f"{short_repr(given)} is not one of the answers; choose from {', '.join(options)}")
+        raise ConfigError(
+            f"{short_repr(given)} is not one of the answers; choose from {', '.join(options)}"
+        )
     return given
 
 
 def _options(given: object, options: Iterable[str]) -> tuple[str, ...]:
     if not isinstance(given, list | tuple | set | frozenset):
-        raise ConfigError(f"{short_repr(given)} must be a list of answers; choose from {', '.join(options)}")
+        raise ConfigError(
+            f"{short_repr(given)} must be a list of answers; choose from {', '.join(options)}"
+        )
     chosen = tuple(_option(one, options) for one in given)
     if len(set(chosen)) != len(chosen):
         raise ConfigError(f"{short_repr(given)} has an answer twice")

@@ -11,30 +11,49 @@ from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.student_seed import student_seed
 
 ANSWER_LIMIT_S = 20.0
-"""Processor time in which a question must find its answer. In some runs, what it waits for never happens."""
+"""Processor time in which a question must find its answer.
+
+In some runs, what it waits for never happens.
+"""
 
 
 class Prediction:
-    """A question about a cluster as it is now. The student commits to an answer, and then learns how the run continues.
+    """A question about a cluster as it is now.
+
+    The student commits to an answer, and then learns how the run continues.
 
     prediction = Prediction("Who can win the election?", seed=3)
     prediction.options
     prediction.commit(["S1", "S3"])
 
-    Without a cluster, the question makes its own situation, from a seed or a student's name. Raises ConfigError for an unknown question,
-    and ControlError if the cluster is in another situation than the question needs.
+    Without a cluster, the question makes its own situation, from a seed or a student's name. Raises
+    ConfigError for an unknown question, and ControlError if the cluster is in another situation
+    than the question needs.
 
-    seed: the one that the question made its situation from; None with a cluster. student: their name, or "".
-    cluster: what the question is about. scenario, at_ms, view: the run up to the moment of the question, that moment, and the state then.
-    run: a fork that has continued. answer: what is right, and why.
+    seed: the one that the question made its situation from; None with a cluster. student: their
+    name, or "".
+    cluster: what the question is about. scenario, at_ms, view: the run up to the moment of the
+    question, that moment, and the state then. run: a fork that has continued. answer: what is
+    right, and why.
     """
 
     @checks_keywords
-    def __init__(self, text: str, cluster: Cluster | None = None, seed: int | None = None, student: str | None = None) -> None:
+    def __init__(
+        self,
+        text: str,
+        cluster: Cluster | None = None,
+        seed: int | None = None,
+        student: str | None = None,
+    ) -> None:
         if sum(given is not None for given in (cluster, seed, student)) > 1:
-            raise ConfigError("give a cluster, a seed or a student, not both: with a seed or a student, the question makes its own cluster")
+            raise ConfigError(
+                "give a cluster, a seed or a student, not both: with a seed or a student, "
+                "the question makes its own cluster"
+            )
         if cluster is not None and not isinstance(cluster, Cluster):
-            raise ConfigError(f"{short_repr(cluster)} is not a cluster; give one, or only a seed: seed=3")
+            raise ConfigError(
+                f"{short_repr(cluster)} is not a cluster; give one, or only a seed: seed=3"
+            )
         self.question = find_question(text)
         self.student = ""
         if student is not None:
@@ -42,19 +61,28 @@ class Prediction:
             self.student = str(student)
         self.seed: int | None = None
         if cluster is None:
-            self.seed = Scenario(size=1, seed=1 if seed is None else seed).seed  # raises ConfigError
+            # raises ConfigError
+            self.seed = Scenario(size=1, seed=1 if seed is None else seed).seed
             cluster = self.question.start(self.seed)
         self.cluster = cluster
-        self.scenario, self.at_ms, self.view = self.cluster.scenario, self.cluster.now_ms, self.cluster.view
+        self.scenario, self.at_ms, self.view = (
+            self.cluster.scenario,
+            self.cluster.now_ms,
+            self.cluster.view,
+        )
         self.run = self.cluster.fork()
         try:
-            self.answer: Answer = limited(self.question.answer, ANSWER_LIMIT_S, "the question")(self.run)
+            self.answer: Answer = limited(self.question.answer, ANSWER_LIMIT_S, "the question")(
+                self.run
+            )
         except UnsuitableRun:
             raise
         except (ConditionNotReached, ConfigError, ControlError, RuleError) as error:
             raise ControlError(f"this question does not suit the run: {error}") from None
         except StopIteration:  # of `next` without what it looks for
-            raise ControlError("this question does not suit the run: what it asks about does not happen") from None
+            raise ControlError(
+                "this question does not suit the run: what it asks about does not happen"
+            ) from None
         self.given: GivenAnswer | None = None
 
     @property
@@ -63,9 +91,15 @@ class Prediction:
         return self.answer.options
 
     def commit(self, given: object) -> str:
-        """Answer the question, for good. Returns whether that is right, and the reason. Raises ConfigError and ControlError."""
+        """Answer the question, for good.
+
+        Returns whether that is right, and the reason. Raises ConfigError and ControlError.
+        """
         if self.given is not None:
-            raise ControlError(f"this question is answered already; another seed makes a new one: seed={(self.seed or 0) + 1}")
+            raise ControlError(
+                "this question is answered already; another seed makes a new one: "
+                f"seed={(self.seed or 0) + 1}"
+            )
         self.given = self.answer.parse(given)
         return self.verdict
 
@@ -82,8 +116,18 @@ class Prediction:
         if self.is_right:
             return f"Right. {self.answer.reason}"
         said = f"Not quite: the answer is {self.answer.solution}."
-        return " ".join(part for part in (said, self.answer.remark(self.given), self.answer.reason) if part)
+        return " ".join(
+            part for part in (said, self.answer.remark(self.given), self.answer.reason) if part
+        )
 
     def __repr__(self) -> str:
         """The question and its options, for terminals."""
-        return "\n".join(part for part in (self.answer.facts, self.question.text, *(f"- {option}" for option in self.options)) if part)
+        return "\n".join(
+            part
+            for part in (
+                self.answer.facts,
+                self.question.text,
+                *(f"- {option}" for option in self.options),
+            )
+            if part
+        )

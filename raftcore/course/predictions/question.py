@@ -4,8 +4,8 @@
 def next_candidates(run: Cluster) -> Answer:
     \"\"\"All do, one after the other, or always only the first.\"\"\"
 
-The function gets a fork of the cluster that the question is about. It lets this run continue, and computes the answer from what happens.
-Its docstring is the mistake that the question addresses.
+The function gets a fork of the cluster that the question is about. It lets this run continue, and
+computes the answer from what happens. Its docstring is the mistake that the question addresses.
 """
 
 from collections.abc import Callable
@@ -23,9 +23,11 @@ from raftcore.vocabulary.keywords import short_repr
 class Question(Struct, frozen=True):
     """A question about how a run continues.
 
-    lab: the number of the lab with its topic. mistake: what students often believe. start: makes the situation for a seed.
-    answer: lets a run continue and computes the answer. Raises ControlError if the run is in another situation than the question needs.
-    in_words: whether the facts say everything, and the cluster has nothing to do with them.
+    lab: the number of the lab with its topic. mistake: what students often believe. start: makes
+    the situation for a seed.
+    answer: lets a run continue and computes the answer. Raises ControlError if the run is in
+    another situation than the question needs. in_words: whether the facts say everything, and the
+    cluster has nothing to do with them.
     """
 
     text: str
@@ -56,7 +58,13 @@ def find_question(text: object) -> Question:
     """The question with this text. Raises ConfigError, which names the most similar one."""
     found = QUESTIONS.get(text) if isinstance(text, str) else None
     if found is None:
-        similar = get_close_matches(text, QUESTIONS, n=1, cutoff=0.3) if isinstance(text, str) else []
-        advice = f"did you mean {similar[0]!r}?" if similar else "raftcore.course.QUESTIONS has all of them"
+        similar = (
+            get_close_matches(text, QUESTIONS, n=1, cutoff=0.3) if isinstance(text, str) else []
+        )
+        advice = (
+            f"did you mean {similar[0]!r}?"
+            if similar
+            else "raftcore.course.QUESTIONS has all of them"
+        )
         raise ConfigError(f"there is no question {short_repr(text)}; {advice}")
     return found

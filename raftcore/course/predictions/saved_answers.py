@@ -1,4 +1,6 @@
-"""The file with a student's answers, and the score: each answer is judged again, from its scenario."""
+"""The file with a student's answers, and the score: each answer is judged again, from
+its scenario.
+"""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -24,10 +26,16 @@ FILE_NAME = "predictions.json"
 
 
 REPEAT_LIMIT_S = 20.0
-"""Processor time for the run up to a question, which takes a second for ten simulated minutes. Its end is as the file says."""
+"""Processor time for the run up to a question, which takes a second for ten simulated minutes.
+
+Its end is as the file says.
+"""
 
 TOTAL_LIMIT_S = 300.0
-"""After this time, no further answer of a student is judged. A file may have any number of long runs."""
+"""After this time, no further answer of a student is judged.
+
+A file may have any number of long runs.
+"""
 
 
 class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -44,13 +52,19 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     student: str = ""
 
     def answers(self, prediction: Prediction, cell: str) -> bool:
-        """Whether this is the answer to the same question. A cell that runs again may ask it later in a run that a lab plays."""
+        """Whether this is the answer to the same question.
+
+        A cell that runs again may ask it later in a run that a lab plays.
+        """
         if (self.question, self.scenario) != (prediction.question.text, prediction.scenario):
             return False
         return self.at_ms == prediction.at_ms or self.cell == cell != ""
 
     def restore(self) -> Prediction:
-        """The answered question. Raises RaftLabError, for example if the run used rules that can't be imported."""
+        """The answered question.
+
+        Raises RaftLabError, for example if the run used rules that can't be imported.
+        """
         if self.student:
             prediction = Prediction(self.question, student=self.student)
             if (prediction.scenario, prediction.at_ms) != (self.scenario, self.at_ms):
@@ -76,7 +90,10 @@ class AnswerFile(Struct, kw_only=True):
 
 
 def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
-    """The answers in this file; none if there is no file. Raises FileError, OSError, and ConfigError for an invalid path."""
+    """The answers in this file; none if there is no file.
+
+    Raises FileError, OSError, and ConfigError for an invalid path.
+    """
     place = check_path(path)
     try:
         file = msgspec.json.decode(place.read_bytes(), type=AnswerFile)
@@ -85,14 +102,22 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
     except FileNotFoundError:
         return ()
     except (*UNREADABLE, RaftLabError) as error:
-        raise FileError(f"{path} has no answers to predictions, or is damaged: {shortened(error)}") from None
+        raise FileError(
+            f"{path} has no answers to predictions, or is damaged: {shortened(error)}"
+        ) from None
     if file.format != FORMAT or file.version != 1:
-        raise FileError(f"{path} has the format {file.format!r}, version {file.version}; this lab reads {FORMAT!r}, version 1")
+        raise FileError(
+            f"{path} has the format {file.format!r}, version {file.version}; "
+            f"this lab reads {FORMAT!r}, version 1"
+        )
     return file.answers
 
 
 def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> None:
-    """Add the answer to the file, or replace the one to the same question. Raises what `load_answers` raises."""
+    """Add the answer to the file, or replace the one to the same question.
+
+    Raises what `load_answers` raises.
+    """
     assert prediction.given is not None
     others = (answer for answer in load_answers(path) if not answer.answers(prediction, cell))
     answer = SavedAnswer(
@@ -108,7 +133,10 @@ def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> Non
 
 
 class JudgedAnswer(Struct, frozen=True, kw_only=True):
-    """An answer and what would have been right. seed: that of the run. student: whose run it is, or "". problem: why it does not count."""
+    """An answer and what would have been right.
+
+    seed: that of the run. student: whose run it is, or "". problem: why it does not count.
+    """
 
     question: str
     lab: int = 0
@@ -134,16 +162,23 @@ class Score(Struct, frozen=True):
         lines = [f"{self.right} of {len(self.answers)} predictions were right."]
         for lab in sorted({answer.lab for answer in self.answers}):
             judged = [answer for answer in self.answers if answer.lab == lab]
-            lines.append(f"  lab {lab:02}: {sum(answer.is_right for answer in judged)} of {len(judged)}")
+            lines.append(
+                f"  lab {lab:02}: {sum(answer.is_right for answer in judged)} of {len(judged)}"
+            )
         return "\n".join(lines)
 
 
 def score(path: str | Path = FILE_NAME, student: str | None = None) -> Score:
-    """Judge the answers in this file. Each run is repeated, so what the file says of it does not matter.
+    """Judge the answers in this file.
 
-    student: count only answers to the questions that this student was asked. Raises what `load_answers` raises.
+    Each run is repeated, so what the file says of it does not matter.
+
+    student: count only answers to the questions that this student was asked. Raises what
+    `load_answers` raises.
     """
-    return Score(judge_answers(answer for answer in load_answers(path) if student in (None, answer.student)))
+    return Score(
+        judge_answers(answer for answer in load_answers(path) if student in (None, answer.student))
+    )
 
 
 def judge_answers(answers: Iterable[SavedAnswer]) -> tuple[JudgedAnswer, ...]:
@@ -154,11 +189,21 @@ def judge_answers(answers: Iterable[SavedAnswer]) -> tuple[JudgedAnswer, ...]:
 
 def _judge(answer: SavedAnswer, *, is_late: bool) -> JudgedAnswer:
     lab = QUESTIONS[answer.question].lab if answer.question in QUESTIONS else 0
-    asked = JudgedAnswer(question=answer.question, lab=lab, seed=answer.scenario.seed, student=answer.student, given=answer.given)
+    asked = JudgedAnswer(
+        question=answer.question,
+        lab=lab,
+        seed=answer.scenario.seed,
+        student=answer.student,
+        given=answer.given,
+    )
     if is_late:
-        return msgspec.structs.replace(asked, problem=f"was not judged: the answers before it took {TOTAL_LIMIT_S:g} s")
+        return msgspec.structs.replace(
+            asked, problem=f"was not judged: the answers before it took {TOTAL_LIMIT_S:g} s"
+        )
     try:
         prediction = answer.restore()
     except RaftLabError as error:
         return msgspec.structs.replace(asked, problem=str(error))
-    return msgspec.structs.replace(asked, solution=prediction.answer.solution, is_right=prediction.is_right)
+    return msgspec.structs.replace(
+        asked, solution=prediction.answer.solution, is_right=prediction.is_right
+    )

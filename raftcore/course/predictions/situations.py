@@ -24,7 +24,8 @@ class UnsuitableRun(ControlError):
 
 def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGURE_2) -> Cluster:
     """A cluster of one of these sizes in which a leader has committed a few commands."""
-    random = Random(f"led cluster {seed}")  # not the numbers that a caller draws from its own Random(seed)
+    # not the numbers that a caller draws from its own Random(seed)
+    random = Random(f"led cluster {seed}")
     cluster = Cluster(random.choice(tuple(sizes)), seed, config)
     cluster.run_until(lambda view: view.leader is not None)
     for number in range(random.randint(1, 3)):
@@ -42,23 +43,37 @@ def leader_of(run: Cluster) -> ServerView:
 
 
 def latest_leader(run: Cluster) -> ServerView:
-    """The running leader of the latest term, whether or not a majority follows it. Raises UnsuitableRun if there is none."""
+    """The running leader of the latest term, whether or not a majority follows it.
+
+    Raises UnsuitableRun if there is none.
+    """
     leader = run.view.latest_leader
     if leader is None:
-        raise UnsuitableRun(f"this question needs a cluster with a leader. {why_no_leader(run.view)}")
+        raise UnsuitableRun(
+            f"this question needs a cluster with a leader. {why_no_leader(run.view)}"
+        )
     return leader
 
 
 def require_no_leader(run: Cluster) -> None:
     """Raise UnsuitableRun if there is a leader, or if too few servers run to elect one."""
     if run.leader is not None:
-        raise UnsuitableRun(f"{run.leader} leads this cluster, and this question is about an election; crash it first: cluster.crash(…)")
+        raise UnsuitableRun(
+            f"{run.leader} leads this cluster, and this question is about an election; "
+            "crash it first: cluster.crash(…)"
+        )
     if groups_without_majority(run.view.configuration, running(run.view)):
-        raise UnsuitableRun(f"this question is about an election, and nobody can win one here. {why_no_leader(run.view)}")
+        raise UnsuitableRun(
+            "this question is about an election, and nobody can win one here. "
+            f"{why_no_leader(run.view)}"
+        )
 
 
 def elect_next(run: Cluster) -> ServerView:
-    """Run until a server wins an election, and return it. An old leader that nobody follows may still lead its term."""
+    """Run until a server wins an election, and return it.
+
+    An old leader that nobody follows may still lead its term.
+    """
     known = {(leader.id, leader.current_term) for leader in run.view.leaders}
 
     def elected(view: ClusterView) -> list[ServerView]:
@@ -75,13 +90,17 @@ def running(view: ClusterView) -> list[ServerId]:
 
 def crash_some(cluster: Cluster, count: int, random: Random) -> None:
     """Crash so many followers."""
-    followers = [name for name, server in cluster.view.servers.items() if server.role is not Role.LEADER]
+    followers = [
+        name for name, server in cluster.view.servers.items() if server.role is not Role.LEADER
+    ]
     for name in random.sample(followers, count):
         cluster.crash(name)
 
 
 def set_order(cluster: Cluster, names: Iterable[ServerId]) -> None:
-    """Let the election timers of these servers run out one after the other, so far apart that each election ends before the next."""
+    """Let the election timers of these servers run out one after the other, so far apart that each
+    election ends before the next.
+    """
     cluster.set_timers({name: 50.0 + 70 * place for place, name in enumerate(names)})
 
 
@@ -89,23 +108,35 @@ def timers_text(view: ClusterView) -> str:
     """How much time is left on each election timer."""
     left = {name: view.servers[name].timer_ms for name in running(view)}
     return (
-        f"Time left on the election timers: {join_with_and(f'{name} {end[1] - view.at_ms:,.0f} ms' for name, end in left.items() if end)}."
+        "Time left on the election timers: "
+        f"{join_with_and(f'{name} {end[1] - view.at_ms:,.0f} ms' for name, end in left.items() if end)}."
     )
 
 
 def campaigning(view: ClusterView) -> list[ServerId]:
     """The servers that ask for votes, or whether they would get them (thesis 9.6)."""
-    return [name for name, server in view.servers.items() if server.alive and (server.role is Role.CANDIDATE or server.pre_votes)]
+    return [
+        name
+        for name, server in view.servers.items()
+        if server.alive and (server.role is Role.CANDIDATE or server.pre_votes)
+    ]
 
 
 def free_client(view: ClusterView) -> ClientId:
     """A client that waits for nothing and can reach all servers."""
     cut = {end for link in view.cut_ms for end in link}
-    return next(name for name in map("C{}".format, range(1, 100)) if name not in view.pending and name not in cut)
+    return next(
+        name
+        for name in map("C{}".format, range(1, 100))
+        if name not in view.pending and name not in cut
+    )
 
 
 def commit_command(run: Cluster, limit_ms: float = SETTLED_MS) -> tuple[ServerId, Index] | None:
-    """Let a client send a command. Returns the leader that commits it, and its index; None if nobody does within the limit."""
+    """Let a client send a command.
+
+    Returns the leader that commits it, and its index; None if nobody does within the limit.
+    """
     command = Set("asked", str(len(run.trace)))
     run.submit(free_client(run.view), command)
     reader, until_ms = run.trace.subscribe(len(run.trace)), run.now_ms + limit_ms
@@ -113,7 +144,9 @@ def commit_command(run: Cluster, limit_ms: float = SETTLED_MS) -> tuple[ServerId
         for event in reader.take():
             if isinstance(event, Committed):
                 log = run.view.servers[event.server].log
-                if log.last_index >= event.index and command in [entry.command for entry in log.window(event.index, event.index)]:
+                if log.last_index >= event.index and command in [
+                    entry.command for entry in log.window(event.index, event.index)
+                ]:
                     return event.server, event.index
     return None
 
@@ -122,7 +155,9 @@ def commit_command(run: Cluster, limit_ms: float = SETTLED_MS) -> tuple[ServerId
 
 
 def random_logs(random: Random, size: int = 5, terms: int = 4) -> dict[ServerId, str]:
-    """Logs that leaders of several terms have left, each of which reached only some of the others."""
+    """Logs that leaders of several terms have left, each of which reached only some
+    of the others.
+    """
     logs: dict[ServerId, list[Term]] = {f"S{number}": [] for number in range(1, size + 1)}
     for term in range(1, terms + 1):
         leader = random.choice(electable(logs))
@@ -137,4 +172,8 @@ def random_logs(random: Random, size: int = 5, terms: int = 4) -> dict[ServerId,
 def electable(logs: dict[ServerId, list[Term]]) -> list[ServerId]:
     """The servers whose log is at least as up to date as those of a majority (§5.4.1)."""
     ends = {name: (log[-1] if log else 0, len(log)) for name, log in logs.items()}
-    return [name for name in logs if sum(end <= ends[name] for end in ends.values()) >= majority(len(logs))]
+    return [
+        name
+        for name in logs
+        if sum(end <= ends[name] for end in ends.values()) >= majority(len(logs))
+    ]

@@ -56,10 +56,19 @@ PLAYS: dict[str, tuple[Play, Play]] = {
     # elections
     "timer set": (emits((ev.TimerSet, "S1", 9.0)), nothing),
     "election started": (role(("S1", CANDIDATE, 2)), role(("S1", FOLLOWER, 2))),
-    "vote granted": (emits((ev.VoteGranted, "S2", "S1", 2)), emits((ev.VoteGranted, "S1", "S1", 2))),
+    "vote granted": (
+        emits((ev.VoteGranted, "S2", "S1", 2)),
+        emits((ev.VoteGranted, "S1", "S1", 2)),
+    ),
     "leader elected": (elected, role(("S1", CANDIDATE, 2))),
-    "leader elected after a commit": (lambda trace: (leading(trace), trace.elect("S2", 2, by="S3")), leading),
-    "leader with uncommitted entries": (old_entry(), lambda trace: (leading(trace), trace.elect("S2", 2, by="S3"))),
+    "leader elected after a commit": (
+        lambda trace: (leading(trace), trace.elect("S2", 2, by="S3")),
+        leading,
+    ),
+    "leader with uncommitted entries": (
+        old_entry(),
+        lambda trace: (leading(trace), trace.elect("S2", 2, by="S3")),
+    ),
     "contested election": (
         role(("S1", CANDIDATE, 2), ("S2", CANDIDATE, 2)),
         role(("S1", CANDIDATE, 2), ("S2", CANDIDATE, 3)),
@@ -68,7 +77,10 @@ PLAYS: dict[str, tuple[Play, Play]] = {
         followed_by_a_split(lambda trace: trace.emit(ev.PreVoteStarted, "S1", 2)),
         followed_by_a_split(lambda trace: trace.follow(1, "S1")),
     ),
-    "second vote refused": (denied(Reason.ALREADY_VOTED), denied(Reason.ALREADY_VOTED, pre_vote=True)),
+    "second vote refused": (
+        denied(Reason.ALREADY_VOTED),
+        denied(Reason.ALREADY_VOTED, pre_vote=True),
+    ),
     "vote refused for a log behind": (denied(Reason.LOG_BEHIND), denied(Reason.STALE_TERM)),
     "pre-vote refused": (denied(Reason.LOG_BEHIND, pre_vote=True), denied(Reason.LOG_BEHIND)),
     "leader stickiness": (denied(Reason.LEADER_HEARD), denied(Reason.STALE_TERM)),
@@ -76,12 +88,27 @@ PLAYS: dict[str, tuple[Play, Play]] = {
         lambda trace: (elected(trace), trace.elect("S2", 2, by="S3")),
         lambda trace: (elected(trace), trace.follow(2, "S1"), trace.elect("S2", 2, by="S3")),
     ),
-    "step-down by check-quorum": (role(("S1", FOLLOWER, 1), first=elected), role(("S1", FOLLOWER, 2), first=elected)),
-    "leader crashed": (emits((ev.Crashed, "S1"), first=elected), emits((ev.Crashed, "S2"), first=elected)),
-    "leadership transfer done": (emits((ev.TransferEnded, "S1", "S2", True)), emits((ev.TransferEnded, "S1", "S2", False))),
-    "leadership transfer aborted": (emits((ev.TransferEnded, "S1", "S2", False)), emits((ev.TransferEnded, "S1", "S2", True))),
+    "step-down by check-quorum": (
+        role(("S1", FOLLOWER, 1), first=elected),
+        role(("S1", FOLLOWER, 2), first=elected),
+    ),
+    "leader crashed": (
+        emits((ev.Crashed, "S1"), first=elected),
+        emits((ev.Crashed, "S2"), first=elected),
+    ),
+    "leadership transfer done": (
+        emits((ev.TransferEnded, "S1", "S2", True)),
+        emits((ev.TransferEnded, "S1", "S2", False)),
+    ),
+    "leadership transfer aborted": (
+        emits((ev.TransferEnded, "S1", "S2", False)),
+        emits((ev.TransferEnded, "S1", "S2", True)),
+    ),
     # logs
-    "entry appended by a leader": (leading_alone, lambda trace: trace.append_and_save("S2", no_op(1))),
+    "entry appended by a leader": (
+        leading_alone,
+        lambda trace: trace.append_and_save("S2", no_op(1)),
+    ),
     "entry replicated": (leading, leading_alone),
     "log synced": (leading_alone, lambda trace: trace.save("S1")),
     "follower matched": (
@@ -102,17 +129,31 @@ PLAYS: dict[str, tuple[Play, Play]] = {
     "snapshot sent": (chunks(False), leading),
     "snapshot sent in chunks": (chunks(False), chunks()),
     "snapshot during appends": (chunks(False, True), chunks(False, False)),
-    "snapshot installed": (emits((ev.SnapshotInstalled, "S3", 1, 1, False, b""), first=leading), chunks(False)),
+    "snapshot installed": (
+        emits((ev.SnapshotInstalled, "S3", 1, 1, False, b""), first=leading),
+        chunks(False),
+    ),
     # membership
-    "membership change": (configured(WITHOUT_S1), emits((ev.ConfigurationChanged, "S1", 0, WITHOUT_S1))),
+    "membership change": (
+        configured(WITHOUT_S1),
+        emits((ev.ConfigurationChanged, "S1", 0, WITHOUT_S1)),
+    ),
     "joint configuration": (configured(JOINT), configured(WITHOUT_S1)),
-    "joint decision": (configured(JOINT, lambda trace: trace.emit(ev.Committed, "S1", 2)), configured(JOINT)),
+    "joint decision": (
+        configured(JOINT, lambda trace: trace.emit(ev.Committed, "S1", 2)),
+        configured(JOINT),
+    ),
     "crash in a joint configuration": (
         configured(JOINT, lambda trace: trace.emit(ev.Crashed, "S3")),
-        configured(JOINT, lambda trace: (trace.emit(ev.Created, "S5"), trace.emit(ev.Crashed, "S5"))),
+        configured(
+            JOINT, lambda trace: (trace.emit(ev.Created, "S5"), trace.emit(ev.Crashed, "S5"))
+        ),
     ),
     "membership change truncated": (truncated(1), truncated(2)),
-    "membership change given up": (emits((ev.MembershipChangeEnded, "S1", "too slow")), emits((ev.MembershipChangeEnded, "S1", ""))),
+    "membership change given up": (
+        emits((ev.MembershipChangeEnded, "S1", "too slow")),
+        emits((ev.MembershipChangeEnded, "S1", "")),
+    ),
     "leader removed": (configured(WITHOUT_S1), configured(JOINT)),
     # clients
     "client command applied": (applied(put(1, 1), "S1"), applied(no_op(1), "S1")),
@@ -152,7 +193,10 @@ PLAYS: dict[str, tuple[Play, Play]] = {
         on_a_lossy_link((ev.MessageSent, 2, "S1", "S2", HEARTBEAT, 9.0, 1)),
         on_a_lossy_link((ev.MessageSent, 2, "S1", "S2", HEARTBEAT, 9.0, 0)),
     ),
-    "message reordered": (on_a_lossy_link(arrives(2), arrives(1)), on_a_lossy_link(arrives(1), arrives(2))),
+    "message reordered": (
+        on_a_lossy_link(arrives(2), arrives(1)),
+        on_a_lossy_link(arrives(1), arrives(2)),
+    ),
     "clock rate changed": (emits((ev.ClockRateChanged, "S1", 1.1)), nothing),
     "timing changed": (emits((ev.ConfigChanged, Config(loss=0.1))), nothing),
     "sync failed": (halted(sync_fails=True), halted(capacity_bytes=9)),
@@ -178,8 +222,18 @@ def test_a_situation_is_made_from_a_function() -> None:
 
     assert situation(ev.Paused, name="Server at REST")(server_at_rest).name == "Server at REST"
     server_at_rest = situation(ev.Paused, ev.Resumed, requires=first)(server_at_rest)
-    made = (server_at_rest.name, server_at_rest.about, server_at_rest.event_types, server_at_rest.requires)
-    assert made == ("server at rest", "A server rests, or ends that.", (ev.Paused, ev.Resumed), first)
+    made = (
+        server_at_rest.name,
+        server_at_rest.about,
+        server_at_rest.event_types,
+        server_at_rest.requires,
+    )
+    assert made == (
+        "server at rest",
+        "A server rests, or ends that.",
+        (ev.Paused, ev.Resumed),
+        first,
+    )
 
 
 def test_each_situation_has_a_name_of_its_own_and_a_definition() -> None:
@@ -206,7 +260,9 @@ def test_situations_do_not_depend_on_the_fast_path_or_on_portions() -> None:
     for event in cluster.trace:
         single.absorb([event])
     assert cluster.situations == whole.coverage.first_seen == single.coverage.first_seen
-    assert cluster.situations["leader crashed"] < cluster.situations["leader elected after a commit"]
+    assert (
+        cluster.situations["leader crashed"] < cluster.situations["leader elected after a commit"]
+    )
 
 
 def test_a_situation_that_has_occurred_is_no_longer_pending() -> None:

@@ -22,8 +22,10 @@ def test_an_entry_in_a_minority_is_not_committed() -> None:
     assert heard_ms is not None
     assert heard_ms <= cut_ms
     assert sentence == (
-        "S1 commits entry 2 once it knows that 3 of 5 servers have stored it. So far it knows this of S1 and S2; S3, S4 and S5 have been "
-        f"cut off from S1 since {cut_ms:,.0f} ms; no majority has answered anything that S1 sent after {heard_ms:,.0f} ms. §5.3"
+        "S1 commits entry 2 once it knows that 3 of 5 servers have stored it. "
+        "So far it knows this of S1 and S2; S3, S4 and S5 have been "
+        f"cut off from S1 since {cut_ms:,.0f} ms; no majority has answered anything that S1 sent "
+        f"after {heard_ms:,.0f} ms. §5.3"
     )
     assert why_not_committed(cluster.view, 2, "S2") == sentence
 
@@ -37,7 +39,8 @@ def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:
     ask_s1(cluster, wait_ms=40)
     cut_ms = f"{cluster.now_ms - 40:,.0f} ms"
     assert (
-        f"S5 has been unable to reach S1 since {cut_ms} (cut link), S4 has received nothing from S1 since {cut_ms} (cut link), "
+        f"S5 has been unable to reach S1 since {cut_ms} (cut link), "
+        f"S4 has received nothing from S1 since {cut_ms} (cut link), "
         "S2 is crashed, and S3 is paused"
     ) in why_not_committed(cluster.view, 2)
 
@@ -62,14 +65,17 @@ def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
         cluster.set_disk(name, sync_ms=100)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(lambda view: view.servers["S1"].log.last_index == 2)
-    assert "So far it knows this of no server; S2 and S3 have not received it, and S1 has not synced it to its own disk" in (
-        why_not_committed(cluster.view, 2)
-    )
+    assert (
+        "So far it knows this of no server; S2 and S3 have not received it, "
+        "and S1 has not synced it to its own disk"
+    ) in (why_not_committed(cluster.view, 2))
     cluster.run_until(lambda view: view.servers["S1"].synced_index == 2)
     cluster.run_for(1)
     assert "S2 and S3 are about to receive it" in why_not_committed(cluster.view, 2)
     cluster.run_until(lambda view: all(it.log.last_index == 2 for it in view.servers.values()))
-    assert "So far it knows this of S1; S2 and S3 have not synced it to disk" in why_not_committed(cluster.view, 2)
+    assert "So far it knows this of S1; S2 and S3 have not synced it to disk" in why_not_committed(
+        cluster.view, 2
+    )
     cluster.run_until(lambda view: all(it.synced_index == 2 for it in view.servers.values()))
     cluster.run_for(1)
     assert "S2 and S3 have stored it (reply in flight)" in why_not_committed(cluster.view, 2)
@@ -88,10 +94,16 @@ def test_figure_8_an_entry_of_an_earlier_term_is_not_committed_by_counting() -> 
     cluster.run_until(lambda view: view.leader is not None)
     leader = cluster.view.servers[cluster.leader or ""]
     assert leader.id in ("S1", "S2"), "who lacks entry 2 can't win"
-    cluster.run_until(lambda view: sum(progress.match_index >= 2 for progress in view.servers[leader.id].progress.values()) >= 2)
+    cluster.run_until(
+        lambda view: (
+            sum(progress.match_index >= 2 for progress in view.servers[leader.id].progress.values())
+            >= 2
+        )
+    )
     term = leader.current_term
     assert why_not_committed(cluster.view, 2).startswith(
-        f"{leader.id} leads term {term}, and counts servers only for entries of that term. It commits entry 2, of term 1, together with "
+        f"{leader.id} leads term {term}, and counts servers only for entries of that term. "
+        "It commits entry 2, of term 1, together with "
         "entry 3, once it knows that 3 of 5 servers have stored that."
     )
     assert why_not_committed(cluster.view, 2).endswith("§5.4.2, Figure 8")
@@ -107,9 +119,9 @@ def test_a_joint_configuration_needs_two_majorities() -> None:
     cluster.run_for(60)
     sentence = why_not_committed(cluster.view, cluster.view.servers["S1"].configuration_index)
     assert (
-        "once it knows that 2 of 3 (S1 S2 S3) and 2 of 3 (S1 S4 S5) servers have stored it. So far it knows this of S1, S2 and S3;"
-        in sentence
-    )
+        "once it knows that 2 of 3 (S1 S2 S3) and 2 of 3 (S1 S4 S5) servers have stored it. "
+        "So far it knows this of S1, S2 and S3;"
+    ) in sentence
     assert "S4 and S5 have been cut off from S1 since " in sentence
     assert sentence.endswith("§6")
 
@@ -136,10 +148,14 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
     later = view.leader
     assert later
     if view.servers["S1"].role is Role.LEADER:
-        assert f"meanwhile {later} leads term {view.servers[later].current_term}" in why_not_committed(view, 2, "S1")
+        assert (
+            f"meanwhile {later} leads term {view.servers[later].current_term}"
+            in why_not_committed(view, 2, "S1")
+        )
     cluster.run_until(lambda view: view.servers[later].commit_index >= 2)
     assert why_not_committed(cluster.view, 2, "S2") == (
-        f"Never: index 2 is already committed with an entry of term {view.servers[later].current_term}. S2 will delete its own entry. §5.3"
+        "Never: index 2 is already committed with an entry of term "
+        f"{view.servers[later].current_term}. S2 will delete its own entry. §5.3"
     )
 
 
@@ -164,7 +180,8 @@ def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
     assert cluster.view.servers["S3"].commit_index == 1
     for name in ("S2", "S3"):
         assert why_not_committed(cluster.view, 2, name).startswith(
-            "Entry 2 is committed, and S1 knows it; S3, the leader of term 2, does not. S3 leads term 2, and counts servers only for "
+            "Entry 2 is committed, and S1 knows it; S3, the leader of term 2, does not. "
+            "S3 leads term 2, and counts servers only for "
             "entries of that term. It commits entry 2, of term 1, together with entry 3"
         )
 
@@ -177,7 +194,8 @@ def test_without_a_leader_a_follower_learns_of_no_commit() -> None:
     cluster.crash("S1")
     assert cluster.view.servers["S3"].commit_index == 1
     assert why_not_committed(cluster.view, 2, "S3") == (
-        f"Entry 2 is committed, and S2 knows it. S3 will learn it from the next leader. {why_no_leader(cluster.view)}"
+        "Entry 2 is committed, and S2 knows it. S3 will learn it from the next leader. "
+        f"{why_no_leader(cluster.view)}"
     )
 
 
@@ -187,10 +205,13 @@ def test_a_paused_leader_commits_nothing() -> None:
     cluster.pause("S1")
     cluster.run_for(100)
     assert why_not_committed(cluster.view, 2) == (
-        "S1 is paused. S1 commits entry 2 once it knows that 2 of 3 servers have stored it. So far it knows this of S1; S2 and S3 have "
+        "S1 is paused. S1 commits entry 2 once it knows that 2 of 3 servers have stored it. "
+        "So far it knows this of S1; S2 and S3 have "
         "stored it, but S1 does not know that yet. §5.3"
     )
-    assert "next message, but S1 is paused. §5.3" in why_not_committed(committed_by_a_paused_leader().view, 2, "S2")
+    assert "next message, but S1 is paused. §5.3" in why_not_committed(
+        committed_by_a_paused_leader().view, 2, "S2"
+    )
 
 
 def committed_by_a_paused_leader() -> Cluster:
@@ -209,7 +230,8 @@ def test_without_a_leader_nothing_is_committed() -> None:
     cluster.crash("S1")
     cluster.crash("S2")
     assert why_not_committed(cluster.view, 2) == (
-        "Entry 2 waits for a leader to commit it. A leader needs votes from 2 of 3, but S1 and S2 are crashed. §5.2"
+        "Entry 2 waits for a leader to commit it. A leader needs votes from 2 of 3, "
+        "but S1 and S2 are crashed. §5.2"
     )
 
 
@@ -219,12 +241,16 @@ def test_a_crash_loses_the_commit_index() -> None:
     for name in cluster.server_ids:
         cluster.crash(name)
     unknown = (
-        "No running server knows whether entry 2 of S1 is committed: commitIndex is volatile and lost in a crash (Figure 2). The next "
+        "No running server knows whether entry 2 of S1 is committed: "
+        "commitIndex is volatile and lost in a crash (Figure 2). The next "
         "leader will find out. "
     )
     assert why_not_committed(cluster.view, 2) == f"{unknown}{why_no_leader(cluster.view)}"
     cluster.restart("S1")
-    assert why_not_committed(cluster.view, 2) == f"{unknown}A leader needs votes from 2 of 3, but S2 and S3 are crashed. §5.2"
+    assert (
+        why_not_committed(cluster.view, 2)
+        == f"{unknown}A leader needs votes from 2 of 3, but S2 and S3 are crashed. §5.2"
+    )
     cluster.restart("S2")
     cluster.run_until(lambda view: view.leader is not None)
     assert "together with entry 3" in why_not_committed(cluster.view, 2)
@@ -240,13 +266,21 @@ def test_a_restarting_sole_server_does_not_know_its_commit_index() -> None:
     restarted = next(at for at, event in enumerate(cluster.trace) if isinstance(event, Restarted))
     view = cluster.trace.view_after(restarted + 1)
     assert not view.configuration.members, "its configuration follows in the next event"
-    assert why_not_committed(view, 2).startswith("No running server knows whether entry 2 of S1 is committed")
+    assert why_not_committed(view, 2).startswith(
+        "No running server knows whether entry 2 of S1 is committed"
+    )
 
 
 def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed() -> None:
     entry = (no_op(2),)
-    old, *later = server("S1", role=Role.LEADER), server("S2", 2, alive=False, entries=entry), server("S3", 2, entries=entry)
-    assert why_not_committed(cluster_view(old, *later), 1, "S3").startswith("No running server knows whether entry 1 of S3 is committed")
+    old, *later = (
+        server("S1", role=Role.LEADER),
+        server("S2", 2, alive=False, entries=entry),
+        server("S3", 2, entries=entry),
+    )
+    assert why_not_committed(cluster_view(old, *later), 1, "S3").startswith(
+        "No running server knows whether entry 1 of S3 is committed"
+    )
     assert why_not_committed(cluster_view(old, server("S2", 2), later[1]), 1, "S3").startswith(
         "Entry 1 of S3 needs a leader of term 2 or later"
     )
@@ -255,15 +289,22 @@ def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed
 def test_a_majority_by_any_configuration_may_have_committed_an_entry() -> None:
     """S3 may have committed it with S2 alone. S1 does not know yet that S3 has left."""
     entry, both = (no_op(1),), Configuration(("S1", "S2"))
-    s2, s3 = server("S2", entries=entry, configuration=both), server("S3", alive=False, entries=entry, configuration=both)
-    assert why_not_committed(cluster_view(server("S1"), s2, s3), 1, "S2").startswith("No running server knows")
+    s2, s3 = (
+        server("S2", entries=entry, configuration=both),
+        server("S3", alive=False, entries=entry, configuration=both),
+    )
+    assert why_not_committed(cluster_view(server("S1"), s2, s3), 1, "S2").startswith(
+        "No running server knows"
+    )
 
 
 def test_an_unknown_entry_or_server_is_refused() -> None:
     cluster = led_by_s1(3)
     with pytest.raises(ConfigError, match="there is no entry 9: the log of S1 ends at 1"):
         why_not_committed(cluster.view, 9)
-    with pytest.raises(ConfigError, match="index=0 is not a log index; the first entry has index 1"):
+    with pytest.raises(
+        ConfigError, match="index=0 is not a log index; the first entry has index 1"
+    ):
         why_not_committed(cluster.view, 0)
     with pytest.raises(ServerNotFound, match="no server 'S9'; the servers are S1, S2, S3"):
         why_not_committed(cluster.view, 1, "S9")
@@ -272,7 +313,9 @@ def test_an_unknown_entry_or_server_is_refused() -> None:
 def test_a_held_message_is_named() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: any(getattr(it.message, "entries", ()) for it in view.messages.values()))
+    cluster.run_until(
+        lambda view: any(getattr(it.message, "entries", ()) for it in view.messages.values())
+    )
     entries = {it.target: it.id for it in cluster.view.messages.values()}
     cluster.hold_message(entries["S2"])
     cluster.run_until(lambda view: any(it.source == "S3" for it in view.messages.values()))

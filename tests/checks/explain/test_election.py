@@ -10,7 +10,10 @@ from raftcore.trace.view import ClusterView
 
 
 def test_the_leader_is_named() -> None:
-    assert why_no_leader(led_by_s1().view) == "There is a leader: S1 leads term 1, and a majority follows it. §5.2"
+    assert (
+        why_no_leader(led_by_s1().view)
+        == "There is a leader: S1 leads term 1, and a majority follows it. §5.2"
+    )
 
 
 def test_a_paused_leader_is_followed_until_an_election_timeout() -> None:
@@ -20,7 +23,8 @@ def test_a_paused_leader_is_followed_until_an_election_timeout() -> None:
     first = first_election_timeout(cluster.view)
     assert first
     assert why_no_leader(cluster.view) == (
-        f"S1 leads term 1 but is paused. A majority still follows it; {first[1]}'s election timer runs out first, at {first[0]:,.0f} ms. "
+        "S1 leads term 1 but is paused. A majority still follows it; "
+        f"{first[1]}'s election timer runs out first, at {first[0]:,.0f} ms. "
         "§5.2"
     )
     cluster.run_until(lambda view: any(it.leader is None for it in view.servers.values()))
@@ -34,12 +38,16 @@ def test_followers_notice_a_cut_off_leader_later() -> None:
     cluster.run_for(30)
     assert cluster.view.leader == "S1"
     assert why_no_leader(cluster.view) == (
-        f"There is a leader: S1 leads term 1, and a majority follows it for now, but S2 and S3 have been cut off from S1 since "
+        "There is a leader: S1 leads term 1, and a majority follows it for now, "
+        "but S2 and S3 have been cut off from S1 since "
         f"{cut_ms:,.0f} ms. §5.2"
     )
     cluster.heal()
     cluster.isolate("S3")
-    assert why_no_leader(cluster.view) == "There is a leader: S1 leads term 1, and a majority follows it. §5.2"
+    assert (
+        why_no_leader(cluster.view)
+        == "There is a leader: S1 leads term 1, and a majority follows it. §5.2"
+    )
 
 
 def test_timers_still_run() -> None:
@@ -47,7 +55,8 @@ def test_timers_still_run() -> None:
     cluster.run_for(50)
     ends_ms, first = min((ends_ms, name) for name, ends_ms in deadlines(cluster.view).items())
     assert why_no_leader(cluster.view) == (
-        f"No server is a candidate yet; {first}'s election timer runs out first, at {ends_ms:,.0f} ms. §5.2"
+        f"No server is a candidate yet; {first}'s election timer runs out first, "
+        f"at {ends_ms:,.0f} ms. §5.2"
     )
 
 
@@ -71,7 +80,10 @@ def test_too_few_run() -> None:
     cluster.crash("S1")
     cluster.crash("S3")
     cluster.pause("S4")
-    assert why_no_leader(cluster.view) == "A leader needs votes from 3 of 5, but S1 and S3 are crashed, and S4 is paused. §5.2"
+    assert (
+        why_no_leader(cluster.view)
+        == "A leader needs votes from 3 of 5, but S1 and S3 are crashed, and S4 is paused. §5.2"
+    )
 
 
 def test_in_a_joint_configuration_only_the_group_without_a_majority_is_named() -> None:
@@ -79,17 +91,22 @@ def test_in_a_joint_configuration_only_the_group_without_a_majority_is_named() -
     for _ in range(2):
         cluster.create_server()
     cluster.change_membership(["S3", "S4", "S5"])
-    cluster.run_until(lambda view: all(view.servers[name].configuration.is_joint for name in ("S2", "S3")))
+    cluster.run_until(
+        lambda view: all(view.servers[name].configuration.is_joint for name in ("S2", "S3"))
+    )
     for name in ("S1", "S4", "S5"):
         cluster.crash(name)
     assert why_no_leader(cluster.view) == (
-        "A leader needs votes from 2 of 3 (S1 S2 S3) and 2 of 3 (S3 S4 S5), but S4 and S5 are crashed. §5.2"
+        "A leader needs votes from 2 of 3 (S1 S2 S3) and 2 of 3 (S3 S4 S5), "
+        "but S4 and S5 are crashed. §5.2"
     )
 
 
 def test_several_halted_servers_take_a_plural_verb() -> None:
     halted = [server(name, alive=False, halted="its log is torn") for name in ("S2", "S3")]
-    assert "S2 and S3 have halted after a disk error. §5.2" in why_no_leader(cluster_view(server("S1"), *halted))
+    assert "S2 and S3 have halted after a disk error. §5.2" in why_no_leader(
+        cluster_view(server("S1"), *halted)
+    )
 
 
 def test_the_links_leave_no_majority() -> None:
@@ -97,7 +114,8 @@ def test_the_links_leave_no_majority() -> None:
     cluster.partition(["S1", "S2"], ["S3", "S4"], ["S5"])
     cluster.run_for(700)
     assert why_no_leader(cluster.view) == (
-        "A leader needs votes from 3 of 5, but cut links leave only these groups: (S1 S2), (S3 S4) and (S5). §5.2"
+        "A leader needs votes from 3 of 5, but cut links leave only these groups: (S1 S2), "
+        "(S3 S4) and (S5). §5.2"
     )
     cluster.crash("S4")
     assert "only these groups: (S1 S2), (S3) and (S5). §5.2" in why_no_leader(cluster.view)
@@ -113,7 +131,8 @@ def test_a_split_vote() -> None:
     cluster.run_until(lambda view: all(len(view.servers[name].votes) == 2 for name in ("S1", "S2")))
     cluster.run_for(30)
     assert why_no_leader(cluster.view).startswith(
-        "The vote in term 1 is split: S1 has 2 votes and S2 has 2 votes, and a leader needs 3 of 4. The next election starts when a "
+        "The vote in term 1 is split: S1 has 2 votes and S2 has 2 votes, "
+        "and a leader needs 3 of 4. The next election starts when a "
     )
 
 
@@ -121,7 +140,9 @@ def test_each_candidate_votes_for_itself() -> None:
     cluster = Cluster(size=3, seed=1, config=Config(pre_vote=False))
     for name in ("S1", "S2", "S3"):
         cluster.time_out(name)
-    assert why_no_leader(cluster.view).startswith("The vote in term 1 is split: S1 has 1 vote, S2 has 1 vote and S3 has 1 vote, ")
+    assert why_no_leader(cluster.view).startswith(
+        "The vote in term 1 is split: S1 has 1 vote, S2 has 1 vote and S3 has 1 vote, "
+    )
 
 
 def test_a_vote_is_not_split_while_a_candidate_can_still_win() -> None:
@@ -129,12 +150,17 @@ def test_a_vote_is_not_split_while_a_candidate_can_still_win() -> None:
     for name in ("S1", "S2"):
         cluster.time_out(name)
     assert why_no_leader(cluster.view) == (
-        "S1 is a candidate in term 1, has 1 vote and needs 3 of 4: S3 and S4 have not answered yet, and S2 voted for another candidate. "
-        "S2 is a candidate in term 1, has 1 vote and needs 3 of 4: S3 and S4 have not answered yet, and S1 voted for another candidate. "
+        "S1 is a candidate in term 1, has 1 vote and needs 3 of 4: "
+        "S3 and S4 have not answered yet, and S2 voted for another candidate. "
+        "S2 is a candidate in term 1, has 1 vote and needs 3 of 4: "
+        "S3 and S4 have not answered yet, and S1 voted for another candidate. "
         "§5.2"
     )
     cluster.run_for(40)
-    refused = "refused after hearing from a leader or starting within the shortest election timeout (thesis 4.2.3)"
+    refused = (
+        "refused after hearing from a leader or starting within the shortest election "
+        "timeout (thesis 4.2.3)"
+    )
     assert why_no_leader(cluster.view) == (
         f"S1 is a candidate in term 1, has 1 vote and needs 3 of 4: S2, S3 and S4 {refused}. "
         f"S2 is a candidate in term 1, has 1 vote and needs 3 of 4: S1, S3 and S4 {refused}. §5.2"
@@ -142,7 +168,10 @@ def test_a_vote_is_not_split_while_a_candidate_can_still_win() -> None:
 
 
 def test_a_vote_in_flight_counts_as_given() -> None:
-    voting = [server(name, role=Role.CANDIDATE, voted_for=name, votes=(name,), timer_ms=(0, 2_000)) for name in ("S1", "S2")]
+    voting = [
+        server(name, role=Role.CANDIDATE, voted_for=name, votes=(name,), timer_ms=(0, 2_000))
+        for name in ("S1", "S2")
+    ]
     for_s1 = [server(name, voted_for="S1") for name in ("S3", "S4")]
     assert "is split" not in why_no_leader(cluster_view(*voting, *for_s1)), "S1 is about to win"
     one_each = [server("S3", voted_for="S1"), server("S4", voted_for="S2")]
@@ -160,7 +189,8 @@ def test_a_candidate_whose_log_is_behind() -> None:
     cluster.run_for(30)
     term = cluster.view.servers["S3"].current_term
     assert why_no_leader(cluster.view) == (
-        f"S3 is a candidate in term {term}, has 1 vote and needs 2 of 3: S1 is crashed, and S2 refused because of a more up-to-date log "
+        f"S3 is a candidate in term {term}, has 1 vote and needs 2 of 3: S1 is crashed, "
+        "and S2 refused because of a more up-to-date log "
         "(§5.4.1). §5.2"
     )
 
@@ -175,7 +205,8 @@ def test_a_server_lacks_pre_votes() -> None:
     cluster.run_for(5)
     term = cluster.view.servers["S3"].current_term + 1
     assert why_no_leader(cluster.view) == (
-        f"S3 asks for pre-votes for term {term}, has 1 and needs 2 of 3: S2 has a more up-to-date log (§5.4.1), and S1 is crashed. "
+        f"S3 asks for pre-votes for term {term}, has 1 and needs 2 of 3: "
+        "S2 has a more up-to-date log (§5.4.1), and S1 is crashed. "
         "Thesis 9.6"
     )
 
@@ -184,7 +215,9 @@ def test_a_new_leader_has_no_followers_yet() -> None:
     cluster = Cluster(size=3, seed=1)
     time_out_s1(cluster)
     cluster.run_until(lambda view: bool(view.leaders))
-    assert why_no_leader(cluster.view) == ("S1 leads term 1, but 2 of 3 must follow it: S2 and S3 have not heard from it yet. §5.2")
+    assert why_no_leader(cluster.view) == (
+        "S1 leads term 1, but 2 of 3 must follow it: S2 and S3 have not heard from it yet. §5.2"
+    )
 
 
 def test_a_removed_server_in_a_later_term_does_not_determine_the_configuration() -> None:
@@ -199,15 +232,24 @@ def test_a_removed_server_in_a_later_term_does_not_determine_the_configuration()
     assert view.servers["S2"].current_term > view.servers["S3"].current_term
     assert view.configuration == view.servers["S3"].configuration
     first = min(("S3", "S4"), key=lambda name: view.servers[name].timer_ms or ())
-    assert why_no_leader(view).startswith(f"No candidate can reach a majority; {first}'s election timer runs out first, at ")
+    assert why_no_leader(view).startswith(
+        f"No candidate can reach a majority; {first}'s election timer runs out first, at "
+    )
     cluster.run_until(lambda view: view.leader is not None)
 
 
 def test_refusals_and_missing_answers_differ() -> None:
-    refused = "S2 and S3 refused after hearing from a leader or starting within the shortest election timeout (thesis 4.2.3)"
+    refused = (
+        "S2 and S3 refused after hearing from a leader or starting within the shortest election "
+        "timeout (thesis 4.2.3)"
+    )
     for config, asks, section in (
         (Config(), "S1 asks for pre-votes for term 1, has 1 and needs 2 of 3: ", "Thesis 9.6"),
-        (Config(pre_vote=False), "S1 is a candidate in term 1, has 1 vote and needs 2 of 3: ", "§5.2"),
+        (
+            Config(pre_vote=False),
+            "S1 is a candidate in term 1, has 1 vote and needs 2 of 3: ",
+            "§5.2",
+        ),
     ):
         cluster = Cluster(size=3, seed=7, config=config)
         cluster.time_out("S1")
@@ -221,7 +263,10 @@ def test_a_server_that_has_just_heard_from_the_leader_refuses() -> None:
     cluster.crash("S1")
     cluster.time_out("S2")
     cluster.run_for(60)
-    assert "S3 refused after hearing from S1 within the shortest election timeout (thesis 4.2.3)" in why_no_leader(cluster.view)
+    assert (
+        "S3 refused after hearing from S1 within the shortest election timeout (thesis 4.2.3)"
+        in why_no_leader(cluster.view)
+    )
     cluster.run_until(lambda view: view.servers["S3"].leader is None)
     cluster.time_out("S2")
     assert not cluster.view.servers["S2"].denied, "a new request clears the refusals"
@@ -232,4 +277,7 @@ def test_a_new_server_outside_the_configuration_does_not_count() -> None:
     cluster.create_server("S4")
     for name in ("S1", "S2", "S3"):
         cluster.crash(name)
-    assert why_no_leader(cluster.view) == "A leader needs votes from 2 of 3, but S1, S2 and S3 are crashed. §5.2"
+    assert (
+        why_no_leader(cluster.view)
+        == "A leader needs votes from 2 of 3, but S1, S2 and S3 are crashed. §5.2"
+    )

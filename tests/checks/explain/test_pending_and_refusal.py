@@ -1,4 +1,6 @@
-"""why_refused and why_pending, and that every question has an answer at any moment of random runs."""
+"""why_refused and why_pending, and that every question has an answer at any moment of
+random runs.
+"""
 
 import re
 
@@ -12,8 +14,21 @@ from raftcore.consensus.election import deny_vote
 from raftcore.consensus.state import NodeState
 from raftcore.trace.view import ClusterView, OperationView
 from raftcore.vocabulary.errors import ClientNotFound, ConfigError
-from raftcore.vocabulary.events import AppendRefused, Crashed, MessageDelivered, MessageDropped, MessageSent, VoteDenied
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, PreVoteReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.events import (
+    AppendRefused,
+    Crashed,
+    MessageDelivered,
+    MessageDropped,
+    MessageSent,
+    VoteDenied,
+)
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientReply,
+    PreVoteReply,
+    RequestVote,
+    RequestVoteReply,
+)
 
 SECTION = re.compile(r"(§[\d.]+|[Tt]hesis [\d.]+\d|Figure 8)$")
 
@@ -64,9 +79,19 @@ def test_every_refusal_has_a_sentence() -> None:
             reason = getattr(said, "reason", None)
             if isinstance(reason, Reason):
                 asked[type(said), reason] = why_refused(event)
-    votes = {Reason.STALE_TERM: "§5.1", Reason.ALREADY_VOTED: "§5.2", Reason.LOG_BEHIND: "§5.4.1", Reason.LEADER_HEARD: "thesis 4.2.3"}
+    votes = {
+        Reason.STALE_TERM: "§5.1",
+        Reason.ALREADY_VOTED: "§5.2",
+        Reason.LOG_BEHIND: "§5.4.1",
+        Reason.LEADER_HEARD: "thesis 4.2.3",
+    }
     appends = {Reason.STALE_TERM: "§5.1", Reason.LOG_GAP: "§5.3", Reason.LOG_CONFLICT: "§5.3"}
-    clients = {Reason.NOT_LEADER: "§8", Reason.TRANSFERRING: "Thesis 3.10", Reason.SESSION_EXPIRED: "Thesis 6.3", Reason.MISMATCH: "§8"}
+    clients = {
+        Reason.NOT_LEADER: "§8",
+        Reason.TRANSFERRING: "Thesis 3.10",
+        Reason.SESSION_EXPIRED: "Thesis 6.3",
+        Reason.MISMATCH: "§8",
+    }
     drops = dict.fromkeys((Reason.LOST, Reason.LINK_CUT, Reason.SERVER_DOWN), "§5.5")
     for kind, sections in (
         (VoteDenied, votes), (RequestVoteReply, votes), (PreVoteReply, votes), (AppendRefused, appends), (AppendEntriesReply, appends),
@@ -77,16 +102,23 @@ def test_every_refusal_has_a_sentence() -> None:
         for reason, sentence in seen.items():
             assert sentence.endswith(sections[reason]), (kind, reason)
     assert {reason for _, reason in asked} == set(Reason) - SELDOM
-    full = MessageDropped(9.0, 1, "S1", "S2", RequestVoteReply(1, "S1", vote_granted=True), Reason.SERVER_FULL)
-    assert why_refused(full).startswith("S2 was paused or waited for its disk, and its inbox is full")
+    full = MessageDropped(
+        9.0, 1, "S1", "S2", RequestVoteReply(1, "S1", vote_granted=True), Reason.SERVER_FULL
+    )
+    assert why_refused(full).startswith(
+        "S2 was paused or waited for its disk, and its inbox is full"
+    )
 
 
 def test_a_refused_vote_names_the_rule() -> None:
     assert why_refused(VoteDenied(1.0, "S2", "S5", 4, Reason.LOG_BEHIND)) == (
-        "S2's log is more up to date than S5's: its last entry has a later term, or the same term and a higher index. S5 may lack "
+        "S2's log is more up to date than S5's: its last entry has a later term, "
+        "or the same term and a higher index. S5 may lack "
         "committed entries. §5.4.1"
     )
-    assert why_refused(AppendRefused(1.0, "S2", "S1", 2, 7, Reason.LOG_GAP)).startswith("S2's log ends before index 7, which")
+    assert why_refused(AppendRefused(1.0, "S2", "S1", 2, 7, Reason.LOG_GAP)).startswith(
+        "S2's log ends before index 7, which"
+    )
 
 
 def test_a_server_that_has_just_started_refuses_to_vote() -> None:
@@ -96,7 +128,8 @@ def test_a_server_that_has_just_started_refuses_to_vote() -> None:
     denied = [event for event in cluster.trace if isinstance(event, VoteDenied)]
     assert [event.server for event in denied] == ["S3", "S2"]
     assert why_refused(denied[0]) == (
-        "S3 led with a majority, heard from a leader or started within the shortest election timeout, so a leader may still be alive. "
+        "S3 led with a majority, heard from a leader or started within the shortest election "
+        "timeout, so a leader may still be alive. "
         "§6, thesis 4.2.3"
     )
 
@@ -105,12 +138,16 @@ def test_a_custom_rule_may_refuse_for_an_unusual_reason() -> None:
     def never(me: NodeState, request: RequestVote) -> RequestVoteReply:
         return deny_vote(me, Reason.LOG_GAP)
 
-    cluster = Cluster(size=3, seed=1, config=Config(pre_vote=False), rules=Rules(answer_request_vote=never))
+    cluster = Cluster(
+        size=3, seed=1, config=Config(pre_vote=False), rules=Rules(answer_request_vote=never)
+    )
     time_out_s1(cluster)
     cluster.run_until(lambda view: len(view.servers["S1"].denied) == 2)
     denied = next(event for event in cluster.trace if isinstance(event, VoteDenied))
     assert why_refused(denied) == f"{denied.server} refused: log gap."
-    assert why_no_leader(cluster.view) == "S1 is a candidate in term 1, has 1 vote and needs 2 of 3: S2 and S3 refused: log gap. §5.2"
+    assert why_no_leader(cluster.view) == (
+        "S1 is a candidate in term 1, has 1 vote and needs 2 of 3: S2 and S3 refused: log gap. §5.2"
+    )
 
 
 def test_other_events_are_rejected() -> None:
@@ -128,9 +165,14 @@ def test_a_request_and_its_answer_are_in_flight() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
     arrives = next(it for it in cluster.view.messages.values() if it.source == "C1").deliver_at_ms
-    assert why_pending(cluster.view, waiting(cluster.view)) == f"The request to S1 is in flight and arrives at {arrives:,.0f} ms. §8"
+    assert (
+        why_pending(cluster.view, waiting(cluster.view))
+        == f"The request to S1 is in flight and arrives at {arrives:,.0f} ms. §8"
+    )
     cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
-    assert why_pending(cluster.view, waiting(cluster.view)).startswith("S1's answer to C1 is in flight and arrives at ")
+    assert why_pending(cluster.view, waiting(cluster.view)).startswith(
+        "S1's answer to C1 is in flight and arrives at "
+    )
 
 
 def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
@@ -138,10 +180,16 @@ def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
     assert cluster.view.servers["S1"].sessions
-    assert why_pending(cluster.view, waiting(cluster.view)).startswith("S1's answer to C1 is in flight and arrives at ")
+    assert why_pending(cluster.view, waiting(cluster.view)).startswith(
+        "S1's answer to C1 is in flight and arrives at "
+    )
     cluster.run_for(50)
     trace = cluster.trace
-    heard = next(place for place, it in enumerate(trace) if isinstance(it, MessageDelivered) and isinstance(it.message, ClientReply))
+    heard = next(
+        place
+        for place, it in enumerate(trace)
+        if isinstance(it, MessageDelivered) and isinstance(it.message, ClientReply)
+    )
     arrived, asked = trace.view_after(heard + 1), trace.view_after(heard + 2)
     assert why_pending(arrived, waiting(arrived)) == "S1's answer has just arrived. §8"
     assert why_pending(asked, waiting(asked)).startswith("The request to S1 is in flight")
@@ -151,10 +199,13 @@ def test_a_request_to_a_crashed_server() -> None:
     cluster = led_by_s1(3)
     cluster.crash("S3")
     cluster.submit("C1", "SET x 1", through="S3")
-    assert "but S3 is crashed; C1 will try another server" in why_pending(cluster.view, waiting(cluster.view))
+    assert "but S3 is crashed; C1 will try another server" in why_pending(
+        cluster.view, waiting(cluster.view)
+    )
     cluster.run_for(100)
     assert why_pending(cluster.view, waiting(cluster.view)) == (
-        "The request to S3 was dropped (server down). C1 tries the next server after a timeout; S1 leads. §8"
+        "The request to S3 was dropped (server down). C1 tries the next server after a timeout; "
+        "S1 leads. §8"
     )
 
 
@@ -174,7 +225,8 @@ def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
         ask_s1(cluster, wait_ms=100)
         sentence = why_pending(cluster.view, waiting(cluster.view))
         assert sentence.startswith(
-            f"S1 has {what} in its log at index 2, and answers once it is committed and applied. S1 commits entry 2 once it knows"
+            f"S1 has {what} in its log at index 2, and answers once it is committed and applied. "
+            "S1 commits entry 2 once it knows"
         )
 
 
@@ -184,7 +236,8 @@ def test_the_answer_was_lost() -> None:
     cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
     assert why_pending(cluster.view, waiting(cluster.view)) == (
-        "S1 has applied it, but the answer was lost; the session repeats it when C1 retries. Thesis 6.3"
+        "S1 has applied it, but the answer was lost; the session repeats it when C1 retries. "
+        "Thesis 6.3"
     )
 
 
@@ -195,8 +248,10 @@ def test_a_read_waits_for_a_majority() -> None:
     cut_ms = cluster.now_ms - 40
     round_number = next(iter(cluster.view.servers["S1"].reads.values())).round
     assert why_pending(cluster.view, waiting(cluster.view)) == (
-        f"S1 answers the read once a majority has answered its heartbeat round {round_number}, which confirms that it still leads; it "
-        f"needs 3 of 5, but S3, S4 and S5 have been cut off from S1 since {cut_ms:,.0f} ms. Thesis 6.4"
+        f"S1 answers the read once a majority has answered its heartbeat round {round_number}, "
+        "which confirms that it still leads; it "
+        f"needs 3 of 5, but S3, S4 and S5 have been cut off from S1 since {cut_ms:,.0f} ms. "
+        "Thesis 6.4"
     )
 
 
@@ -207,7 +262,8 @@ def test_a_read_waits_for_an_entry_of_the_leaders_own_term() -> None:
     cluster.set_link("C1", "S1", delay_ms=(0, 0))
     ask_s1(cluster, "GET x", wait_ms=5)
     assert why_pending(cluster.view, waiting(cluster.view)).startswith(
-        "S1 answers no read before it has committed an entry of its own term 1, since only then it knows which entries are committed "
+        "S1 answers no read before it has committed an entry of its own term 1, "
+        "since only then it knows which entries are committed "
         "(thesis 6.4, step 1). S1 commits entry 1 once"
     )
 
@@ -227,11 +283,16 @@ def test_a_client_retries_after_a_refusal() -> None:
     cluster.set_link("S1", "S2", up=False)
     cluster.transfer_leadership("S2")
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: any(isinstance(it.message, ClientReply) for it in view.messages.values()))
-    cluster.run_until(lambda view: not any(isinstance(it.message, ClientReply) for it in view.messages.values()))
+    cluster.run_until(
+        lambda view: any(isinstance(it.message, ClientReply) for it in view.messages.values())
+    )
+    cluster.run_until(
+        lambda view: not any(isinstance(it.message, ClientReply) for it in view.messages.values())
+    )
     cluster.run_for(10)
     assert why_pending(cluster.view, waiting(cluster.view)) == (
-        "C1 was refused and is about to retry. S1 is transferring its leadership and accepts no new commands, so that its successor can "
+        "C1 was refused and is about to retry. S1 is transferring its leadership and accepts no "
+        "new commands, so that its successor can "
         "catch up. Thesis 3.10"
     )
     cluster.run_for(50)
@@ -267,7 +328,9 @@ def test_a_server_handles_no_request_before_its_disk_has_synced() -> None:
     cluster.run_until(lambda view: view.servers["S1"].log.last_index == 2)
     cluster.submit("C2", "SET x 2", through="S1")
     cluster.run_for(60)
-    assert why_pending(cluster.view, cluster.view.pending["C2"]).startswith("S1 has received the request, but waits for its disk. ")
+    assert why_pending(cluster.view, cluster.view.pending["C2"]).startswith(
+        "S1 has received the request, but waits for its disk. "
+    )
 
 
 def test_the_request_or_the_answer_was_dropped() -> None:
@@ -279,12 +342,18 @@ def test_the_request_or_the_answer_was_dropped() -> None:
         cluster.submit(client, text, through="S1")
     cluster.run_for(100)
     view = cluster.view
-    assert why_pending(view, view.pending["C1"]).startswith("The request to S1 was dropped (link cut). C1 tries the next server")
-    assert why_pending(view, view.pending["C2"]).startswith("S1's answer was dropped (link cut). C2 tries the next server")
+    assert why_pending(view, view.pending["C1"]).startswith(
+        "The request to S1 was dropped (link cut). C1 tries the next server"
+    )
+    assert why_pending(view, view.pending["C2"]).startswith(
+        "S1's answer was dropped (link cut). C2 tries the next server"
+    )
 
 
 def test_a_stale_read_needs_no_leader() -> None:
-    cluster = led_by_s1(3, Config(client_sessions=False, reads=ReadMode.STALE, pre_vote=False, leader_guard=False))
+    cluster = led_by_s1(
+        3, Config(client_sessions=False, reads=ReadMode.STALE, pre_vote=False, leader_guard=False)
+    )
     cluster.set_link("S3", "C1", up=False)
     cluster.submit("C1", "GET x", through="S3")
     cluster.run_for(50)
@@ -318,10 +387,23 @@ def test_an_operation_of_an_earlier_view_is_recognized() -> None:
 def test_other_arguments_are_rejected() -> None:
     cluster = led_by_s1(3)
     ask_s1(cluster, wait_ms=0)
-    for question in (why_no_leader, lambda run: why_not_committed(run, 1), lambda run: why_pending(run, waiting(cluster.view))):
-        with pytest.raises(ConfigError, match=r"is not a view; give one of a run: cluster\.view, or cluster\.trace\.view_at\(at_ms\)"):
+    for question in (
+        why_no_leader,
+        lambda run: why_not_committed(run, 1),
+        lambda run: why_pending(run, waiting(cluster.view)),
+    ):
+        with pytest.raises(
+            ConfigError,
+            match=(
+                r"is not a view; give one of a run: cluster\.view, "
+                r"or cluster\.trace\.view_at\(at_ms\)"
+            ),
+        ):
             question(cluster)
-    with pytest.raises(ConfigError, match=r"'C1' is not a pending operation; give one of view\.pending, by client: C1"):
+    with pytest.raises(
+        ConfigError,
+        match=r"'C1' is not a pending operation; give one of view\.pending, by client: C1",
+    ):
         why_pending(cluster.view, "C1")  # type: ignore[arg-type]  # the mistake
 
 
@@ -337,10 +419,15 @@ def test_at_any_moment_of_any_run_every_question_has_an_answer_with_a_section() 
 
 
 def sentences(view: ClusterView) -> list[str]:
-    said = [why_no_leader(view), *(why_pending(view, operation) for operation in view.pending.values())]
+    said = [
+        why_no_leader(view),
+        *(why_pending(view, operation) for operation in view.pending.values()),
+    ]
     for server in view.servers.values():
         last = server.log.last_index
-        said += [why_not_committed(view, index, server.id) for index in range(max(1, last - 2), last + 1)]
+        said += [
+            why_not_committed(view, index, server.id) for index in range(max(1, last - 2), last + 1)
+        ]
         said += [why_not_committed(view, last)] if last else []
     return said
 
@@ -367,7 +454,9 @@ def test_a_failed_compare_and_set_is_a_final_answer() -> None:
     cluster = led_by_s1(3, PLAIN)
     cluster.submit("C1", "CAS x 1 2", through="S1")
     cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
-    assert why_pending(cluster.view, waiting(cluster.view)).startswith("S1's answer to C1 is in flight and arrives at ")
+    assert why_pending(cluster.view, waiting(cluster.view)).startswith(
+        "S1's answer to C1 is in flight and arrives at "
+    )
 
 
 def test_a_held_request_is_named() -> None:
@@ -375,4 +464,7 @@ def test_a_held_request_is_named() -> None:
     cluster.submit("C1", "SET x 1", through="S1")
     request = next(it.id for it in cluster.view.messages.values() if it.source == "C1")
     cluster.hold_message(request)
-    assert why_pending(cluster.view, waiting(cluster.view)) == f"The request to S1 is held as message {request}. §8"
+    assert (
+        why_pending(cluster.view, waiting(cluster.view))
+        == f"The request to S1 is held as message {request}. §8"
+    )

@@ -6,7 +6,10 @@ from raftcore import Cluster, Config
 from raftcore.checks.explain.election import why_no_leader
 from raftcore.checks.explain.timing import timing_problem
 
-LATE_VOTES = "Votes may take 202 ms to arrive, but the shortest election timeout is 150 ms, so elections may end without a leader (§5.6)."
+LATE_VOTES = (
+    "Votes may take 202 ms to arrive, but the shortest election timeout is 150 ms, "
+    "so elections may end without a leader (§5.6)."
+)
 
 
 @pytest.mark.parametrize(
@@ -15,17 +18,29 @@ LATE_VOTES = "Votes may take 202 ms to arrive, but the shortest election timeout
         (Config(), ""),
         (Config(delay_ms=(10, 100)), LATE_VOTES),
         (Config(delay_ms=(10, 100), election_timeout_ms=(203, 300)), ""),
-        (Config(sync_ms=80), "Votes may take 200 ms to arrive, but the shortest election timeout is 150 ms"),
+        (
+            Config(sync_ms=80),
+            "Votes may take 200 ms to arrive, but the shortest election timeout is 150 ms",
+        ),
         (
             Config(heartbeat_ms=145),
-            "Heartbeats may arrive 156 ms apart, but the shortest election timeout is 150 ms, so followers",
+            (
+                "Heartbeats may arrive 156 ms apart, but the shortest election timeout is 150 ms, "
+                "so followers"
+            ),
         ),
         (Config(heartbeat_ms=145, delay_ms=(20, 20)), ""),
-        (Config(heartbeat_ms=145, delay_ms=(20, 20), sync_ms=5), "Heartbeats may arrive 150 ms apart"),
+        (
+            Config(heartbeat_ms=145, delay_ms=(20, 20), sync_ms=5),
+            "Heartbeats may arrive 150 ms apart",
+        ),
         (Config(heartbeat_ms=139), "Heartbeats may arrive 150 ms apart"),
         (Config(delay_ms=(10, 74)), "Votes may take 150 ms to arrive"),
         (Config(election_timeout_ms=(150, 150)), ""),
-        (Config(election_timeout_ms=(150, 192), pre_vote=False), "Election timeouts differ by at most 42 ms, but votes may take 42 ms"),
+        (
+            Config(election_timeout_ms=(150, 192), pre_vote=False),
+            "Election timeouts differ by at most 42 ms, but votes may take 42 ms",
+        ),
         (Config(election_timeout_ms=(150, 193), pre_vote=False), ""),
         (
             Config(election_timeout_ms=(150, 160), heartbeat_ms=80, delay_ms=(20, 50)),
@@ -34,7 +49,9 @@ LATE_VOTES = "Votes may take 202 ms to arrive, but the shortest election timeout
         (Config(election_timeout_ms=(150, 161), heartbeat_ms=80, delay_ms=(20, 50)), ""),
     ],
 )
-def test_values_that_violate_the_timing_requirement_are_explained(config: Config, sentence: str) -> None:
+def test_values_that_violate_the_timing_requirement_are_explained(
+    config: Config, sentence: str
+) -> None:
     assert timing_problem(config).startswith(sentence)
     assert bool(timing_problem(config)) is bool(sentence)
 

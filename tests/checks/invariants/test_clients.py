@@ -1,4 +1,6 @@
-"""Client Integrity: commands that no client sent, repeated effects and wrong answers, and similar runs that are correct."""
+"""Client Integrity: commands that no client sent, repeated effects and wrong answers, and similar
+runs that are correct.
+"""
 
 import pytest
 from helpers.trace_builder import TraceBuilder, no_op, put
@@ -9,7 +11,16 @@ from raftcore.bugs.planted_bug import elect, settle
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import TimeOut
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, OpenSession, ReadMode, Set
+from raftcore.vocabulary.commands import (
+    Append,
+    Cas,
+    Command,
+    Delete,
+    Get,
+    OpenSession,
+    ReadMode,
+    Set,
+)
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.messages import Entry
 
@@ -18,7 +29,11 @@ NO_SESSIONS = Config(client_sessions=False)
 
 
 def found(trace: TraceBuilder) -> list[str]:
-    return [violation.sentence for violation in trace.violations if violation.property == "Client Integrity"]
+    return [
+        violation.sentence
+        for violation in trace.violations
+        if violation.property == "Client Integrity"
+    ]
 
 
 @pytest.mark.parametrize("entry", [put(1, 1, "2"), put(1, 2), Entry(1, Set("x", "1"))])
@@ -27,7 +42,9 @@ def test_an_entry_that_no_client_sent_is_found(entry: Entry) -> None:
     trace.invoke(1, Set("x", "1"))
     trace.elect("S1", 1, by="S2")
     trace.append("S1", entry)
-    assert found(trace) == [f"S1 appended SET x {entry.command.value} at index 1, which no client has sent"]
+    assert found(trace) == [
+        f"S1 appended SET x {entry.command.value} at index 1, which no client has sent"
+    ]
 
 
 def test_restored_entries_are_checked_too() -> None:
@@ -42,7 +59,12 @@ def test_no_ops_sessions_and_reads_in_the_log_are_accepted() -> None:
     trace = TraceBuilder()
     trace.invoke(1, Get("x"))
     trace.elect("S1", 1, by="S2")
-    trace.append("S1", no_op(1), Entry(1, OpenSession(), "C1", -1), Entry(1, Get("x", ReadMode.LOG), "C1", 1, 2))
+    trace.append(
+        "S1",
+        no_op(1),
+        Entry(1, OpenSession(), "C1", -1),
+        Entry(1, Get("x", ReadMode.LOG), "C1", 1, 2),
+    )
     assert trace.violated == []
 
 
@@ -66,8 +88,15 @@ def twice(config: Config, effect: tuple[str | None, str | None]) -> TraceBuilder
 @pytest.mark.parametrize("config", [DEFAULTS, NO_SESSIONS])
 def test_a_command_must_not_take_effect_twice(config: Config) -> None:
     trace = twice(config, ("x", "aa"))
-    why = "" if config.client_sessions else "; without client sessions, a command that is sent again counts as a new one"
-    assert found(trace) == [f"{name} applied APPEND x a of C1 twice, at index 2 and at index 3{why}" for name in ("S1", "S2")]
+    why = (
+        ""
+        if config.client_sessions
+        else "; without client sessions, a command that is sent again counts as a new one"
+    )
+    assert found(trace) == [
+        f"{name} applied APPEND x a of C1 twice, at index 2 and at index 3{why}"
+        for name in ("S1", "S2")
+    ]
 
 
 def test_a_retry_that_the_session_suppresses_is_accepted() -> None:
@@ -80,7 +109,9 @@ def where_x_is_a(command: Command) -> TraceBuilder:
     trace.invoke(1, Set("x", "a"))
     trace.invoke(2, command)
     trace.lead()
-    trace.append_and_save("S1 S2", Entry(1, Set("x", "a"), "C1", 1, 1), Entry(1, command, "C1", 2, 1))
+    trace.append_and_save(
+        "S1 S2", Entry(1, Set("x", "a"), "C1", 1, 1), Entry(1, command, "C1", 2, 1)
+    )
     trace.commit("S1 S2", 2)
     return trace
 
@@ -96,15 +127,27 @@ def where_x_is_a(command: Command) -> TraceBuilder:
         (Get("x", ReadMode.LOG), ("x", "b"), "set x to b"),
     ],
 )
-def test_a_wrong_effect_is_found_even_if_all_servers_agree(command: Command, effect: tuple[str, str | None], described: str) -> None:
+def test_a_wrong_effect_is_found_even_if_all_servers_agree(
+    command: Command, effect: tuple[str, str | None], described: str
+) -> None:
     trace = where_x_is_a(command)
     for server in ("S1", "S2"):
         trace.emit(ev.Committed, server, 3)
         trace.emit(ev.Applied, server, 3, *effect)
-    assert found(trace) == [f"S1 applied {format_command(command)} at index 3, and it wrongly {described}"]
+    assert found(trace) == [
+        f"S1 applied {format_command(command)} at index 3, and it wrongly {described}"
+    ]
 
 
-@pytest.mark.parametrize("command, value", [(Set("x", "b"), "b"), (Delete("x"), None), (Append("x", "b"), "ab"), (Cas("x", "a", "b"), "b")])
+@pytest.mark.parametrize(
+    "command, value",
+    [
+        (Set("x", "b"), "b"),
+        (Delete("x"), None),
+        (Append("x", "b"), "ab"),
+        (Cas("x", "a", "b"), "b"),
+    ],
+)
 def test_the_right_effect_is_accepted(command: Command, value: str | None) -> None:
     trace = where_x_is_a(command)
     trace.emit(ev.Committed, "S1", 3)
@@ -146,7 +189,9 @@ def test_an_answer_must_come_from_the_commands_own_committed_entry() -> None:
 CAS = Cas("x", "2", "3")
 
 
-def compared(number_of_copies: int, *effects: tuple[str | None, str | None], config: Config = DEFAULTS) -> TraceBuilder:
+def compared(
+    number_of_copies: int, *effects: tuple[str | None, str | None], config: Config = DEFAULTS
+) -> TraceBuilder:
     """x is 2, and copies of CAS in the log have these effects."""
     trace = written(config)
     trace.invoke(3, CAS)
@@ -160,7 +205,12 @@ def compared(number_of_copies: int, *effects: tuple[str | None, str | None], con
 def test_a_repeated_command_is_found_by_its_answer() -> None:
     trace = compared(2, ("x", "3"), (None, None))
     trace.emit(ev.Completed, "C1", 3, CAS, False, "3", 5, 2, 1.0)
-    assert found(trace) == ["C1 got an answer to its command 3: failure with 3, but the result at index 4 was success with 3"]
+    assert found(trace) == [
+        (
+            "C1 got an answer to its command 3: failure with 3, "
+            "but the result at index 4 was success with 3"
+        )
+    ]
 
 
 def test_without_sessions_a_retry_has_an_answer_of_its_own() -> None:
@@ -172,7 +222,9 @@ def test_without_sessions_a_retry_has_an_answer_of_its_own() -> None:
 def test_a_wrong_failure_is_found() -> None:
     trace = written()
     trace.emit(ev.Completed, "C1", 2, Set("x", "2"), False, None, 3, 1, 1.0)
-    assert found(trace) == ["C1 got an answer to its command 2: failure, but the result at index 3 was success"]
+    assert found(trace) == [
+        "C1 got an answer to its command 2: failure, but the result at index 3 was success"
+    ]
 
 
 def test_the_answer_to_an_append_is_the_new_value() -> None:
@@ -183,13 +235,23 @@ def test_the_answer_to_an_append_is_the_new_value() -> None:
     trace.complete(2, append, 3, "ab")
     assert trace.violated == []
     trace.complete(2, append, 3, "b")
-    assert found(trace) == ["C1 got an answer to its command 2: success with b, but the result at index 3 was success with ab"]
+    assert found(trace) == [
+        (
+            "C1 got an answer to its command 2: success with b, "
+            "but the result at index 3 was success with ab"
+        )
+    ]
 
 
 def test_a_wrong_success_is_found() -> None:
     trace = compared(1, (None, None))
     trace.emit(ev.Completed, "C1", 3, CAS, True, "3", 4, 1, 1.0)
-    assert found(trace) == ["C1 got an answer to its command 3: success with 3, but the result at index 4 was failure with 2"]
+    assert found(trace) == [
+        (
+            "C1 got an answer to its command 3: success with 3, "
+            "but the result at index 4 was failure with 2"
+        )
+    ]
 
 
 def test_the_right_answers_are_accepted() -> None:
@@ -204,15 +266,23 @@ def test_the_right_answers_are_accepted() -> None:
 
 
 @pytest.mark.parametrize(
-    "command, ok, value, answer", [(Delete("x"), True, None, "success"), (Cas("x", "a", "b"), False, "a", "failure with a")]
+    "command, ok, value, answer",
+    [(Delete("x"), True, None, "success"), (Cas("x", "a", "b"), False, "a", "failure with a")],
 )
-def test_a_command_that_wrongly_changes_nothing_is_found(command: Command, ok: bool, value: str | None, answer: str) -> None:
+def test_a_command_that_wrongly_changes_nothing_is_found(
+    command: Command, ok: bool, value: str | None, answer: str
+) -> None:
     """Its answer fits to what all servers did."""
     trace = where_x_is_a(command)
     trace.emit(ev.Committed, "S1", 3)
     trace.emit(ev.Applied, "S1", 3, None, None)
     trace.emit(ev.Completed, "C1", 2, command, ok, value, 3, 1, 1.0)
-    assert found(trace) == [f"C1 got an answer to its command 2: {answer}, but the command wrongly changed nothing at index 3"]
+    assert found(trace) == [
+        (
+            f"C1 got an answer to its command 2: {answer}, but the command wrongly changed "
+            "nothing at index 3"
+        )
+    ]
 
 
 def test_a_repeated_compare_and_set_is_found_in_a_cluster() -> None:
@@ -227,7 +297,10 @@ def test_a_repeated_compare_and_set_is_found_in_a_cluster() -> None:
     cluster.set_link("S1", "C1", up=True)
     cluster.run_for(2_000)
     assert [it.sentence for it in cluster.violations] == [
-        "C1 got an answer to its command 2: failure with 2, but the result at index 4 was success with 2"
+        (
+            "C1 got an answer to its command 2: failure with 2, "
+            "but the result at index 4 was success with 2"
+        )
     ]
 
 
@@ -242,7 +315,9 @@ def test_a_read_with_a_wrong_value_is_found(mode: ReadMode) -> None:
     trace = written()
     trace.invoke(3, Get("x", mode))
     trace.complete(3, Get("x", mode), 3, "1")
-    assert found(trace) == ["C1 got an answer to its command 3: 1 at index 3, where the value of x was 2"]
+    assert found(trace) == [
+        "C1 got an answer to its command 3: 1 at index 3, where the value of x was 2"
+    ]
 
 
 @pytest.mark.parametrize("mode", [ReadMode.READ_INDEX, ReadMode.LEASE])
@@ -256,7 +331,10 @@ def test_a_stale_read_is_found(mode: ReadMode) -> None:
     trace.invoke(1, Get("x", mode), client="C2")
     trace.complete(1, Get("x", mode), 2, "1", client="C2")
     (violation,) = trace.violations
-    assert violation.sentence == ("C2 got an answer to its command 1 from index 2, but index 3 had been answered before the read was sent")
+    assert violation.sentence == (
+        "C2 got an answer to its command 1 from index 2, but index 3 had been answered before "
+        "the read was sent"
+    )
     assert answered == violation.evidence[0]
 
 
@@ -289,19 +367,44 @@ def test_a_read_in_stale_mode_may_be_stale() -> None:
         (lambda trace: trace.emit(ev.Acted, TimeOut(1.0, "S2")), False),
         (lambda trace: trace.emit(ev.ClockRateChanged, "S2", 0.5), False),
         (lambda trace: trace.emit(ev.ClockRateChanged, "S2", 1.05), True),
-        (lambda trace: [trace.emit(ev.ClockRateChanged, name, rate) for name, rate in (("S1", 1 / 1.1), ("S2", 1.1))], False),
-        (lambda trace: [trace.emit(ev.ClockRateChanged, name, rate) for name, rate in (("S1", 1.05), ("S1", 1.0), ("S2", 1 / 1.05))], True),
-        (lambda trace: [trace.emit(ev.ClockRateChanged, name, rate) for rate in (1.1, 1.2) for name in trace.names], True),
         (
             lambda trace: [
-                *(trace.emit(ev.ClockRateChanged, name, rate) for rate in (1.1, 1.2) for name in trace.names),
+                trace.emit(ev.ClockRateChanged, name, rate)
+                for name, rate in (("S1", 1 / 1.1), ("S2", 1.1))
+            ],
+            False,
+        ),
+        (
+            lambda trace: [
+                trace.emit(ev.ClockRateChanged, name, rate)
+                for name, rate in (("S1", 1.05), ("S1", 1.0), ("S2", 1 / 1.05))
+            ],
+            True,
+        ),
+        (
+            lambda trace: [
+                trace.emit(ev.ClockRateChanged, name, rate)
+                for rate in (1.1, 1.2)
+                for name in trace.names
+            ],
+            True,
+        ),
+        (
+            lambda trace: [
+                *(
+                    trace.emit(ev.ClockRateChanged, name, rate)
+                    for rate in (1.1, 1.2)
+                    for name in trace.names
+                ),
                 trace.emit(ev.Created, "S4"),
             ],
             False,
         ),
     ],
 )
-def test_lease_reads_are_checked_while_clocks_stay_within_the_drift(tampering, is_checked: bool) -> None:
+def test_lease_reads_are_checked_while_clocks_stay_within_the_drift(
+    tampering, is_checked: bool
+) -> None:
     trace = written(Config(reads=ReadMode.LEASE))
     trace.complete(2, Set("x", "2"), 3)
     tampering(trace)
@@ -322,11 +425,19 @@ def test_a_repeated_read_in_the_log_has_its_first_answer() -> None:
 
 
 def test_a_stale_lease_read_is_no_violation_while_clocks_differ_too_much() -> None:
-    """Each clock is within a tenth of the right rate, but two of them differ by more than a tenth (thesis 6.4.1)."""
+    """Each clock is within a tenth of the right rate, but two of them differ by more than a tenth
+    (thesis 6.4.1).
+    """
     config = Config(
-        election_timeout_ms=(300.0, 315.0), heartbeat_ms=20.0, delay_ms=(0.1, 0.1), sync_ms=0.0, reads=ReadMode.LEASE, pre_vote=False,
-        client_sessions=False, client_retry_ms=60.0,
-    )  # fmt: skip
+        election_timeout_ms=(300.0, 315.0),
+        heartbeat_ms=20.0,
+        delay_ms=(0.1, 0.1),
+        sync_ms=0.0,
+        reads=ReadMode.LEASE,
+        pre_vote=False,
+        client_sessions=False,
+        client_retry_ms=60.0,
+    )
     cluster = Cluster(3, seed=0, config=config)
     cluster.run_for(3_000)
     old = cluster.leader

@@ -20,7 +20,10 @@ def test_an_entry_of_an_earlier_term_must_not_be_committed_by_counting() -> None
     trace.append_and_save("S3", no_op(2))
     trace.commit("S1", 1)
     assert trace.violated == ["Commit Only Own Term"]
-    assert trace.violations[0].sentence == "S1, the leader of term 4, committed index 1, whose entry is of term 2"
+    assert (
+        trace.violations[0].sentence
+        == "S1, the leader of term 4, committed index 1, whose entry is of term 2"
+    )
 
 
 def test_entries_of_earlier_terms_are_committed_with_one_of_the_leaders_own_term() -> None:
@@ -42,7 +45,10 @@ def test_a_follower_must_not_commit_before_its_leader() -> None:
     trace.commit("S2", 3)
     (violation,) = trace.violations
     assert violation.property == "Commit Only Own Term"
-    assert violation.sentence == "S2 is not the leader and committed index 3, which no leader has committed"
+    assert (
+        violation.sentence
+        == "S2 is not the leader and committed index 3, which no leader has committed"
+    )
 
 
 # ---- Committed Is Durable
@@ -52,7 +58,9 @@ def test_a_follower_must_not_commit_before_its_leader() -> None:
     "durable_on, owners",
     [([], "none has"), (["S1"], "only S1 has"), (["S1", "S2"], "only S1 and S2 have")],
 )
-def test_an_entry_on_the_disks_of_a_minority_must_not_be_committed(durable_on: list[str], owners: str) -> None:
+def test_an_entry_on_the_disks_of_a_minority_must_not_be_committed(
+    durable_on: list[str], owners: str
+) -> None:
     trace = TraceBuilder(5)
     trace.elect("S1", 1, by="S2 S3")
     for name in ("S1", "S2", "S3"):
@@ -60,7 +68,10 @@ def test_an_entry_on_the_disks_of_a_minority_must_not_be_committed(durable_on: l
     trace.emit(ev.Committed, "S1", 1)
     (violation,) = trace.violations
     assert violation.property == "Committed Is Durable"
-    assert violation.sentence == f"S1 committed index 1, but of the voters S1, S2, S3, S4 and S5 {owners} it on disk"
+    assert (
+        violation.sentence
+        == f"S1 committed index 1, but of the voters S1, S2, S3, S4 and S5 {owners} it on disk"
+    )
 
 
 def test_the_disk_of_a_crashed_server_counts_and_the_leaders_own_need_not() -> None:
@@ -89,7 +100,9 @@ def test_entries_are_synced_before_they_are_acknowledged(reply, what: str) -> No
     trace.send("S2", "S1", reply)
     (violation,) = trace.violations
     assert violation.property == "Committed Is Durable"
-    assert violation.sentence == f"S2 acknowledged {what}, but its disk has its log only up to index 0"
+    assert (
+        violation.sentence == f"S2 acknowledged {what}, but its disk has its log only up to index 0"
+    )
     trace.save("S2")
     trace.send("S2", "S1", reply)
     assert len(trace.violations) == 1
@@ -103,7 +116,10 @@ def test_an_installed_snapshot_is_synced_before_it_is_acknowledged() -> None:
     trace.emit(ev.SnapshotInstalled, "S3", 1, 1, False, b"\x82\xa8kv_store\x80\xa8sessions\x80")
     trace.send("S3", "S1", InstallSnapshotReply(0, "S3", 1, 0, True))
     (violation,) = trace.violations
-    assert violation.sentence == "S3 acknowledged a snapshot up to index 1, but its disk has its log only up to index 0"
+    assert (
+        violation.sentence
+        == "S3 acknowledged a snapshot up to index 1, but its disk has its log only up to index 0"
+    )
 
 
 def test_a_late_acknowledgement_may_refer_to_truncated_entries() -> None:
@@ -135,7 +151,9 @@ def test_synced_entries_survive_a_crash() -> None:
     assert trace.violated == []
     trace.crash("S1", kept_index=1)
     (violation,) = trace.violations
-    assert violation.sentence == "S1 had synced its log up to index 2 and lost a part of it in a crash"
+    assert (
+        violation.sentence == "S1 had synced its log up to index 2 and lost a part of it in a crash"
+    )
 
 
 def test_entries_that_a_disk_has_lost_are_synced_again_before_they_are_acknowledged() -> None:
@@ -146,7 +164,10 @@ def test_entries_that_a_disk_has_lost_are_synced_again_before_they_are_acknowled
     trace.append("S2", no_op(1), no_op(1))
     trace.send("S2", "S1", AppendEntriesReply(1, "S2", True, 2))
     _lost, acknowledged = trace.violations
-    assert acknowledged.sentence == "S2 acknowledged its log up to index 2, but its disk has its log only up to index 0"
+    assert (
+        acknowledged.sentence
+        == "S2 acknowledged its log up to index 2, but its disk has its log only up to index 0"
+    )
 
 
 def test_a_crash_must_not_change_synced_entries() -> None:
@@ -190,7 +211,10 @@ def test_a_leader_must_have_all_entries_committed_in_earlier_terms() -> None:
     committed = trace.commit("S1", 1)
     elected = trace.elect("S3", 2, by="S2")
     (violation,) = trace.found("Leader Completeness")
-    assert violation.sentence == "S3, the leader of term 2, lacks the no-op of term 1 at index 1, committed in term 1"
+    assert (
+        violation.sentence
+        == "S3, the leader of term 2, lacks the no-op of term 1 at index 1, committed in term 1"
+    )
     assert violation.evidence == (appended, committed, elected)
     trace.emit(ev.Committed, "S1", 1)
     assert len(trace.found("Leader Completeness")) == 1
@@ -203,7 +227,9 @@ def test_the_first_missing_entry_is_named() -> None:
     trace.commit("S1", 3)
     trace.elect("S3", 2, by="S2")
     (violation,) = trace.found("Leader Completeness")
-    assert violation.sentence.startswith("S3, the leader of term 2, lacks the no-op of term 1 at index 1")
+    assert violation.sentence.startswith(
+        "S3, the leader of term 2, lacks the no-op of term 1 at index 1"
+    )
 
 
 def test_a_deposed_leader_may_lack_entries_of_its_successor() -> None:
@@ -235,11 +261,15 @@ def test_an_entry_that_is_committed_late_must_be_in_the_log_of_a_later_leader() 
     trace.elect("S2", 3, by="S3 S4")  # which has it
     trace.commit("S1", 1)
     (violation,) = trace.found("Leader Completeness")
-    assert violation.sentence.startswith("S5, the leader of term 2, lacks the no-op of term 1 at index 1")
+    assert violation.sentence.startswith(
+        "S5, the leader of term 2, lacks the no-op of term 1 at index 1"
+    )
 
 
 @pytest.mark.parametrize("is_synced, violations", [(False, 0), (True, 1)])
-def test_a_leadership_of_a_sole_voter_counts_after_a_crash_only_if_its_term_was_synced(is_synced: bool, violations: int) -> None:
+def test_a_leadership_of_a_sole_voter_counts_after_a_crash_only_if_its_term_was_synced(
+    is_synced: bool, violations: int
+) -> None:
     trace = TraceBuilder(3)
     trace.win_unsynced("S1", 30)
     if is_synced:
@@ -319,7 +349,8 @@ def test_a_joint_configuration_needs_two_majorities_to_commit() -> None:
     trace.commit("S1", 2)
     assert trace.violated == ["Committed Is Durable", "Joint Quorum"]
     assert trace.found("Joint Quorum")[0].sentence == (
-        "S1 committed index 2 with replicas on S1, S2 and S3, which is not a majority of S3, S4 and S5"
+        "S1 committed index 2 with replicas on S1, S2 and S3, which is not a majority of S3, "
+        "S4 and S5"
     )
 
 

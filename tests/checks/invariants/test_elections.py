@@ -1,4 +1,6 @@
-"""Invariants of terms, votes and roles, each with violations and with similar runs that are correct."""
+"""Invariants of terms, votes and roles, each with violations and with similar runs that are
+correct.
+"""
 
 import pytest
 from helpers.trace_builder import TraceBuilder
@@ -51,12 +53,16 @@ def test_a_sole_voter_may_lose_several_leaderships_and_may_have_stepped_down_bef
 
 
 @pytest.mark.parametrize("stop", [ev.Crashed, ev.Halted])
-def test_an_elected_leader_counts_even_if_it_crashes_before_it_syncs_its_term(stop: type[ev.Event]) -> None:
+def test_an_elected_leader_counts_even_if_it_crashes_before_it_syncs_its_term(
+    stop: type[ev.Event],
+) -> None:
     trace = TraceBuilder(5)
     trace.win_unsynced("S1", 1, by="S2 S3")
     trace.emit(stop, "S1", *["its disk is damaged"] * (stop is ev.Halted))
     trace.elect("S4", 1, by="S5")
-    assert "S1 and S4 both became leader in term 1" in [violation.sentence for violation in trace.found("Election Safety")]
+    assert "S1 and S4 both became leader in term 1" in [
+        violation.sentence for violation in trace.found("Election Safety")
+    ]
 
 
 def test_a_sole_voter_that_synced_its_term_counts_after_a_crash() -> None:
@@ -64,7 +70,9 @@ def test_a_sole_voter_that_synced_its_term_counts_after_a_crash() -> None:
     trace.elect("S1", 1, by="")
     trace.emit(ev.Crashed, "S1")
     trace.elect("S2", 1, by="S3")
-    assert [violation.sentence for violation in trace.found("Election Safety")] == ["S1 and S2 both became leader in term 1"]
+    assert [violation.sentence for violation in trace.found("Election Safety")] == [
+        "S1 and S2 both became leader in term 1"
+    ]
 
 
 # ---- Elected by Majority
@@ -76,7 +84,8 @@ def test_a_leader_needs_a_majority_of_votes() -> None:
     (violation,) = trace.violations
     assert violation.property == "Elected by Majority"
     assert violation.sentence == (
-        "S1 became leader of term 1 with the votes of S1 and S2, which is not a majority of S1, S2, S3, S4 and S5"
+        "S1 became leader of term 1 with the votes of S1 and S2, which is not a majority of S1, "
+        "S2, S3, S4 and S5"
     )
 
 
@@ -84,13 +93,22 @@ def test_a_configuration_without_voters_elects_nobody() -> None:
     trace = TraceBuilder(3)
     trace.emit(ev.ConfigurationChanged, "S1", 0, Configuration())
     trace.elect("S1", 1, by="S2 S3")
-    sentence = "S1 became leader of term 1 with the votes of S1, S2 and S3, but its configuration has no voters"
+    sentence = (
+        "S1 became leader of term 1 with the votes of S1, S2 and S3, "
+        "but its configuration has no voters"
+    )
     assert sentence in [violation.sentence for violation in trace.violations]
 
 
 def test_only_voters_count() -> None:
-    assert missing_majority(Configuration(("S1", "S2")), ("S1",)) == "which is not a majority of S1 and S2"
-    assert missing_majority(Configuration(("S1", "S2"), learners=("S3",)), ("S1", "S3")) == "which is not a majority of S1 and S2"
+    assert (
+        missing_majority(Configuration(("S1", "S2")), ("S1",))
+        == "which is not a majority of S1 and S2"
+    )
+    assert (
+        missing_majority(Configuration(("S1", "S2"), learners=("S3",)), ("S1", "S3"))
+        == "which is not a majority of S1 and S2"
+    )
 
 
 # ---- Vote Once
@@ -134,7 +152,10 @@ def test_a_vote_is_synced_before_it_is_sent() -> None:
     trace.send("S2", "S1", RequestVoteReply(1, "S2", vote_granted=True))
     (violation,) = trace.violations
     assert violation.property == "Vote Once"
-    assert violation.sentence == "S2 voted for S1 in term 1, but its disk has no such vote; after a crash it could vote again"
+    assert violation.sentence == (
+        "S2 voted for S1 in term 1, but its disk has no such vote; "
+        "after a crash it could vote again"
+    )
 
 
 @pytest.mark.parametrize("vote, words", [("S2", "then for S2"), (None, "then for nobody")])

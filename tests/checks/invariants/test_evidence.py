@@ -15,7 +15,9 @@ Evidence = tuple[int, ...]
 
 
 def term_decreases(trace: TraceBuilder) -> Evidence:
-    return trace.emit(ev.RoleChanged, "S1", FOLLOWER, 4), trace.emit(ev.RoleChanged, "S1", FOLLOWER, 2)
+    return trace.emit(ev.RoleChanged, "S1", FOLLOWER, 4), trace.emit(
+        ev.RoleChanged, "S1", FOLLOWER, 2
+    )
 
 
 def earlier_term_is_synced(trace: TraceBuilder) -> Evidence:
@@ -35,7 +37,9 @@ def unknown_command_is_answered(trace: TraceBuilder) -> Evidence:
 
 
 def follower_becomes_leader(trace: TraceBuilder) -> Evidence:
-    return trace.emit(ev.RoleChanged, "S1", FOLLOWER, 1), trace.emit(ev.RoleChanged, "S1", LEADER, 1)
+    return trace.emit(ev.RoleChanged, "S1", FOLLOWER, 1), trace.emit(
+        ev.RoleChanged, "S1", LEADER, 1
+    )
 
 
 def leader_has_one_vote(trace: TraceBuilder) -> Evidence:
@@ -45,7 +49,11 @@ def leader_has_one_vote(trace: TraceBuilder) -> Evidence:
 
 def server_appends_an_entry_of_a_later_term(trace: TraceBuilder) -> Evidence:
     trace.follow(5, "S1")
-    return trace.append("S1", no_op(5)), trace.emit(ev.RoleChanged, "S2", FOLLOWER, 1), trace.append("S2", no_op(5))
+    return (
+        trace.append("S1", no_op(5)),
+        trace.emit(ev.RoleChanged, "S2", FOLLOWER, 1),
+        trace.append("S2", no_op(5)),
+    )
 
 
 def terms_go_back_along_a_log(trace: TraceBuilder) -> Evidence:
@@ -180,7 +188,9 @@ def kept_entries_do_not_follow_the_snapshot(trace: TraceBuilder) -> Evidence:
 
 
 def message_has_a_later_term(trace: TraceBuilder) -> Evidence:
-    return trace.emit(ev.RoleChanged, "S2", FOLLOWER, 1), trace.send("S2", "S1", AppendEntriesReply(2, "S2", True, 0))
+    return trace.emit(ev.RoleChanged, "S2", FOLLOWER, 1), trace.send(
+        "S2", "S1", AppendEntriesReply(2, "S2", True, 0)
+    )
 
 
 def another_entry_is_committed(trace: TraceBuilder) -> Evidence:
@@ -192,7 +202,10 @@ def another_entry_is_committed(trace: TraceBuilder) -> Evidence:
 
 
 def x_is_committed(trace: TraceBuilder) -> tuple[int, int]:
-    """S1 and S2 have SET x 1 at index 2, and S1 has committed it. Returns when the client sent it and when S1 appended it."""
+    """S1 and S2 have SET x 1 at index 2, and S1 has committed it.
+
+    Returns when the client sent it and when S1 appended it.
+    """
     sent = trace.invoke(1, X)
     trace.lead()
     appended = trace.append("S1", put(1, 1))
@@ -292,7 +305,9 @@ X = Set("x", "1")
         ("Client Integrity", uncommitted_command_is_answered),
     ],
 )
-def test_violation_names_the_events_that_show_it(name: str, act: Callable[[TraceBuilder], Evidence]) -> None:
+def test_violation_names_the_events_that_show_it(
+    name: str, act: Callable[[TraceBuilder], Evidence]
+) -> None:
     trace = TraceBuilder(3)
     evidence = act(trace)
     assert [violation.evidence for violation in trace.found(name)] == [evidence]

@@ -1,4 +1,6 @@
-"""Invariants of commitIndex, lastApplied and matchIndex, each with violations and with similar runs that are correct."""
+"""Invariants of commitIndex, lastApplied and matchIndex, each with violations and with similar runs
+that are correct.
+"""
 
 import pytest
 from helpers.trace_builder import TraceBuilder, no_op
@@ -46,7 +48,10 @@ def test_committed_entries_are_not_deleted(is_truncated_first: bool) -> None:
         trace.emit(ev.LogTruncated, "S1", 0)
     trace.append("S1", no_op(1), behind=0)
     (violation,) = trace.violations
-    assert (violation.property, violation.sentence) == ("Monotonic Commit", "S1 had committed index 1 and truncated its log to index 0")
+    assert (violation.property, violation.sentence) == (
+        "Monotonic Commit",
+        "S1 had committed index 1 and truncated its log to index 0",
+    )
 
 
 def test_an_old_snapshot_does_not_replace_committed_entries() -> None:
@@ -107,7 +112,10 @@ def test_match_index_may_decrease_once_after_a_disk_lost_entries() -> None:
     trace.crash("S2", kept_index=1)
     progress(trace, 4, 4)
     (violation,) = trace.violations
-    assert violation.sentence == "S1 has matchIndex 4 and nextIndex 4 for S2, and nextIndex must be higher"
+    assert (
+        violation.sentence
+        == "S1 has matchIndex 4 and nextIndex 4 for S2, and nextIndex must be higher"
+    )
     progress(trace, 0, 2)
     assert len(trace.violations) == 1
     progress(trace, 4, 5)

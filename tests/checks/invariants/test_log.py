@@ -24,7 +24,9 @@ def test_a_leader_must_not_delete_or_overwrite_its_own_entries() -> None:
     trace.append("S1", no_op(1), no_op(1))
     trace.emit(ev.SnapshotInstalled, "S1", 1, 1, True, b"")
     trace.emit(ev.SnapshotInstalled, "S1", 2, 1, False, b"")
-    assert [it.sentence for it in trace.found("Leader Append-Only")][2:] == ["S1, the leader of term 1, deleted entries 3 to 3 of its log"]
+    assert [it.sentence for it in trace.found("Leader Append-Only")][2:] == [
+        "S1, the leader of term 1, deleted entries 3 to 3 of its log"
+    ]
 
 
 def test_a_follower_may_delete_conflicting_entries_and_a_leader_may_compact_its_log() -> None:
@@ -53,7 +55,10 @@ def test_two_entries_with_the_same_index_and_term_are_found() -> None:
     trace.save("S1", "S1")
     second = trace.append("S2", put(1, 2, "2"))
     (violation,) = trace.found("Log Matching")
-    assert violation.sentence == "there are two entries at index 1 in term 1: SET x 1 on S1, and SET x 2 on S2"
+    assert (
+        violation.sentence
+        == "there are two entries at index 1 in term 1: SET x 1 on S1, and SET x 2 on S2"
+    )
     assert (violation.servers, violation.evidence) == (("S1", "S2"), (first, second))
 
 
@@ -63,7 +68,10 @@ def test_the_same_entry_after_different_entries_is_found() -> None:
     trace.append("S1", no_op(1), no_op(3))
     trace.append("S2", no_op(2), no_op(3))
     (violation,) = trace.found("Log Matching")
-    assert violation.sentence == "S1 and S2 have the same entry at index 2 in term 3, but different entries before it"
+    assert (
+        violation.sentence
+        == "S1 and S2 have the same entry at index 2 in term 3, but different entries before it"
+    )
 
 
 def test_a_stale_tail_after_an_overwritten_entry_is_found() -> None:
@@ -74,7 +82,10 @@ def test_a_stale_tail_after_an_overwritten_entry_is_found() -> None:
     trace.append("S1", no_op(3), no_op(2), behind=1)
     assert trace.violated == ["Log Matching", "Terms Ordered"]
     violation, _ = trace.monitor.violations
-    assert violation.sentence == "S1 had the same entry at index 3 in term 2 before, but with other entries before it"
+    assert (
+        violation.sentence
+        == "S1 had the same entry at index 3 in term 2 before, but with other entries before it"
+    )
     assert violation.servers == ("S1",)
 
 
@@ -133,7 +144,8 @@ def test_a_snapshot_has_the_term_of_its_last_entry() -> None:
     trace.emit(ev.SnapshotTaken, "S1", 1, 2, 10)
     (violation,) = trace.found("Log Matching")
     assert violation.sentence == (
-        "S1 took a snapshot that ends with an entry of term 2 at index 1, but its log has an entry of term 1 there"
+        "S1 took a snapshot that ends with an entry of term 2 at index 1, "
+        "but its log has an entry of term 1 there"
     )
 
 
@@ -144,7 +156,10 @@ def test_entries_kept_after_an_installed_snapshot_must_follow_it() -> None:
     trace.append("S3", Entry(0, at_ms=5.0), no_op(1))
     trace.emit(ev.SnapshotInstalled, "S3", 1, 1, True, b"\x82\xa8kv_store\x80\xa8sessions\x80")
     (violation,) = trace.found("Log Matching")
-    assert violation.sentence == "S3 installed a snapshot up to index 1 and kept later entries that do not follow it"
+    assert (
+        violation.sentence
+        == "S3 installed a snapshot up to index 1 and kept later entries that do not follow it"
+    )
 
 
 def test_no_entries_can_be_kept_from_a_log_that_ends_before_the_snapshot() -> None:
@@ -153,7 +168,9 @@ def test_no_entries_can_be_kept_from_a_log_that_ends_before_the_snapshot() -> No
     trace.follow(1, "S3")
     held = trace.server("S1").node_at(1)
     assert held
-    installed = trace.emit(ev.SnapshotInstalled, "S3", 1, 1, True, b"\x82\xa8kv_store\x80\xa8sessions\x80")
+    installed = trace.emit(
+        ev.SnapshotInstalled, "S3", 1, 1, True, b"\x82\xa8kv_store\x80\xa8sessions\x80"
+    )
     (violation,) = trace.found("Log Matching")
     assert violation.evidence == (held.at, installed)
 
@@ -165,9 +182,13 @@ def test_terms_do_not_decrease_along_a_log_or_exceed_the_servers_term() -> None:
     trace = TraceBuilder()
     trace.follow(2, "S1")
     trace.append("S1", no_op(2), no_op(1))
-    assert trace.violations[0].sentence == "the log of S1 goes from term 2 back to term 1 at index 2"
+    assert (
+        trace.violations[0].sentence == "the log of S1 goes from term 2 back to term 1 at index 2"
+    )
     trace.append("S2", no_op(1))
-    assert trace.violations[1].sentence == "S2 is in term 0 and appended an entry of term 1 at index 1"
+    assert (
+        trace.violations[1].sentence == "S2 is in term 0 and appended an entry of term 1 at index 1"
+    )
     assert trace.violated == ["Terms Ordered"]
 
 
@@ -231,7 +252,8 @@ def test_a_server_must_use_the_latest_configuration_in_its_log() -> None:
     (violation,) = trace.violations
     assert violation.property == "Configuration Follows Log"
     assert violation.sentence == (
-        "S2 uses the configuration (voters S1 S2 S3), but the latest in its log is (voters S1 S2 S3 and next S1 S2), at index 1"
+        "S2 uses the configuration (voters S1 S2 S3), but the latest in its log is (voters S1 S2 "
+        "S3 and next S1 S2), at index 1"
     )
 
 
@@ -244,7 +266,9 @@ def test_after_a_truncation_a_server_must_use_the_previous_configuration() -> No
     trace.append("S2", no_op(2))
     saved = trace.save("S2")
     (violation,) = trace.violations
-    assert violation.sentence.endswith("but the latest in its log is (voters S1 S2 S3), its initial one")
+    assert violation.sentence.endswith(
+        "but the latest in its log is (voters S1 S2 S3), its initial one"
+    )
     assert violation.evidence == (at, saved)
 
 

@@ -28,7 +28,10 @@ def test_two_servers_must_not_commit_different_entries_at_an_index() -> None:
     trace.save("S3")
     trace.emit(ev.Committed, "S3", 2)
     (violation,) = trace.found("State Machine Safety")
-    assert violation.sentence == "S3 committed the no-op of term 2 at index 2, where S1 had committed SET x 1"
+    assert (
+        violation.sentence
+        == "S3 committed the no-op of term 2 at index 2, where S1 had committed SET x 1"
+    )
     assert violation.servers == ("S1", "S3")
 
 
@@ -64,7 +67,10 @@ def test_an_entry_must_have_the_same_effect_on_all_servers() -> None:
         trace.emit(ev.Restarted, "S2", 1, "S1", 2, (), 1)
         trace.emit(ev.Committed, "S2", 2)
         trace.emit(ev.Applied, "S2", 2, *effect)
-        assert trace.found("State Machine Safety")[-1].sentence == f"index 2 set x to 1 on S1, but {described} on S2"
+        assert (
+            trace.found("State Machine Safety")[-1].sentence
+            == f"index 2 set x to 1 on S1, but {described} on S2"
+        )
 
 
 def snapshot(store: dict[str, str]) -> bytes:
@@ -76,7 +82,12 @@ def snapshot(store: dict[str, str]) -> bytes:
 @pytest.mark.parametrize(
     "index, term, data, problem",
     [
-        (3, 1, snapshot({"x": "1"}), "installed a snapshot up to index 3, which no server has committed"),
+        (
+            3,
+            1,
+            snapshot({"x": "1"}),
+            "installed a snapshot up to index 3, which no server has committed",
+        ),
         (2, 2, snapshot({"x": "1"}), "of term 2, but S1 committed an entry of term 1 there"),
         (2, 1, snapshot({"x": "2"}), "whose contents differ from the effects of its entries"),
         (2, 1, b"nothing", "whose contents differ from the effects of its entries"),
@@ -111,4 +122,7 @@ def test_a_snapshot_contains_only_applied_entries() -> None:
     trace.append_and_save("S1", no_op(1))
     trace.emit(ev.SnapshotTaken, "S1", 2, 1, 10)
     (violation,) = trace.violations
-    assert violation.sentence == "S1 took a snapshot up to index 2, but has applied its log only up to 1"
+    assert (
+        violation.sentence
+        == "S1 took a snapshot up to index 2, but has applied its log only up to 1"
+    )

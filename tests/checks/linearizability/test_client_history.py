@@ -26,7 +26,15 @@ def led_cluster(config: Config = DEFAULTS, size: int = 3) -> Cluster:
 def test_every_command_becomes_an_operation_with_its_answer() -> None:
     cluster = led_cluster()
     client = cluster.client("C1")
-    for command in ["SET x 1", "CAS x 1 2", "CAS x 1 3", "APPEND x 0", "GET x", "DELETE x", "GET x"]:
+    for command in [
+        "SET x 1",
+        "CAS x 1 2",
+        "CAS x 1 3",
+        "APPEND x 0",
+        "GET x",
+        "DELETE x",
+        "GET x",
+    ]:
         client.run(command)
 
     operations = history(cluster)
@@ -65,13 +73,22 @@ def test_stale_reads_are_marked() -> None:
     asked.client("C1").run("GET x LEASE")
     configured.client("C1").run("GET x")
     configured.client("C1").run("GET x LOG")
-    assert [it.stale for it in (*history(asked), *history(configured))] == [True, False, True, False]
+    assert [it.stale for it in (*history(asked), *history(configured))] == [
+        True,
+        False,
+        True,
+        False,
+    ]
 
 
 def test_entries_of_the_initial_logs_are_operations_without_an_answer() -> None:
     cluster = Cluster(3, logs={"S1": "1 1", "S2": "1 2", "S3": "1"}, term=2)
     operations = history(cluster)
-    assert [(it.command, it.ok) for it in operations] == [(Set("x1", "1"), None), (Set("x2", "1"), None), (Set("x2", "2"), None)]
+    assert [(it.command, it.ok) for it in operations] == [
+        (Set("x1", "1"), None),
+        (Set("x2", "1"), None),
+        (Set("x2", "2"), None),
+    ]
 
 
 def test_a_history_can_be_collected_in_parts() -> None:
@@ -111,7 +128,9 @@ def test_only_a_stale_read_violates_linearizability_in_a_partition() -> None:
     assert stale.answer.value == "old"
     operations = history(cluster)
     assert check(operations, KEY_VALUE).verdict is Verdict.LINEARIZABLE
-    believed = [Operation(it.client, it.command, it.began, it.ended, it.ok, it.value) for it in operations]
+    believed = [
+        Operation(it.client, it.command, it.began, it.ended, it.ok, it.value) for it in operations
+    ]
     assert check(believed, KEY_VALUE).cannot_follow == believed[-1]
 
 
@@ -135,7 +154,9 @@ def restore_answers(cluster: Cluster) -> None:
 
 
 def checked_operations(cluster: Cluster) -> list[str]:
-    """The clients' operations on x, after one more read; they are linearizable, and no invariant is violated."""
+    """The clients' operations on x, after one more read; they are linearizable, and no invariant is
+    violated.
+    """
     cluster.client("C2").run("GET x")
     operations = history(cluster)
     assert check(operations, KEY_VALUE).verdict is Verdict.LINEARIZABLE
@@ -146,10 +167,17 @@ def checked_operations(cluster: Cluster) -> list[str]:
 def test_an_append_with_a_lost_answer_happens_once() -> None:
     cluster = cluster_with_lost_answers("APPEND x b", Config(client_limit_ms=500))
     cluster.run_for(2_000)
-    assert checked_operations(cluster) == ["C1 SET x a", "C1 APPEND x b → no answer", "C2 GET x → ab"]
+    assert checked_operations(cluster) == [
+        "C1 SET x a",
+        "C1 APPEND x b → no answer",
+        "C2 GET x → ab",
+    ]
     *before, read = history(cluster)
     for impossible in ("abb", "b", None):
-        assert check([*before, replace(read, value=impossible)], KEY_VALUE).verdict is Verdict.NOT_LINEARIZABLE
+        assert (
+            check([*before, replace(read, value=impossible)], KEY_VALUE).verdict
+            is Verdict.NOT_LINEARIZABLE
+        )
 
 
 def test_a_retried_compare_and_set_gets_its_first_answer() -> None:
@@ -163,26 +191,45 @@ def test_a_retried_compare_and_set_gets_its_first_answer() -> None:
     refused.client("C2").set("x", "b")
     restore_answers(refused)
     refused.run_for(1_500)
-    assert checked_operations(refused) == ["C1 SET x a", "C1 CAS x b c → failed, holds a", "C2 SET x b", "C2 GET x → b"]
+    assert checked_operations(refused) == [
+        "C1 SET x a",
+        "C1 CAS x b c → failed, holds a",
+        "C2 SET x b",
+        "C2 GET x → b",
+    ]
 
 
 def test_without_a_session_a_retried_compare_and_set_has_an_unknown_outcome() -> None:
     cluster = cluster_with_lost_answers("CAS x a b", Config(client_sessions=False))
     restore_answers(cluster)
     cluster.run_for(1_500)
-    assert any(getattr(it.message, "reason", None) is Reason.MISMATCH for it in cluster.trace if isinstance(it, MessageSent))
+    assert any(
+        getattr(it.message, "reason", None) is Reason.MISMATCH
+        for it in cluster.trace
+        if isinstance(it, MessageSent)
+    )
     assert checked_operations(cluster) == ["C1 SET x a", "C1 CAS x a b → no answer", "C2 GET x → b"]
 
 
 def test_an_expired_session_makes_the_outcome_unknown() -> None:
-    cluster = cluster_with_lost_answers("APPEND x b", Config(session_timeout_ms=700, client_retry_ms=2_000))
+    cluster = cluster_with_lost_answers(
+        "APPEND x b", Config(session_timeout_ms=700, client_retry_ms=2_000)
+    )
     restore_answers(cluster)
     for _ in range(12):  # new entries advance the time of the log
         cluster.client("C2").set("y", "1")
         cluster.run_for(100)
     cluster.run_for(2_500)
-    assert any(getattr(it.message, "reason", None) is Reason.SESSION_EXPIRED for it in cluster.trace if isinstance(it, MessageSent))
-    assert checked_operations(cluster) == ["C1 SET x a", "C1 APPEND x b → no answer", "C2 GET x → ab"]
+    assert any(
+        getattr(it.message, "reason", None) is Reason.SESSION_EXPIRED
+        for it in cluster.trace
+        if isinstance(it, MessageSent)
+    )
+    assert checked_operations(cluster) == [
+        "C1 SET x a",
+        "C1 APPEND x b → no answer",
+        "C2 GET x → ab",
+    ]
 
 
 def test_a_lease_read_with_a_wrong_clock_is_marked_as_stale() -> None:
@@ -197,9 +244,16 @@ def test_a_lease_read_with_a_wrong_clock_is_marked_as_stale() -> None:
     cluster.submit("C1", "GET x", through=slow)
     cluster.run_for(100)
     *others, read = history(cluster)
-    assert (str(read), read.stale, [it.stale for it in others]) == ("C1 GET x → old", True, [False, False])
+    assert (str(read), read.stale, [it.stale for it in others]) == (
+        "C1 GET x → old",
+        True,
+        [False, False],
+    )
     assert check(history(cluster), KEY_VALUE).verdict is Verdict.LINEARIZABLE
-    assert str(check((*others, replace(read, stale=False)), KEY_VALUE).cannot_follow) == "C1 GET x → old"
+    assert (
+        str(check((*others, replace(read, stale=False)), KEY_VALUE).cannot_follow)
+        == "C1 GET x → old"
+    )
     assert not cluster.violations  # Raft guarantees leases only within max_clock_drift
 
 
@@ -210,4 +264,9 @@ def test_an_operation_as_text() -> None:
         str(Operation("C1", Cas("x", "1", "2"), 1, 2, False, "5")),
         str(Operation("C1", Set("x", "1"), 1)),
     ]
-    assert lines == ["C1 SET x 1", "C1 GET x → absent", "C1 CAS x 1 2 → failed, holds 5", "C1 SET x 1 → no answer"]
+    assert lines == [
+        "C1 SET x 1",
+        "C1 GET x → absent",
+        "C1 CAS x 1 2 → failed, holds 5",
+        "C1 SET x 1 → no answer",
+    ]

@@ -11,7 +11,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftcore.checks.linearizability.edn_parser import MAX_DEPTH, EdnError, Keyword, Symbol, parse_forms, to_edn
+from raftcore.checks.linearizability.edn_parser import (
+    MAX_DEPTH,
+    EdnError,
+    Keyword,
+    Symbol,
+    parse_forms,
+    to_edn,
+)
 
 
 def values(text: str) -> list[Any]:
@@ -37,7 +44,11 @@ def test_each_kind_of_value(text: str, value: object) -> None:
 
 
 def test_values_have_positions() -> None:
-    assert [(form.value, form.begin, form.end) for form in parse_forms(" 1,, [2]\n#t 3 ; end")] == [(1, 1, 2), ((2,), 5, 8), (3, 12, 13)]
+    assert [(form.value, form.begin, form.end) for form in parse_forms(" 1,, [2]\n#t 3 ; end")] == [
+        (1, 1, 2),
+        ((2,), 5, 8),
+        (3, 12, 13),
+    ]
 
 
 def test_a_text_without_values() -> None:
@@ -52,8 +63,8 @@ def test_a_text_without_values() -> None:
         ("{:a 1 :a 2}", "a map has a duplicate key", 0),
         ("[#_]", "a # is followed by nothing", 3), ("#tag", "a # is followed by nothing", 0),
         ("##inf", "'##inf' is neither", 0),
-        ("# 1", "unexpected '#'", 0), (r'"\x"', r"a string has the unknown escape \x", 0), (r'"\ud83d"', "an unpaired surrogate", 0),
-        (" 1x", "'1x' is neither a number nor a name", 1), (":", "':' is neither", 0), ("1" * 5_000, "is neither a number", 0),
+        ("# 1", "unexpected '#'", 0), (r'"\x"', (r"a string has the unknown escape \x"), 0), (r'"\ud83d"', "an unpaired surrogate", 0),
+        (" 1x", ("'1x' is neither a number nor a name"), 1), (":", "':' is neither", 0), ("1" * 5_000, "is neither a number", 0),
     ],
 )  # fmt: skip
 def test_malformed_edn_raises_with_its_position(text: str, why: str, offset: int) -> None:
@@ -88,4 +99,6 @@ def test_a_text_is_written_as_it_is() -> None:
 @given(st.text(alphabet=st.sampled_from(list('[]{}()#_"\\:;,. \n0a-+nil')), max_size=30))
 def test_any_input_is_parsed_or_refused(text: str) -> None:
     with suppress(EdnError):
-        assert all(values(text[form.begin : form.end]) == [form.value] for form in parse_forms(text))
+        assert all(
+            values(text[form.begin : form.end]) == [form.value] for form in parse_forms(text)
+        )

@@ -1,4 +1,6 @@
-"""Linearizability of small histories, of random ones compared with a brute-force checker, and of real ones with known verdicts."""
+"""Linearizability of small histories, of random ones compared with a brute-force checker, and of
+real ones with known verdicts.
+"""
 
 import csv
 import tracemalloc
@@ -117,7 +119,10 @@ def test_an_append_answers_with_the_new_value_and_a_refused_one_changes_nothing(
     appended = Operation("C1", Append("x", "b"), 3, 4, True, "ab")
     assert verdict(wrote("a", 1, 2), appended, read("ab", 5, 6)) is Verdict.LINEARIZABLE
     assert verdict(wrote("c", 1, 2), appended) is Verdict.NOT_LINEARIZABLE
-    assert verdict(wrote("a", 1, 2), Operation("C1", Append("x", "b"), 3, 4, False), read("a", 5, 6)) is Verdict.LINEARIZABLE
+    assert (
+        verdict(wrote("a", 1, 2), Operation("C1", Append("x", "b"), 3, 4, False), read("a", 5, 6))
+        is Verdict.LINEARIZABLE
+    )
 
 
 def test_a_deleted_key_is_absent_and_not_empty() -> None:
@@ -134,13 +139,25 @@ def test_two_unanswered_writes_of_the_same_value_may_both_happen() -> None:
 
 
 def test_an_order_is_found_after_the_first_choices_were_wrong() -> None:
-    appended, swapped = Operation("C1", Append("x", "1"), 0, 4, True), Operation("C1", Cas("x", "1", "2"), 1, 4, True)
+    appended, swapped = (
+        Operation("C1", Append("x", "1"), 0, 4, True),
+        Operation("C1", Cas("x", "1", "2"), 1, 4, True),
+    )
     assert verdict(appended, wrote("1", 1, 5), read("11", 2, 3)) is Verdict.LINEARIZABLE
     assert verdict(read("2", 0, 4), wrote("2", 1), wrote("2", 2, 5)) is Verdict.LINEARIZABLE
-    assert verdict(wrote("2", 0, 5), swapped, Operation("C2", Append("x", "1"), 2)) is Verdict.LINEARIZABLE
+    assert (
+        verdict(wrote("2", 0, 5), swapped, Operation("C2", Append("x", "1"), 2))
+        is Verdict.LINEARIZABLE
+    )
     swaps = replace(swapped, began=3, ended=7), replace(swapped, began=8, ended=9)
     assert (
-        verdict(wrote("1", 0, 4), replace(appended, began=1, ended=6), replace(appended, began=2, ended=5), *swaps) is Verdict.LINEARIZABLE
+        verdict(
+            wrote("1", 0, 4),
+            replace(appended, began=1, ended=6),
+            replace(appended, began=2, ended=5),
+            *swaps,
+        )
+        is Verdict.LINEARIZABLE
     )
 
 
@@ -149,8 +166,13 @@ def test_the_first_order_that_gets_furthest_is_shown() -> None:
     assert check(history, KEY_VALUE).longest_prefix == tuple(history[:2])
 
 
-def test_the_first_of_two_unanswered_writes_of_the_same_value_may_happen_before_the_second_begins() -> None:
-    assert verdict(wrote("1", 1), read("1", 2, 3), wrote("2", 4, 5), wrote("1", 6), read("1", 7, 8)) is Verdict.LINEARIZABLE
+def test_the_first_of_two_unanswered_writes_of_the_same_value_may_happen_before_the_second_begins() -> (
+    None
+):
+    assert (
+        verdict(wrote("1", 1), read("1", 2, 3), wrote("2", 4, 5), wrote("1", 6), read("1", 7, 8))
+        is Verdict.LINEARIZABLE
+    )
 
 
 def test_stale_reads_are_ignored() -> None:
@@ -160,7 +182,10 @@ def test_stale_reads_are_ignored() -> None:
 
 
 def test_an_easy_key_refutes_a_history_with_a_hard_one() -> None:
-    hard = [Operation(f"C{number}", Append("hard", chr(97 + number)), number, 100, True) for number in range(14)]
+    hard = [
+        Operation(f"C{number}", Append("hard", chr(97 + number)), number, 100, True)
+        for number in range(14)
+    ]
     impossible = read("never", 101, 102, "hard")
     easy = read("nobody wrote this", 200, 201, "easy")
     alone = check([*hard, impossible], KEY_VALUE, budget=20_000)
@@ -192,7 +217,11 @@ def test_states_that_were_visited_are_not_visited_again() -> None:
 
 
 def test_a_check_is_deterministic() -> None:
-    history = [wrote(str(number), number) for number in range(6)] + [read("5", 10, 11), read("2", 12, 13), read("5", 14, 15)]
+    history = [wrote(str(number), number) for number in range(6)] + [
+        read("5", 10, 11),
+        read("2", 12, 13),
+        read("5", 14, 15),
+    ]
     first, second = (check(history, KEY_VALUE) for _ in range(2))
     assert first == second
 
@@ -201,8 +230,13 @@ def test_a_check_is_deterministic() -> None:
 
 
 def nine_open_appends(key: str = "x") -> list[Operation]:
-    """Nine appends of 2,000 characters each: 986,409 values are possible, one for each order of a subset."""
-    return [Operation(f"C{number}", Append(key, chr(96 + number) * 2_000), float(number)) for number in range(1, 10)]
+    """Nine appends of 2,000 characters each: 986,409 values are possible, one for each order of a
+    subset.
+    """
+    return [
+        Operation(f"C{number}", Append(key, chr(96 + number) * 2_000), float(number))
+        for number in range(1, 10)
+    ]
 
 
 def test_answered_operations_are_tried_first() -> None:
@@ -229,29 +263,44 @@ def test_a_search_stops_at_the_memory_limit() -> None:
 
 def test_visited_states_count_towards_the_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checker, "MEMORY_BYTES", 1_000_000)
-    hard = [Operation(f"C{number}", Append("x", chr(97 + number)), number, 100, True) for number in range(14)]
+    hard = [
+        Operation(f"C{number}", Append("x", chr(97 + number)), number, 100, True)
+        for number in range(14)
+    ]
     result = check([*hard, read("never", 101, 102)], KEY_VALUE)
     assert (result.verdict, result.out_of_memory) == (Verdict.UNKNOWN, True)
     assert result.steps < 10_000
 
 
-def test_operations_that_are_impossible_in_many_states_count_towards_the_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_operations_that_are_impossible_in_many_states_count_towards_the_memory_limit(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(checker, "MEMORY_BYTES", 1_000_000)
     lost = [Operation(f"C{number}", Set("x", str(number)), number) for number in range(500)]
-    result = check([*lost, *(read(f"never {number}", 500 + number, 2_000) for number in range(500))], KEY_VALUE)
+    result = check(
+        [*lost, *(read(f"never {number}", 500 + number, 2_000) for number in range(500))], KEY_VALUE
+    )
     assert (result.verdict, result.out_of_memory) == (Verdict.UNKNOWN, True)
     assert result.steps < 30_000
 
 
-def test_the_memory_for_a_visited_state_does_not_grow_with_the_history(monkeypatch: pytest.MonkeyPatch) -> None:
-    """With a bit for each operation, a sequential history of 60,000 operations took more than the limit."""
+def test_the_memory_for_a_visited_state_does_not_grow_with_the_history(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """With a bit for each operation, a sequential history of 60,000 operations took more than the
+    limit.
+    """
     monkeypatch.setattr(checker, "MEMORY_BYTES", 2_500_000)
     history = [wrote(str(number), 2 * number, 2 * number + 1) for number in range(5_000)]
     assert check(history, KEY_VALUE).verdict is Verdict.LINEARIZABLE
 
 
-def test_a_search_stops_when_the_other_keys_have_used_up_the_memory(monkeypatch: pytest.MonkeyPatch) -> None:
-    """After 1,024 steps, one key holds half of the memory; a few steps of the other fill the rest."""
+def test_a_search_stops_when_the_other_keys_have_used_up_the_memory(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """After 1,024 steps, one key holds half of the memory; a few steps of the other
+    fill the rest.
+    """
     monkeypatch.setattr(checker, "MEMORY_BYTES", 800_000)
     many = [wrote(str(number), 2 * number, 2 * number + 1, "y") for number in range(5_000)]
     result = check([*many, *nine_open_appends("x"), read("never", 20, 21, "x")], KEY_VALUE)
@@ -259,19 +308,31 @@ def test_a_search_stops_when_the_other_keys_have_used_up_the_memory(monkeypatch:
     assert result.steps < 2 * checker.STEPS_PER_TURN
 
 
-def test_a_stopped_search_frees_its_memory_for_the_other_keys(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_stopped_search_frees_its_memory_for_the_other_keys(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(checker, "MEMORY_BYTES", 4_000_000)
     hard = [*nine_open_appends("x"), read("never", 20, 21, "x")]
     many = [wrote(str(number), 2 * number, 2 * number + 1, "y") for number in range(3_000)]
-    alone, refuted = check([*hard, *many], KEY_VALUE), check([*hard, *many, read("never", 9_000, 9_001, "y")], KEY_VALUE)
+    alone, refuted = (
+        check([*hard, *many], KEY_VALUE),
+        check([*hard, *many, read("never", 9_000, 9_001, "y")], KEY_VALUE),
+    )
     assert (alone.verdict, alone.out_of_memory) == (Verdict.UNKNOWN, True)
     assert sum(it.command.key == "y" for it in alone.longest_prefix) == 3_000
-    assert (refuted.verdict, refuted.cannot_follow) == (Verdict.NOT_LINEARIZABLE, read("never", 9_000, 9_001, "y"))
+    assert (refuted.verdict, refuted.cannot_follow) == (
+        Verdict.NOT_LINEARIZABLE,
+        read("never", 9_000, 9_001, "y"),
+    )
 
 
 def test_a_finished_search_frees_its_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checker, "MEMORY_BYTES", 1_500_000)
-    history = [wrote(str(number), 2 * number, 2 * number + 1, key) for key in "abcdefgh" for number in range(500)]
+    history = [
+        wrote(str(number), 2 * number, 2 * number + 1, key)
+        for key in "abcdefgh"
+        for number in range(500)
+    ]
     assert check(history, KEY_VALUE).verdict is Verdict.LINEARIZABLE
 
 
@@ -284,7 +345,9 @@ def test_an_empty_history_is_linearizable() -> None:
 
 @pytest.mark.parametrize("budget", [0, -1, 1.5, True, None])
 def test_an_invalid_budget_is_refused(budget: object) -> None:
-    with pytest.raises(ConfigError, match="is not a number of steps; give a whole number, at least 1"):
+    with pytest.raises(
+        ConfigError, match="is not a number of steps; give a whole number, at least 1"
+    ):
         check([], REGISTER, budget=budget)  # type: ignore[arg-type]
 
 
@@ -294,23 +357,44 @@ def test_an_unknown_model_is_refused() -> None:
 
 
 def test_invalid_operations_are_refused_with_their_number() -> None:
-    with pytest.raises(ConfigError, match="operation 2, C1 DELETE x, does not exist in a register, which has Get, Set, Cas"):
+    with pytest.raises(
+        ConfigError,
+        match="operation 2, C1 DELETE x, does not exist in a register, which has Get, Set, Cas",
+    ):
         check([wrote("1", 1, 2), Operation("C1", Delete("x"), 3, 4, True)], REGISTER)
-    with pytest.raises(ConfigError, match="operation 1, C2 GET x → 1, ended at 1, before it began at 3"):
+    with pytest.raises(
+        ConfigError, match="operation 1, C2 GET x → 1, ended at 1, before it began at 3"
+    ):
         check([read("1", 3, 1)], REGISTER)
     with pytest.raises(ConfigError, match="item 1 of the history is 'GET x'"):
         check(["GET x"], REGISTER)  # type: ignore[list-item]
 
 
 def test_a_run_instead_of_its_history_is_refused() -> None:
-    with pytest.raises(ConfigError, match=r"a Cluster is not a history; give the operations: check\(history\(cluster\), KEY_VALUE\)"):
+    with pytest.raises(
+        ConfigError,
+        match=(
+            r"a Cluster is not a history; give the operations: check\(history\(cluster\), "
+            r"KEY_VALUE\)"
+        ),
+    ):
         check(Cluster(3), KEY_VALUE)  # type: ignore[arg-type]
 
 
 # ---- against brute force
 
 commands: st.SearchStrategy[KeyCommand] = st.sampled_from(
-    [Set("x", "1"), Set("x", "2"), Get("x"), Cas("x", "1", "2"), Cas("x", "2", "1"), Append("x", "1"), Delete("x"), Set("y", "1"), Get("y")]
+    [
+        Set("x", "1"),
+        Set("x", "2"),
+        Get("x"),
+        Cas("x", "1", "2"),
+        Cas("x", "2", "1"),
+        Append("x", "1"),
+        Delete("x"),
+        Set("y", "1"),
+        Get("y"),
+    ]
 )
 said = st.sampled_from([UNSET, None, "1", "2", "11"])
 
@@ -320,7 +404,9 @@ def histories(draw: st.DrawFn) -> list[Operation]:
     """Up to six operations with random answers."""
     moments = draw(st.permutations(range(2 * draw(st.integers(1, 6)))))
     history = []
-    for began, ended in sorted(sorted(pair) for pair in zip(moments[::2], moments[1::2], strict=True)):
+    for began, ended in sorted(
+        sorted(pair) for pair in zip(moments[::2], moments[1::2], strict=True)
+    ):
         command = draw(commands)
         ok = draw(st.sampled_from([True, True, False, None]))
         told = draw(said) if ok is not None and not isinstance(command, Set | Delete) else UNSET
@@ -329,16 +415,28 @@ def histories(draw: st.DrawFn) -> list[Operation]:
 
 
 def has_an_order(history: Sequence[Operation], answered_by: float = inf) -> bool:
-    """Whether there is a legal order, by brute force. Operations without an answer by then may be missing in it."""
+    """Whether there is a legal order, by brute force.
+
+    Operations without an answer by then may be missing in it.
+    """
     answered = [it for it in history if it.ok is not None and it.ended <= answered_by]
     others = [it for it in history if it not in answered and it.began < answered_by]
-    subsets = [[it for place, it in enumerate(others) if chosen >> place & 1] for chosen in range(1 << len(others))]
-    return any(is_legal(order) for subset in subsets for order in permutations([*answered, *subset]))
+    subsets = [
+        [it for place, it in enumerate(others) if chosen >> place & 1]
+        for chosen in range(1 << len(others))
+    ]
+    return any(
+        is_legal(order) for subset in subsets for order in permutations([*answered, *subset])
+    )
 
 
 def is_legal(order: Sequence[Operation]) -> bool:
     """Whether the order respects time and the model."""
-    if any(later.ended < earlier.began for place, earlier in enumerate(order) for later in order[place + 1 :]):
+    if any(
+        later.ended < earlier.began
+        for place, earlier in enumerate(order)
+        for later in order[place + 1 :]
+    ):
         return False
     held: dict[str, str | None] = {}
     for operation in order:
@@ -355,7 +453,9 @@ def is_legal(order: Sequence[Operation]) -> bool:
 def test_the_verdict_equals_that_of_brute_force(history: list[Operation]) -> None:
     result = check(history, KEY_VALUE)
     event(result.verdict.value)
-    assert result.verdict is (Verdict.LINEARIZABLE if has_an_order(history) else Verdict.NOT_LINEARIZABLE)
+    assert result.verdict is (
+        Verdict.LINEARIZABLE if has_an_order(history) else Verdict.NOT_LINEARIZABLE
+    )
     assert is_legal(result.longest_prefix)
     refuting = result.cannot_follow
     if refuting is None:
@@ -369,7 +469,10 @@ def test_the_verdict_equals_that_of_brute_force(history: list[Operation]) -> Non
 
 @pytest.mark.parametrize("verdict", [Verdict.LINEARIZABLE, Verdict.NOT_LINEARIZABLE])
 def test_the_random_histories_have_both_verdicts(verdict: Verdict) -> None:
-    assert find(histories(), lambda history: len(history) > 2 and check(history, KEY_VALUE).verdict is verdict)
+    assert find(
+        histories(),
+        lambda history: len(history) > 2 and check(history, KEY_VALUE).verdict is verdict,
+    )
 
 
 # ---- histories with known verdicts
@@ -381,7 +484,13 @@ def test_the_verdicts_equal_those_of_porcupine() -> None:
     assert len(rows) == 54
     for row in rows:
         path = FOLDER / row["file"]
-        operations = read_jepsen(path, failed_cas_is_evidence=True) if path.suffix == ".log" else read_kv(path)
+        operations = (
+            read_jepsen(path, failed_cas_is_evidence=True)
+            if path.suffix == ".log"
+            else read_kv(path)
+        )
         assert len(operations) == int(row["operations"]), path
         result = check(operations, REGISTER if path.suffix == ".log" else KEY_VALUE)
-        assert result.verdict is (Verdict.LINEARIZABLE if row["verdict"] == "ok" else Verdict.NOT_LINEARIZABLE), path
+        assert result.verdict is (
+            Verdict.LINEARIZABLE if row["verdict"] == "ok" else Verdict.NOT_LINEARIZABLE
+        ), path

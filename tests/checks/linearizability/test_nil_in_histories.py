@@ -1,4 +1,6 @@
-"""In a history from a file, nil stands for an absent key: also where it is written or compared, as in Knossos's cas-register."""
+"""In a history from a file, nil stands for an absent key: also where it is written or compared, as
+in Knossos's cas-register.
+"""
 
 import pickle
 from pathlib import Path
@@ -17,7 +19,10 @@ def file_of(folder: Path, operations: str) -> Path:
     lines = []
     for process, operation in enumerate(operations.split("; ")):
         outcome, verb, value = operation.split(" ", 2)
-        lines += [f"{{:process {process}, :type :{kind}, :f :{verb}, :value {value}}}" for kind in ("invoke", outcome)]
+        lines += [
+            f"{{:process {process}, :type :{kind}, :f :{verb}, :value {value}}}"
+            for kind in ("invoke", outcome)
+        ]
     path = folder / "history.edn"
     path.write_text("\n".join(lines), encoding="utf-8")
     return path
@@ -36,23 +41,37 @@ def file_of(folder: Path, operations: str) -> Path:
         ("ok write 1; ok cas [1 nil]; ok read 1", False),
         ("fail cas [nil 1]", False),
         ("ok write 1; fail cas [nil 2]; ok read 1", True),
-        ("ok cas [7 [nil 1]]; ok cas [8 [nil 2]]; ok write [7 nil]; ok read [7 nil]; ok read [8 2]", True),
+        (
+            (
+                "ok cas [7 [nil 1]]; ok cas [8 [nil 2]]; ok write [7 nil]; ok read [7 nil]; "
+                "ok read [8 2]"
+            ),
+            True,
+        ),
         ('ok write "nil"; ok read nil', False),
     ],
 )
-def test_nil_is_written_and_compared(tmp_path: Path, operations: str, is_linearizable: bool) -> None:
+def test_nil_is_written_and_compared(
+    tmp_path: Path, operations: str, is_linearizable: bool
+) -> None:
     history = read_edn(file_of(tmp_path, operations), failed_cas_is_evidence=True)
     for same in (history, pickle.loads(pickle.dumps(history))):
-        assert check(same, REGISTER).verdict is (Verdict.LINEARIZABLE if is_linearizable else Verdict.NOT_LINEARIZABLE)
+        assert check(same, REGISTER).verdict is (
+            Verdict.LINEARIZABLE if is_linearizable else Verdict.NOT_LINEARIZABLE
+        )
 
 
 def test_a_contradiction_names_nil(tmp_path: Path) -> None:
     history = read_edn(file_of(tmp_path, "ok cas [nil 1]"))
-    assert check(history, REGISTER, initial="0").sentence.startswith("0 CAS register nil 1 contradicts")
+    assert check(history, REGISTER, initial="0").sentence.startswith(
+        "0 CAS register nil 1 contradicts"
+    )
 
 
 def test_nil_and_its_text_are_not_confused(tmp_path: Path) -> None:
-    with pytest.raises(FileError, match=r"line 3: .* has nil both as a text and as a number, keyword or nil"):
+    with pytest.raises(
+        FileError, match=r"line 3: .* has nil both as a text and as a number, keyword or nil"
+    ):
         read_edn(file_of(tmp_path, 'ok write "nil"; ok cas [nil 1]'))
 
 
@@ -71,13 +90,19 @@ def test_the_empty_text_is_compared_as_absent_where_it_is_read_so(tmp_path: Path
         ("0", Cas("x", "0", Nil.NIL), True, None),
     ],
 )
-def test_a_step_of_the_model_takes_nil_for_absent(held: str | None, command: Cas, ok: bool, after: object) -> None:
+def test_a_step_of_the_model_takes_nil_for_absent(
+    held: str | None, command: Cas, ok: bool, after: object
+) -> None:
     assert REGISTER.step(held, Operation("C1", command, 0, 1, ok)) == after
 
 
 @pytest.mark.parametrize("opening, closing", [("[", "]"), ("#{", "}")])
-def test_a_malformed_operation_at_the_edge_of_a_collection_is_shown(tmp_path: Path, opening: str, closing: str) -> None:
+def test_a_malformed_operation_at_the_edge_of_a_collection_is_shown(
+    tmp_path: Path, opening: str, closing: str
+) -> None:
     path = tmp_path / "history.edn"
-    path.write_text(f"\n{opening}{{:process 0, :type :invoke, :f :cas, :value nil}}{closing}", encoding="utf-8")
+    path.write_text(
+        f"\n{opening}{{:process 0, :type :invoke, :f :cas, :value nil}}{closing}", encoding="utf-8"
+    )
     with pytest.raises(FileError, match=r"line 2: .\{:process 0"):
         read_edn(path)

@@ -7,7 +7,9 @@ from raftcore.vocabulary.commands import Get, Set
 
 
 def overtaken_writes(count: int) -> list[Operation]:
-    """Pairs of concurrent writes, each with a read of the one that began first, so that the search backtracks once for each pair."""
+    """Pairs of concurrent writes, each with a read of the one that began first, so that the search
+    backtracks once for each pair.
+    """
     operations = []
     for at in range(0, 10 * count, 10):
         operations += [
@@ -20,7 +22,9 @@ def overtaken_writes(count: int) -> list[Operation]:
 
 def test_work_grows_in_proportion_to_the_history() -> None:
     short, long = overtaken_writes(100), overtaken_writes(400)
-    assert lines_of(lambda: check(long, KEY_VALUE)) < 4.5 * lines_of(lambda: check(short, KEY_VALUE))
+    assert lines_of(lambda: check(long, KEY_VALUE)) < 4.5 * lines_of(
+        lambda: check(short, KEY_VALUE)
+    )
 
 
 def test_prefix_of_a_refuted_history_is_a_legal_order_after_much_backtracking() -> None:

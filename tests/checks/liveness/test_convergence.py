@@ -1,4 +1,6 @@
-"""The time limits of liveness, when a cluster has converged, and the events on which that depends."""
+"""The time limits of liveness, when a cluster has converged, and the events on which
+that depends.
+"""
 
 import pytest
 from helpers.recorded_runs import run_of
@@ -43,8 +45,15 @@ TWICE_MS = 12 * 20 + 8 * 2  # twelve messages and eight syncs
         (TWICE_MS + 1, 2 * TWICE_MS, False, True),
     ],
 )
-def test_clients_and_sessions_must_wait_for_two_attempts(client_ms: int, session_ms: int, sessions: bool, in_time: bool) -> None:
-    config = Config(sync_ms=2, client_limit_ms=client_ms, session_timeout_ms=session_ms, client_sessions=sessions)
+def test_clients_and_sessions_must_wait_for_two_attempts(
+    client_ms: int, session_ms: int, sessions: bool, in_time: bool
+) -> None:
+    config = Config(
+        sync_ms=2,
+        client_limit_ms=client_ms,
+        session_timeout_ms=session_ms,
+        client_sessions=sessions,
+    )
     assert can_answer_in_time(config, 3) is in_time
 
 
@@ -59,13 +68,21 @@ def test_no_other_event_changes_whether_a_cluster_has_converged() -> None:
 
 def test_time_limits() -> None:
     config = Config(election_timeout_ms=(100, 200), client_retry_ms=300)
-    assert (convergence_limit_ms(config), answer_limit_ms(config, 5)) == (1_000 + 30 * 200, 1_000 + 30 * 200 + 2 * 5 * 300)
+    assert (convergence_limit_ms(config), answer_limit_ms(config, 5)) == (
+        1_000 + 30 * 200,
+        1_000 + 30 * 200 + 2 * 5 * 300,
+    )
 
 
 def test_client_that_has_waited_longest_for_an_answer() -> None:
-    pending = {name: OperationView(name, 7, Set("x", "1"), at_ms) for name, at_ms in (("C1", 1_300.0), ("C2", 1_200.0), ("C3", 1_400.0))}
+    pending = {
+        name: OperationView(name, 7, Set("x", "1"), at_ms)
+        for name, at_ms in (("C1", 1_300.0), ("C2", 1_200.0), ("C3", 1_400.0))
+    }
     sentence = "C2 has waited since 1,200 ms for an answer to its command 7"
-    assert check_answered(cluster_view(server("S1"), pending=pending)) == NotConverged("unanswered", sentence, ANSWERED)
+    assert check_answered(cluster_view(server("S1"), pending=pending)) == NotConverged(
+        "unanswered", sentence, ANSWERED
+    )
     assert check_answered(cluster_view(server("S1"))) is None
 
 
@@ -76,7 +93,12 @@ JOINT = Configuration(("S1", "S2", "S3"), next_voters=("S1", "S2"))
 def member(name: str, entries: int = 2, **more: object) -> ServerView:
     """A member of a cluster that S1 leads, which has applied its whole log."""
     role = {"role": LEADER} if name == "S1" else {}
-    return server(name, 1, entries=(Entry(1),) * entries, **{"leader": "S1", "last_applied": entries, **role, **more})
+    return server(
+        name,
+        1,
+        entries=(Entry(1),) * entries,
+        **{"leader": "S1", "last_applied": entries, **role, **more},
+    )
 
 
 @pytest.mark.parametrize(
@@ -84,17 +106,42 @@ def member(name: str, entries: int = 2, **more: object) -> ServerView:
     [
         ([member("S1"), member("S2"), member("S3")], ""),
         ([member("S1"), member("S2"), member("S3", alive=False, entries=0)], ""),
-        ([member("S1"), member("S2"), member("S3"), member("S4", alive=False), member("S5", last_applied=1)], "behind"),
+        (
+            [
+                member("S1"),
+                member("S2"),
+                member("S3"),
+                member("S4", alive=False),
+                member("S5", last_applied=1),
+            ],
+            "behind",
+        ),
         ([member("S1"), member("S2"), member("S3", leader=None)], "not following"),
         ([member("S1"), member("S2"), member("S3", last_applied=1)], "behind"),
         ([member("S1"), member("S2"), member("S3", entries=3, last_applied=2)], "behind"),
-        ([member("S1", configuration=OTHERS, configuration_index=2, commit_index=1), member("S2"), member("S3")], ""),
-        ([member("S1", configuration=OTHERS, configuration_index=2, commit_index=2), member("S2"), member("S3")], "removed leader"),
+        (
+            [
+                member("S1", configuration=OTHERS, configuration_index=2, commit_index=1),
+                member("S2"),
+                member("S3"),
+            ],
+            "",
+        ),
+        (
+            [
+                member("S1", configuration=OTHERS, configuration_index=2, commit_index=2),
+                member("S2"),
+                member("S3"),
+            ],
+            "removed leader",
+        ),
         ([member("S1"), member("S2", leader="S3"), member("S3", leader=None)], "no leader"),
         ([member("S1", configuration=JOINT), member("S2"), member("S3")], "joint configuration"),
     ],
 )
-def test_cluster_has_converged_if_all_running_members_follow_and_applied_the_whole_log(servers: list[ServerView], kind: str) -> None:
+def test_cluster_has_converged_if_all_running_members_follow_and_applied_the_whole_log(
+    servers: list[ServerView], kind: str
+) -> None:
     missing = check_convergence(cluster_view(*servers))
     assert (missing.kind if missing else "") == kind
 
@@ -102,9 +149,13 @@ def test_cluster_has_converged_if_all_running_members_follow_and_applied_the_who
 def test_entries_of_an_earlier_term_may_wait_for_the_next_command() -> None:
     """§5.4.2: Figure 2 has no no-op, which would commit them."""
     applied = {"S1": 1, "S2": 2, "S3": 1}  # the old leader S2 knew more than S1
-    servers = [replace(member(name, last_applied=index, commit_index=index), current_term=2) for name, index in applied.items()]
+    servers = [
+        replace(member(name, last_applied=index, commit_index=index), current_term=2)
+        for name, index in applied.items()
+    ]
     assert check_convergence(cluster_view(*servers)) is None
-    longer = replace(member("S3", 3, last_applied=1), current_term=2)  # no heartbeat removes an entry
+    # no heartbeat removes an entry
+    longer = replace(member("S3", 3, last_applied=1), current_term=2)
     assert check_convergence(cluster_view(*servers[:2], longer)) is None
     missing = check_convergence(cluster_view(*servers[:2], replace(servers[2], last_applied=0)))
     assert missing
@@ -119,21 +170,40 @@ def test_a_follower_may_still_receive_a_snapshot_that_was_larger_than_the_latest
 
 
 @pytest.mark.parametrize(
-    "applied, still", [((1, 2), True), ((2, 2), False), ((2, 3), False)], ids=["slowly", "not any more", "with little left to send"]
+    "applied, still",
+    [((1, 2), True), ((2, 2), False), ((2, 3), False)],
+    ids=["slowly", "not any more", "with little left to send"],
 )
-def test_a_follower_that_lacks_many_entries_still_catches_up(applied: tuple[int, int], still: bool) -> None:
-    then, now = (cluster_view(member("S1", 5), member("S2", 5), member("S3", index)) for index in applied)
-    assert still_catches_up(then, now, Config(max_entries_per_message=1, max_messages_in_flight=2)) is still
+def test_a_follower_that_lacks_many_entries_still_catches_up(
+    applied: tuple[int, int], still: bool
+) -> None:
+    then, now = (
+        cluster_view(member("S1", 5), member("S2", 5), member("S3", index)) for index in applied
+    )
+    assert (
+        still_catches_up(then, now, Config(max_entries_per_message=1, max_messages_in_flight=2))
+        is still
+    )
 
 
 @pytest.mark.parametrize("retry_ms, needed_ms", [(44, TWICE_MS + 2 * 4 * 44), (45, TWICE_MS)])
-def test_a_client_that_retries_before_a_reply_needs_time_for_all_five_servers(retry_ms: int, needed_ms: int) -> None:
-    configs = (Config(sync_ms=2, client_retry_ms=retry_ms, client_limit_ms=limit_ms) for limit_ms in (needed_ms, needed_ms + 1))
+def test_a_client_that_retries_before_a_reply_needs_time_for_all_five_servers(
+    retry_ms: int, needed_ms: int
+) -> None:
+    configs = (
+        Config(sync_ms=2, client_retry_ms=retry_ms, client_limit_ms=limit_ms)
+        for limit_ms in (needed_ms, needed_ms + 1)
+    )
     assert [can_answer_in_time(config, 5) for config in configs] == [False, True]
 
 
 def test_a_snapshot_of_one_chunk_takes_no_extra_time() -> None:
-    assert snapshot_ms(cluster_view(server("S1"), largest_snapshot_bytes=99), Config(snapshot_chunk_bytes=100)) == 0
+    assert (
+        snapshot_ms(
+            cluster_view(server("S1"), largest_snapshot_bytes=99), Config(snapshot_chunk_bytes=100)
+        )
+        == 0
+    )
 
 
 def follower_with(entries: int) -> ServerView:
@@ -141,12 +211,20 @@ def follower_with(entries: int) -> ServerView:
 
 
 def test_a_server_catches_up_while_it_receives_entries_and_still_lacks_some() -> None:
-    assert [catches_up(follower_with(entries), follower_with(1), 3) for entries in (1, 2, 3)] == [False, True, False]
+    assert [catches_up(follower_with(entries), follower_with(1), 3) for entries in (1, 2, 3)] == [
+        False,
+        True,
+        False,
+    ]
     assert not catches_up(follower_with(2), None, 3)
 
 
-@pytest.mark.parametrize("led_before, leads_now", [(True, True), (True, False), (False, True), (False, False)])
-def test_received_entries_are_progress_if_a_leader_of_then_or_now_had_more(led_before: bool, leads_now: bool) -> None:
+@pytest.mark.parametrize(
+    "led_before, leads_now", [(True, True), (True, False), (False, True), (False, False)]
+)
+def test_received_entries_are_progress_if_a_leader_of_then_or_now_had_more(
+    led_before: bool, leads_now: bool
+) -> None:
     first = server("S1", 1, entries=(Entry(1),) * 5)
     before = cluster_view(replace(first, role=LEADER) if led_before else first, follower_with(1))
     now = cluster_view(replace(first, role=LEADER) if leads_now else first, follower_with(2))
@@ -160,11 +238,25 @@ def test_nobody_catches_up_while_all_members_are_down() -> None:
 
 @pytest.mark.parametrize(
     "changes, is_refused",
-    [({}, True), ({"ok": True}, False), ({"latency_ms": 10_000.0}, False), ({"client": "C2"}, False), ({"sequence_num": 5}, False)],
+    [
+        ({}, True),
+        ({"ok": True}, False),
+        ({"latency_ms": 10_000.0}, False),
+        ({"client": "C2"}, False),
+        ({"sequence_num": 5}, False),
+    ],
     ids=["refused", "answered", "the client gave up", "no session", "not applied"],
 )
-def test_an_outcome_that_a_session_stores_must_not_be_unknown(changes: dict[str, object], is_refused: bool) -> None:
-    view = cluster_view(server("S1"), server("S2", last_applied=9, sessions=Map({2: SessionView("C1", 4, 0.0)})))
+def test_an_outcome_that_a_session_stores_must_not_be_unknown(
+    changes: dict[str, object], is_refused: bool
+) -> None:
+    view = cluster_view(
+        server("S1"), server("S2", last_applied=9, sessions=Map({2: SessionView("C1", 4, 0.0)}))
+    )
     outcome = replace(Completed(900.0, "C1", 4, Set("x", "1"), None, None, 0, 2, 600.0), **changes)
-    refused = NotConverged("refused", "a retry of C1 was refused while its session had the answer to its command 4", ANSWERED)
+    refused = NotConverged(
+        "refused",
+        "a retry of C1 was refused while its session had the answer to its command 4",
+        ANSWERED,
+    )
     assert check_not_refused(view, outcome, Config()) == (refused if is_refused else None)

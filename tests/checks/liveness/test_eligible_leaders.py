@@ -27,11 +27,18 @@ CONFIG = Config()
 HEALTHY = Link(CONFIG.delay_ms)
 
 
-@pytest.mark.parametrize("fault", [{"sync_fails": True}, {"loses_writes": True}, {"sync_ms": 2.0}, {"capacity_bytes": 1 << 30}])
+@pytest.mark.parametrize(
+    "fault",
+    [{"sync_fails": True}, {"loses_writes": True}, {"sync_ms": 2.0}, {"capacity_bytes": 1 << 30}],
+)
 def test_server_with_any_disk_fault_is_not_healthy(fault: dict[str, Any]) -> None:
     cluster = Cluster(3)
     cluster.set_disk("S1", **fault)
-    assert [is_healthy(server, cluster.config) for server in cluster.view.servers.values()] == [False, True, True]
+    assert [is_healthy(server, cluster.config) for server in cluster.view.servers.values()] == [
+        False,
+        True,
+        True,
+    ]
     cluster.set_disk("S2", sync_ms=0.5)
     assert is_healthy(cluster.view.servers["S2"], cluster.config)
 
@@ -39,9 +46,15 @@ def test_server_with_any_disk_fault_is_not_healthy(fault: dict[str, Any]) -> Non
 @pytest.mark.parametrize("fault", [{"up": False}, {"loss": 0.1}, {"delay_ms": (10.0, 21.0)}])
 def test_faulty_link_counts_in_both_directions(fault: dict[str, Any]) -> None:
     servers = server("S1"), server("S2"), server("S3")
-    links = {("S1", "S2"): replace(HEALTHY, **fault), ("S2", "S3"): replace(HEALTHY, delay_ms=(0.0, 20.0))}
+    links = {
+        ("S1", "S2"): replace(HEALTHY, **fault),
+        ("S2", "S3"): replace(HEALTHY, delay_ms=(0.0, 20.0)),
+    }
     view = cluster_view(*servers, links=links)
-    assert [can_communicate(view, CONFIG, *pair) for pair in (("S1", "S2"), ("S2", "S1"), ("S2", "S3"), ("S1", "S3"))] == [
+    assert [
+        can_communicate(view, CONFIG, *pair)
+        for pair in (("S1", "S2"), ("S2", "S1"), ("S2", "S3"), ("S1", "S3"))
+    ] == [
         False,
         False,
         True,
@@ -61,19 +74,71 @@ JOINT = Configuration(("S1", "S2", "S3"), ("S3", "S4", "S5"))
 @pytest.mark.parametrize(
     "servers, eligible",
     [
-        ([server("S1", entries=log(1, 1)), server("S2", entries=log(1, 1)), server("S3", entries=log(1))], ("S1", "S2")),
-        ([server("S1", entries=log(1)), server("S2", entries=log(1, 1)), server("S3", entries=log(1, 1))], ("S2", "S3")),
-        ([server("S1", entries=log(1), role=LEADER), server("S2", entries=log(1, 1)), server("S3", entries=log(1, 1))], ("S1", "S2", "S3")),
+        (
+            [
+                server("S1", entries=log(1, 1)),
+                server("S2", entries=log(1, 1)),
+                server("S3", entries=log(1)),
+            ],
+            ("S1", "S2"),
+        ),
+        (
+            [
+                server("S1", entries=log(1)),
+                server("S2", entries=log(1, 1)),
+                server("S3", entries=log(1, 1)),
+            ],
+            ("S2", "S3"),
+        ),
+        (
+            [
+                server("S1", entries=log(1), role=LEADER),
+                server("S2", entries=log(1, 1)),
+                server("S3", entries=log(1, 1)),
+            ],
+            ("S1", "S2", "S3"),
+        ),
         ([server("S1"), server("S2"), server("S3", clock_rate=1.1)], ("S1", "S2")),
-        ([server("S1"), server("S2", disk=DiskState(sync_ms=1)), server("S3", disk=DiskState(sync_ms=9))], ("S1", "S2")),
+        (
+            [
+                server("S1"),
+                server("S2", disk=DiskState(sync_ms=1)),
+                server("S3", disk=DiskState(sync_ms=9)),
+            ],
+            ("S1", "S2"),
+        ),
         ([server("S1"), server("S2", alive=False), server("S3", paused=True)], ()),
-        ([server(f"S{number}", configuration=JOINT) for number in range(1, 6)], ("S1", "S2", "S3", "S4", "S5")),
-        ([server(f"S{number}", configuration=JOINT, alive=number < 4) for number in range(1, 6)], ()),
-        ([server(f"S{number}", configuration=Configuration(("S1", "S2"), (), ("S3",))) for number in range(1, 4)], ("S1", "S2")),
+        (
+            [server(f"S{number}", configuration=JOINT) for number in range(1, 6)],
+            ("S1", "S2", "S3", "S4", "S5"),
+        ),
+        (
+            [server(f"S{number}", configuration=JOINT, alive=number < 4) for number in range(1, 6)],
+            (),
+        ),
+        (
+            [
+                server(f"S{number}", configuration=Configuration(("S1", "S2"), (), ("S3",)))
+                for number in range(1, 4)
+            ],
+            ("S1", "S2"),
+        ),
     ],
-    ids=["logs", "log behind", "leader with its log behind", "clock", "disk", "one runs", "joint", "joint with one majority", "learner"],
+    ids=[
+        "logs",
+        "log behind",
+        "leader with its log behind",
+        "clock",
+        "disk",
+        "one runs",
+        "joint",
+        "joint with one majority",
+        "learner",
+    ],
 )
-def test_eligible_leaders_have_the_votes_of_a_quorum(servers: list[ServerView], eligible: tuple[str, ...]) -> None:
+def test_eligible_leaders_have_the_votes_of_a_quorum(
+    servers: list[ServerView], eligible: tuple[str, ...]
+) -> None:
     assert eligible_leaders(cluster_view(*servers), CONFIG) == eligible
 
 
@@ -81,12 +146,18 @@ def test_network_must_be_fast_and_lose_nothing() -> None:
     assert has_reliable_network(CONFIG)
     assert not has_reliable_network(Config(loss=0.01))
     assert not has_reliable_network(Config(delay_ms=(10, 100)))
-    assert not has_reliable_network(Config(election_timeout_ms=(150, 192))), "in a joint configuration, votes may be split for ever"
+    assert not has_reliable_network(Config(election_timeout_ms=(150, 192))), (
+        "in a joint configuration, votes may be split for ever"
+    )
     assert has_reliable_network(Config(election_timeout_ms=(150, 193)))
 
 
-@pytest.mark.parametrize("rate, timeouts_ms", [(0.5, (150, 300)), (2, (75, 150)), (3, None), (10, None)])
-def test_timeouts_are_those_of_the_fastest_running_clock(rate: float, timeouts_ms: tuple[float, float] | None) -> None:
+@pytest.mark.parametrize(
+    "rate, timeouts_ms", [(0.5, (150, 300)), (2, (75, 150)), (3, None), (10, None)]
+)
+def test_timeouts_are_those_of_the_fastest_running_clock(
+    rate: float, timeouts_ms: tuple[float, float] | None
+) -> None:
     cluster = Cluster(3, config=Config(election_timeout_ms=(150, 300), heartbeat_ms=50))
     cluster.set_clock_rate("S1", rate)
     cluster.set_clock_rate("S2", 100)
@@ -109,7 +180,9 @@ LOSSY, CUT = replace(HEALTHY, loss=0.5), replace(HEALTHY, up=False)
         (CUT, CUT, False),
     ],
 )
-def test_server_may_lead_badly_if_its_quorum_needs_a_faulty_link(to_s2: Link, to_s3: Link, badly: bool) -> None:
+def test_server_may_lead_badly_if_its_quorum_needs_a_faulty_link(
+    to_s2: Link, to_s3: Link, badly: bool
+) -> None:
     links = {("S1", "S2"): to_s2, ("S1", "S3"): to_s3, ("S2", "S3"): CUT}
     view = cluster_view(server("S1"), server("S2"), server("S3"), links=links)
     assert may_lead_badly(view, CONFIG, view.servers["S1"]) is badly

@@ -1,11 +1,22 @@
-"""Invariants of a single server's state: wrong states violate exactly one of them, and states at a limit none."""
+"""Invariants of a single server's state: wrong states violate exactly one of them, and states at a
+limit none.
+"""
 
 from collections import deque
 from collections.abc import Callable
 from math import inf
 
 import pytest
-from helpers.node_states import NOW_MS, THREE, candidate, compacted, follower, leader, leader_state, snapshot
+from helpers.node_states import (
+    NOW_MS,
+    THREE,
+    candidate,
+    compacted,
+    follower,
+    leader,
+    leader_state,
+    snapshot,
+)
 
 from raftcore import Config
 from raftcore.checks.state_invariants.single_server import (
@@ -54,76 +65,231 @@ def put_progress(**values: object) -> Spoil:
 BROKEN: list[tuple[str, State, Spoil, str]] = [
     ("Indexes In Order", follower, put(last_applied=3), "lastApplied 3 and commitIndex 2"),
     ("Indexes In Order", follower, put(commit_index=4), "commitIndex 4"),
-    ("Indexes In Order", follower, put(snapshot=snapshot(3, 2)), "a snapshot up to 3, lastApplied 2"),
-    ("Indexes In Order", follower, put(synced_index=4), "counts its log as synced up to 4, but it ends at 3"),
+    (
+        "Indexes In Order",
+        follower,
+        put(snapshot=snapshot(3, 2)),
+        "a snapshot up to 3, lastApplied 2",
+    ),
+    (
+        "Indexes In Order",
+        follower,
+        put(synced_index=4),
+        "counts its log as synced up to 4, but it ends at 3",
+    ),
     ("Indexes In Order", follower, put(current_term=1), "is in term 1, but its log ends in term 2"),
-    ("Indexes In Order", follower, lambda me: setattr(me.log, "last_index", 4), "has last_index 4, but 3 entries after index 0"),
-    ("Indexes In Order", follower, lambda me: setattr(me.log, "last_term", 1), "has last_term 1, but its last entry is of term 2"),
-    ("Snapshot Matches Log", follower, put(snapshot=snapshot(2, 2)), "a snapshot up to 2 of term 2, but its log has term 1 there"),
+    (
+        "Indexes In Order",
+        follower,
+        lambda me: setattr(me.log, "last_index", 4),
+        "has last_index 4, but 3 entries after index 0",
+    ),
+    (
+        "Indexes In Order",
+        follower,
+        lambda me: setattr(me.log, "last_term", 1),
+        "has last_term 1, but its last entry is of term 2",
+    ),
+    (
+        "Snapshot Matches Log",
+        follower,
+        put(snapshot=snapshot(2, 2)),
+        "a snapshot up to 2 of term 2, but its log has term 1 there",
+    ),
     (
         "Snapshot Matches Log",
         follower,
         put(snapshot=snapshot(3, 1), commit_index=3, last_applied=3),
         "a snapshot up to 3 of term 1, but its log has term 2 there",
     ),
-    ("Snapshot Matches Log", lambda: compacted(THREE), put(snapshot=snapshot(2, 1, Configuration(("S1",)))), "another configuration"),
-    ("Latest Configuration In Use", follower, put(configuration=Configuration(("S1",))), "does not use the configuration at index 0"),
-    ("Latest Configuration In Use", follower, lambda me: me.log.configurations.append((9, THREE)), "uses a configuration at index 9"),
+    (
+        "Snapshot Matches Log",
+        lambda: compacted(THREE),
+        put(snapshot=snapshot(2, 1, Configuration(("S1",)))),
+        "another configuration",
+    ),
+    (
+        "Latest Configuration In Use",
+        follower,
+        put(configuration=Configuration(("S1",))),
+        "does not use the configuration at index 0",
+    ),
+    (
+        "Latest Configuration In Use",
+        follower,
+        lambda me: me.log.configurations.append((9, THREE)),
+        "uses a configuration at index 9",
+    ),
     (
         "Latest Configuration In Use",
         follower,
         lambda me: me.log.configurations.append((2, THREE)),
         "at index 2, where its log has another entry",
     ),
-    ("Votes Match Role", candidate, put(voted_for="S2"), "is candidate in term 2, but voted for S2"),
+    (
+        "Votes Match Role",
+        candidate,
+        put(voted_for="S2"),
+        "is candidate in term 2, but voted for S2",
+    ),
     ("Votes Match Role", leader, put(voted_for=None), "is leader in term 2, but voted for nobody"),
     ("Votes Match Role", candidate, put(votes={"S2"}), "does not count its own vote"),
     ("Votes Match Role", leader, put(pre_votes={"S1"}), "is leader, but counts pre-votes of S1"),
-    ("Votes Match Role", follower, put(pre_votes={"S2"}), "is follower, but counts pre-votes of S2"),
-    ("Leader State Only On Leader", leader, put(leader_state=None, deadline_ms=NOW_MS + 200), "is leader, but has no leader's state"),
-    ("Leader State Only On Leader", follower, put(leader_state=LeaderState(0.0)), "is follower, but has a leader's state"),
-    ("Leader State Only On Leader", follower, put(progress={"S2": Progress(1)}), "is follower, but tracks the progress of S2"),
-    ("Leader State Only On Leader", leader, lambda me: me.progress.pop("S3"), "replicates to S2 and S3, but tracks the progress of S2"),
-    ("Leader State Only On Leader", leader, put(leader_id="S2"), "is leader, but considers S2 the leader"),
-    ("Leader State Only On Leader", follower, put(leader_id="S1"), "is follower, but considers S1 the leader"),
+    (
+        "Votes Match Role",
+        follower,
+        put(pre_votes={"S2"}),
+        "is follower, but counts pre-votes of S2",
+    ),
+    (
+        "Leader State Only On Leader",
+        leader,
+        put(leader_state=None, deadline_ms=NOW_MS + 200),
+        "is leader, but has no leader's state",
+    ),
+    (
+        "Leader State Only On Leader",
+        follower,
+        put(leader_state=LeaderState(0.0)),
+        "is follower, but has a leader's state",
+    ),
+    (
+        "Leader State Only On Leader",
+        follower,
+        put(progress={"S2": Progress(1)}),
+        "is follower, but tracks the progress of S2",
+    ),
+    (
+        "Leader State Only On Leader",
+        leader,
+        lambda me: me.progress.pop("S3"),
+        "replicates to S2 and S3, but tracks the progress of S2",
+    ),
+    (
+        "Leader State Only On Leader",
+        leader,
+        put(leader_id="S2"),
+        "is leader, but considers S2 the leader",
+    ),
+    (
+        "Leader State Only On Leader",
+        follower,
+        put(leader_id="S1"),
+        "is follower, but considers S1 the leader",
+    ),
     ("Leader State Only On Leader", candidate, put(leader_id="S2"), "is candidate, but follows S2"),
     ("Progress In Order", leader, put_progress(next_index=3), "matchIndex 3 and nextIndex 3"),
     ("Progress In Order", leader, put_progress(next_index=5), "its own log ends at 3"),
     ("Progress In Order", leader, put_progress(match_index=-1), "matchIndex -1"),
-    ("Progress In Order", leader, put_progress(state=SNAPSHOT), "it is sending a snapshot and has none"),
-    ("Progress In Order", leader, put_progress(snapshot=snapshot(2, 1)), "it has a snapshot and is not sending it"),
+    (
+        "Progress In Order",
+        leader,
+        put_progress(state=SNAPSHOT),
+        "it is sending a snapshot and has none",
+    ),
+    (
+        "Progress In Order",
+        leader,
+        put_progress(snapshot=snapshot(2, 1)),
+        "it has a snapshot and is not sending it",
+    ),
     (
         "Progress In Order",
         leader,
         put_progress(state=SNAPSHOT, snapshot=snapshot(2, 1), offset=5),
         "5 of 4 bytes of the snapshot have arrived",
     ),
-    ("Progress In Order", leader, lambda me: me.progress["S2"].in_flight.append(3), "entries 3 to 3 are in flight"),
-    ("Progress In Order", leader, lambda me: me.progress["S3"].in_flight.extend([2, 3]), "2 messages are in flight, with a limit of 1"),
+    (
+        "Progress In Order",
+        leader,
+        lambda me: me.progress["S2"].in_flight.append(3),
+        "entries 3 to 3 are in flight",
+    ),
+    (
+        "Progress In Order",
+        leader,
+        lambda me: me.progress["S3"].in_flight.extend([2, 3]),
+        "2 messages are in flight, with a limit of 1",
+    ),
     (
         "Rounds In Order",
         leader,
         lambda me: leader_state(me).answered.update(S2=4),
         "counts round 4 as answered by S2, but its latest round is 3",
     ),
-    ("Rounds In Order", leader, lambda me: leader_state(me).answered.update(S1=2), "is in round 3, but has itself answered round 2"),
+    (
+        "Rounds In Order",
+        leader,
+        lambda me: leader_state(me).answered.update(S1=2),
+        "is in round 3, but has itself answered round 2",
+    ),
     (
         "Rounds In Order",
         leader,
         lambda me: leader_state(me).sent.append((4, NOW_MS)),
         "keeps 2 rounds from 3 to 4, but its latest round is 3",
     ),
-    ("Rounds In Order", leader, lambda me: leader_state(me).sent.appendleft((3, NOW_MS - 5)), "keeps 2 rounds from 3 to 3"),
-    ("Rounds In Order", leader, lambda me: leader_state(me).sent.appendleft((0, NOW_MS - 5)), "keeps 2 rounds from 0 to 3"),
-    ("Reads In Order", leader, lambda me: leader_state(me).reads.append(read(4)), "wait for rounds 4 to 4, but its latest round is 3"),
-    ("Reads In Order", leader, lambda me: leader_state(me).reads.extend([read(3), read(2)]), "wait for rounds 3 to 2"),
-    ("Deadlines In Bounds", follower, put(deadline_ms=NOW_MS + 301), "has a timer until 1301.000 ms"),
+    (
+        "Rounds In Order",
+        leader,
+        lambda me: leader_state(me).sent.appendleft((3, NOW_MS - 5)),
+        "keeps 2 rounds from 3 to 3",
+    ),
+    (
+        "Rounds In Order",
+        leader,
+        lambda me: leader_state(me).sent.appendleft((0, NOW_MS - 5)),
+        "keeps 2 rounds from 0 to 3",
+    ),
+    (
+        "Reads In Order",
+        leader,
+        lambda me: leader_state(me).reads.append(read(4)),
+        "wait for rounds 4 to 4, but its latest round is 3",
+    ),
+    (
+        "Reads In Order",
+        leader,
+        lambda me: leader_state(me).reads.extend([read(3), read(2)]),
+        "wait for rounds 3 to 2",
+    ),
+    (
+        "Deadlines In Bounds",
+        follower,
+        put(deadline_ms=NOW_MS + 301),
+        "has a timer until 1301.000 ms",
+    ),
     ("Deadlines In Bounds", follower, put(deadline_ms=inf), "has a timer until inf ms"),
-    ("Deadlines In Bounds", follower, put(deadline_ms=NOW_MS + 100), "has a timer until 1100.000 ms, but the shortest"),
-    ("Deadlines In Bounds", follower, put(leader_heard_ms=NOW_MS + 1, deadline_ms=NOW_MS + 200), "heard from a leader at 1001.000 ms"),
-    ("Deadlines In Bounds", leader, put_leader_state(quorum_heard_ms=NOW_MS + 1), "heard from a quorum at 1001.000 ms"),
-    ("Deadlines In Bounds", leader, put_leader_state(quorum_heard_ms=NOW_MS + 1e-4), "heard from a quorum at 1000.000 ms"),
-    ("Deadlines In Bounds", leader, put_leader_state(lease_until_ms=NOW_MS + 200), "has a lease until 1200.000 ms"),
+    (
+        "Deadlines In Bounds",
+        follower,
+        put(deadline_ms=NOW_MS + 100),
+        "has a timer until 1100.000 ms, but the shortest",
+    ),
+    (
+        "Deadlines In Bounds",
+        follower,
+        put(leader_heard_ms=NOW_MS + 1, deadline_ms=NOW_MS + 200),
+        "heard from a leader at 1001.000 ms",
+    ),
+    (
+        "Deadlines In Bounds",
+        leader,
+        put_leader_state(quorum_heard_ms=NOW_MS + 1),
+        "heard from a quorum at 1001.000 ms",
+    ),
+    (
+        "Deadlines In Bounds",
+        leader,
+        put_leader_state(quorum_heard_ms=NOW_MS + 1e-4),
+        "heard from a quorum at 1000.000 ms",
+    ),
+    (
+        "Deadlines In Bounds",
+        leader,
+        put_leader_state(lease_until_ms=NOW_MS + 200),
+        "has a lease until 1200.000 ms",
+    ),
     (
         "Deadlines In Bounds",
         leader,
@@ -156,7 +322,9 @@ def violations(me: NodeState) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("name, state, spoil, sentence", BROKEN)
-def test_a_wrong_state_violates_its_invariant(name: str, state: State, spoil: Spoil, sentence: str) -> None:
+def test_a_wrong_state_violates_its_invariant(
+    name: str, state: State, spoil: Spoil, sentence: str
+) -> None:
     me = state()
     assert not violations(me)
     spoil(me)
@@ -193,7 +361,12 @@ AT_THE_LIMIT: list[tuple[State, Spoil]] = [
     (follower, put(deadline_ms=NOW_MS)),
     (follower, put(leader_heard_ms=NOW_MS)),
     (leader, put_leader_state(quorum_heard_ms=NOW_MS, lease_until_ms=NOW_MS + 150 / 1.1)),
-    (leader, put_leader_state(transfer=LeaderTransfer("S2", NOW_MS + 300), change=ConfChange(THREE, 3, NOW_MS))),
+    (
+        leader,
+        put_leader_state(
+            transfer=LeaderTransfer("S2", NOW_MS + 300), change=ConfChange(THREE, 3, NOW_MS)
+        ),
+    ),
 ]
 
 
@@ -204,8 +377,13 @@ def test_a_state_at_the_limit_is_correct(state: State, change: Spoil) -> None:
     assert not violations(me)
 
 
-@pytest.mark.parametrize("name, state, spoil, sentence", [case for case in BROKEN if case[0] in {it.name for it in ANY_ROLE}])
-def test_every_wrong_state_differs_from_the_last_one_that_was_checked(name: str, state: State, spoil: Spoil, sentence: str) -> None:
+@pytest.mark.parametrize(
+    "name, state, spoil, sentence",
+    [case for case in BROKEN if case[0] in {it.name for it in ANY_ROLE}],
+)
+def test_every_wrong_state_differs_from_the_last_one_that_was_checked(
+    name: str, state: State, spoil: Spoil, sentence: str
+) -> None:
     """Otherwise these invariants would not be checked again."""
     me = state()
     before = inputs_of_any_role(me)
@@ -230,4 +408,6 @@ def test_no_read_waits_for_a_first_commit_that_has_happened() -> None:
 
 
 def test_every_single_server_invariant_is_tested_here() -> None:
-    assert {name for name, *_ in BROKEN} == {invariant.name for invariant in (*SINGLE_SERVER_INVARIANTS, DeadlinesInBounds)}
+    assert {name for name, *_ in BROKEN} == {
+        invariant.name for invariant in (*SINGLE_SERVER_INVARIANTS, DeadlinesInBounds)
+    }

@@ -18,7 +18,14 @@ from raftcore.checks.state_invariants.cross_server import (
     SavedIndexIsDurable,
     TermAndVoteAreDurable,
 )
-from raftcore.checks.state_invariants.two_state import Match, MonotonicRounds, OneLeaderPerTerm, ServerSummary, check_step, summarize_server
+from raftcore.checks.state_invariants.two_state import (
+    Match,
+    MonotonicRounds,
+    OneLeaderPerTerm,
+    ServerSummary,
+    check_step,
+    summarize_server,
+)
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.errors import ConfigError
@@ -37,38 +44,73 @@ def summary(**changes: object) -> ServerSummary:
 def test_a_server_votes_for_one_candidate_and_follows_one_leader_in_a_term() -> None:
     before = summarize_server(follower())._replace(voted_for="S2", leader="S2")
     assert not OneLeaderPerTerm.find_violation(before, before._replace(leader=None))
-    assert not OneLeaderPerTerm.find_violation(before, before._replace(term=3, voted_for="S3", leader="S3"))
-    assert "from S2 to S3" in OneLeaderPerTerm.find_violation(before, before._replace(voted_for="S3"))
-    assert "from S2 to nobody" in OneLeaderPerTerm.find_violation(before, before._replace(voted_for=None))
-    assert "followed S2 and then S3" in OneLeaderPerTerm.find_violation(before, before._replace(leader="S3"))
+    assert not OneLeaderPerTerm.find_violation(
+        before, before._replace(term=3, voted_for="S3", leader="S3")
+    )
+    assert "from S2 to S3" in OneLeaderPerTerm.find_violation(
+        before, before._replace(voted_for="S3")
+    )
+    assert "from S2 to nobody" in OneLeaderPerTerm.find_violation(
+        before, before._replace(voted_for=None)
+    )
+    assert "followed S2 and then S3" in OneLeaderPerTerm.find_violation(
+        before, before._replace(leader="S3")
+    )
 
 
 def test_rounds_increase_and_none_is_forgotten_before_a_quorum_answers() -> None:
     before = summary()
-    assert not MonotonicRounds.find_violation(before, summary(round=4, answered={"S1": 4, "S2": 3}, quorum_round=3, oldest_pending_round=4))
-    assert not MonotonicRounds.find_violation(before, summary(term=3, round=1, answered={"S1": 1}, quorum_round=0, oldest_pending_round=1))
-    assert "went back from round 3 to round 2" in MonotonicRounds.find_violation(before, summary(round=2))
-    assert "lowered the answered round of S2 from 2 to 1" in MonotonicRounds.find_violation(before, summary(answered={"S1": 3, "S2": 1}))
+    assert not MonotonicRounds.find_violation(
+        before,
+        summary(round=4, answered={"S1": 4, "S2": 3}, quorum_round=3, oldest_pending_round=4),
+    )
+    assert not MonotonicRounds.find_violation(
+        before, summary(term=3, round=1, answered={"S1": 1}, quorum_round=0, oldest_pending_round=1)
+    )
+    assert "went back from round 3 to round 2" in MonotonicRounds.find_violation(
+        before, summary(round=2)
+    )
+    assert "lowered the answered round of S2 from 2 to 1" in MonotonicRounds.find_violation(
+        before, summary(answered={"S1": 3, "S2": 1})
+    )
     assert "lowered the answered round of S2 from 1 to 0" in MonotonicRounds.find_violation(
         summary(answered={"S1": 3, "S2": 1}), summary(answered={"S1": 3})
     )
-    assert "forgot round 3" in MonotonicRounds.find_violation(before, summary(round=4, oldest_pending_round=4))
-    assert "forgot round 3" in MonotonicRounds.find_violation(before, summary(oldest_pending_round=0))
-    assert not MonotonicRounds.find_violation(before, summary(oldest_pending_round=0, configuration_index=2))
+    assert "forgot round 3" in MonotonicRounds.find_violation(
+        before, summary(round=4, oldest_pending_round=4)
+    )
+    assert "forgot round 3" in MonotonicRounds.find_violation(
+        before, summary(oldest_pending_round=0)
+    )
+    assert not MonotonicRounds.find_violation(
+        before, summary(oldest_pending_round=0, configuration_index=2)
+    )
 
 
 def test_the_summary_of_a_leader() -> None:
     state = summarize_server(leader())
-    assert (state.is_leader, state.round, state.quorum_round, state.oldest_pending_round) == (True, 3, 2, 3)
+    assert (state.is_leader, state.round, state.quorum_round, state.oldest_pending_round) == (
+        True,
+        3,
+        2,
+        3,
+    )
     assert state.matches == {"S2": Match("S2", 3, 2)}
-    assert [it.invariant for it in check_step(state, state._replace(round=2, voted_for="S3"))] == [OneLeaderPerTerm, MonotonicRounds]
+    assert [it.invariant for it in check_step(state, state._replace(round=2, voted_for="S3"))] == [
+        OneLeaderPerTerm,
+        MonotonicRounds,
+    ]
     unheard = leader()
     leader_state(unheard).answered.clear()
     leader_state(unheard).sent.clear()
     unheard.log = compacted(THREE).log
     unheard.progress["S2"].match_index = 2
     state = summarize_server(unheard)
-    assert (state.quorum_round, state.oldest_pending_round, state.matches) == (0, 0, {"S2": Match("S2", 2, 1)})
+    assert (state.quorum_round, state.oldest_pending_round, state.matches) == (
+        0,
+        0,
+        {"S2": Match("S2", 2, 1)},
+    )
 
 
 # ---- other servers and disks
@@ -77,30 +119,48 @@ def test_the_summary_of_a_leader() -> None:
 def test_match_index_is_in_the_followers_log_and_on_its_disk() -> None:
     state, match, log = summarize_server(leader()), Match("S2", 3, 2), follower().log
     assert not MatchIndexIsReplicated.find_violation(state, match, log, kept_index=3)
-    assert not MatchIndexIsReplicated.find_violation(state, match, compacted(THREE).log, kept_index=3)
-    assert "whose disk has the log only up to 2" in MatchIndexIsReplicated.find_violation(state, match, log, kept_index=2)
+    assert not MatchIndexIsReplicated.find_violation(
+        state, match, compacted(THREE).log, kept_index=3
+    )
+    assert "whose disk has the log only up to 2" in MatchIndexIsReplicated.find_violation(
+        state, match, log, kept_index=2
+    )
     assert "whose entry there is of term 2 instead of 1" in MatchIndexIsReplicated.find_violation(
         state, match._replace(term=1), log, kept_index=3
     )
-    assert "whose log ends at 3" in MatchIndexIsReplicated.find_violation(state, match._replace(match_index=4), log, kept_index=3)
-    assert not MatchIndexIsReplicated.find_violation(state, match._replace(match_index=2), compacted(THREE).log, kept_index=0)
-    assert not MatchIndexIsReplicated.find_violation(state, match._replace(term=None), log, kept_index=3)
+    assert "whose log ends at 3" in MatchIndexIsReplicated.find_violation(
+        state, match._replace(match_index=4), log, kept_index=3
+    )
+    assert not MatchIndexIsReplicated.find_violation(
+        state, match._replace(match_index=2), compacted(THREE).log, kept_index=0
+    )
+    assert not MatchIndexIsReplicated.find_violation(
+        state, match._replace(term=None), log, kept_index=3
+    )
 
 
 def test_an_answered_round_was_delivered_in_the_leaders_term() -> None:
     state = summarize_server(leader())
     assert not RoundWasDelivered.find_violation(state, {("S2", "S1"): (2, 2)})
     assert not RoundWasDelivered.find_violation(state, {("S2", "S1"): (2, 9)})
-    assert "has received only round 1 of that term" in RoundWasDelivered.find_violation(state, {("S2", "S1"): (2, 1)})
-    assert "has received no round of that term" in RoundWasDelivered.find_violation(state, {("S2", "S1"): (1, 7)})
+    assert "has received only round 1 of that term" in RoundWasDelivered.find_violation(
+        state, {("S2", "S1"): (2, 1)}
+    )
+    assert "has received no round of that term" in RoundWasDelivered.find_violation(
+        state, {("S2", "S1"): (1, 7)}
+    )
     assert "has received no round of that term" in RoundWasDelivered.find_violation(state, {})
 
 
 def test_no_other_leader_is_elected_during_a_lease() -> None:
     me = leader()
     assert not LeaseExcludesElection.find_violation(me, NOW_MS, (2, "S1"))
-    assert not LeaseExcludesElection.find_violation(me, NOW_MS, (2, "S3")), "a case for Election Safety"
-    assert not LeaseExcludesElection.find_violation(me, NOW_MS + 100, (3, "S3")), "the lease ends then"
+    assert not LeaseExcludesElection.find_violation(me, NOW_MS, (2, "S3")), (
+        "a case for Election Safety"
+    )
+    assert not LeaseExcludesElection.find_violation(me, NOW_MS + 100, (3, "S3")), (
+        "the lease ends then"
+    )
     assert "S3 was elected in term 3" in LeaseExcludesElection.find_violation(me, NOW_MS, (3, "S3"))
     leader_state(me).lease_until_ms = -inf
     assert not LeaseExcludesElection.find_violation(me, NOW_MS, (3, "S3"))
@@ -113,16 +173,27 @@ def test_no_other_leader_is_elected_during_a_lease() -> None:
 def test_the_synced_part_of_a_log_is_on_disk() -> None:
     state = summarize_server(follower())
     assert not SavedIndexIsDurable.find_violation(state, kept_index=3)
-    assert "counts its log as synced up to 3, but its disk has it only up to 2" in SavedIndexIsDurable.find_violation(state, kept_index=2)
+    assert (
+        "counts its log as synced up to 3, but its disk has it only up to 2"
+        in SavedIndexIsDurable.find_violation(state, kept_index=2)
+    )
 
 
 def test_the_term_and_the_vote_of_a_message_are_on_disk() -> None:
     vote = RequestVoteReply(3, "S1", vote_granted=True)
     assert not TermAndVoteAreDurable.find_violation("S1", "S2", vote, 3, "S2")
-    assert not TermAndVoteAreDurable.find_violation("S1", "S2", replace(vote, vote_granted=False), 3, None)
-    assert "its disk has a vote for nobody" in TermAndVoteAreDurable.find_violation("S1", "S2", vote, 3, None)
-    assert "its disk has a vote for S3" in TermAndVoteAreDurable.find_violation("S1", "S2", vote, 3, "S3")
-    assert "in term 3, but its disk has term 2" in TermAndVoteAreDurable.find_violation("S1", "S2", RequestVote(3, "S1", 1, 1), 2, "S1")
+    assert not TermAndVoteAreDurable.find_violation(
+        "S1", "S2", replace(vote, vote_granted=False), 3, None
+    )
+    assert "its disk has a vote for nobody" in TermAndVoteAreDurable.find_violation(
+        "S1", "S2", vote, 3, None
+    )
+    assert "its disk has a vote for S3" in TermAndVoteAreDurable.find_violation(
+        "S1", "S2", vote, 3, "S3"
+    )
+    assert "in term 3, but its disk has term 2" in TermAndVoteAreDurable.find_violation(
+        "S1", "S2", RequestVote(3, "S1", 1, 1), 2, "S1"
+    )
 
 
 # ---- in a cluster
@@ -171,7 +242,9 @@ def cluster_with(spoil: Callable[[NodeState], object]) -> Cluster:
 
 def test_a_cluster_reports_a_violation_once() -> None:
     cluster = cluster_with(lambda me: setattr(me, "voted_for", None))
-    (first,) = [violation for violation in cluster.violations if violation.property == "Votes Match Role"]
+    (first,) = [
+        violation for violation in cluster.violations if violation.property == "Votes Match Role"
+    ]
     assert first.servers == (cluster.leader,)
     assert f"{cluster.leader} is leader in term 1, but voted for nobody" == first.sentence
     assert first.evidence[0] < len(cluster.trace)
@@ -181,7 +254,11 @@ def test_a_cluster_reports_entries_that_are_never_synced() -> None:
     def cut(me: NodeState) -> None:
         me.synced_index -= 1
 
-    found = [violation for violation in cluster_with(cut).violations if violation.property == "Saved Index Is Durable"]
+    found = [
+        violation
+        for violation in cluster_with(cut).violations
+        if violation.property == "Saved Index Is Durable"
+    ]
     assert "and no sync is running" in found[0].sentence
 
 

@@ -1,4 +1,6 @@
-"""The monitor of the servers' states checks a server after each of its steps, and with it what others know of it."""
+"""The monitor of the servers' states checks a server after each of its steps, and with it what
+others know of it.
+"""
 
 from collections.abc import Callable
 from types import SimpleNamespace
@@ -15,7 +17,13 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import FlipBit, SetDisk
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, Entry, InstallSnapshot, Message, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    Entry,
+    InstallSnapshot,
+    Message,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.scalars import LONGEST_MS
 
@@ -23,11 +31,16 @@ NOBODY = Configuration()
 
 
 class Servers:
-    """Three servers with states made by hand: S1 leads, S2 has answered its round 2, and everything is on their disks."""
+    """Three servers with states made by hand: S1 leads, S2 has answered its round 2, and everything
+    is on their disks.
+    """
 
     def __init__(self) -> None:
         self.states = {"S1": leader(), "S2": follower("S2"), "S3": follower("S3")}
-        self.servers = {name: SimpleNamespace(alive=True, paused=False, node=SimpleNamespace(state=me)) for name, me in self.states.items()}
+        self.servers = {
+            name: SimpleNamespace(alive=True, paused=False, node=SimpleNamespace(state=me))
+            for name, me in self.states.items()
+        }
         self.disks = {name: SimpleNamespace(keeps_all=True) for name in self.states}
         self.trace = Trace(self.states)
         self.monitor = StateMonitor(tuple(self.states), Config(), self.trace)
@@ -70,7 +83,9 @@ def is_syncing(name: str) -> Act:
 
 
 def is_down(name: str) -> Act:
-    return acts(lambda it: setattr(it.servers[name], "alive", False), lambda it: it.emit(ev.Crashed, name))
+    return acts(
+        lambda it: setattr(it.servers[name], "alive", False), lambda it: it.emit(ev.Crashed, name)
+    )
 
 
 def counts_round_of_s3(it: Servers) -> None:
@@ -83,30 +98,43 @@ def sends_in_unsaved_term(copy_of: int = 0) -> Act:
     """S2 enters term 3 and sends a message while its disk still syncs."""
     reply = RequestVoteReply(3, "S2", vote_granted=False)
     return acts(
-        set_state("S2", current_term=3), is_syncing("S2"), lambda it: it.emit(ev.MessageSent, 7, "S2", "S1", reply, NOW_MS, copy_of)
+        set_state("S2", current_term=3),
+        is_syncing("S2"),
+        lambda it: it.emit(ev.MessageSent, 7, "S2", "S1", reply, NOW_MS, copy_of),
     )
 
 
 def loses_an_entry(name: str) -> Act:
     return lambda it: (
-        set_state(name, log=Log(it.states[name].log.entries[:2], 0, 0, it.states[name].configuration), synced_index=2)(it),
+        set_state(
+            name,
+            log=Log(it.states[name].log.entries[:2], 0, 0, it.states[name].configuration),
+            synced_index=2,
+        )(it),
         it.step(name),
     )
 
 
 def is_elected(name: str, term: int = 3) -> Act:
-    return acts(set_state(name, current_term=term), lambda it: it.emit(ev.RoleChanged, name, LEADER, term))
+    return acts(
+        set_state(name, current_term=term), lambda it: it.emit(ev.RoleChanged, name, LEADER, term)
+    )
 
 
 def has_lease(until_ms: float) -> Act:
-    return lambda it: (setattr(leader_state(it.states["S1"]), "lease_until_ms", until_ms), it.step("S1"))
+    return lambda it: (
+        setattr(leader_state(it.states["S1"]), "lease_until_ms", until_ms),
+        it.step("S1"),
+    )
 
 
 def exists_since_now(it: Servers) -> None:
     """S4 is new, and its disk has nothing yet."""
     it.states["S4"] = NodeState("S4", NOBODY, Config(), lambda: 0.5, HardState(1))
     it.states["S4"].deadline_ms = NOW_MS + 200
-    it.servers["S4"] = SimpleNamespace(alive=True, paused=False, node=SimpleNamespace(state=it.states["S4"]))
+    it.servers["S4"] = SimpleNamespace(
+        alive=True, paused=False, node=SimpleNamespace(state=it.states["S4"])
+    )
     it.disks["S4"] = SimpleNamespace(keeps_all=False)
     it.emit(ev.Created, "S4")
 
@@ -117,72 +145,144 @@ def check(it: Servers) -> None:
 
 
 SNAPSHOT_CHUNK = InstallSnapshot(2, "S1", 1, 1, NOBODY, 0, b"", done=True, round=2)
-ROUND, DURABLE_TERM, DURABLE_LOG = "Round Was Delivered", "Term And Vote Are Durable", "Saved Index Is Durable"
-MATCH, LEASE, ROUNDS, ONE_LEADER = "Match Index Is Replicated", "Lease Excludes Election", "Monotonic Rounds", "One Leader Per Term"
+ROUND, DURABLE_TERM, DURABLE_LOG = (
+    "Round Was Delivered",
+    "Term And Vote Are Durable",
+    "Saved Index Is Durable",
+)
+MATCH, LEASE, ROUNDS, ONE_LEADER = (
+    "Match Index Is Replicated",
+    "Lease Excludes Election",
+    "Monotonic Rounds",
+    "One Leader Per Term",
+)
 
 CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
     "a round that was not delivered": ([(ROUND, ("S1",))], counts_round_of_s3),
     "a delivered round": ([], acts(lambda it: it.deliver("S3", heartbeat(2)), counts_round_of_s3)),
-    "a round before a late one": ([], acts(lambda it: [it.deliver("S3", heartbeat(number)) for number in (2, 1)], counts_round_of_s3)),
-    "a round of a snapshot": ([], acts(lambda it: it.deliver("S3", SNAPSHOT_CHUNK), counts_round_of_s3)),
+    "a round before a late one": (
+        [],
+        acts(
+            lambda it: [it.deliver("S3", heartbeat(number)) for number in (2, 1)],
+            counts_round_of_s3,
+        ),
+    ),
+    "a round of a snapshot": (
+        [],
+        acts(lambda it: it.deliver("S3", SNAPSHOT_CHUNK), counts_round_of_s3),
+    ),
     "a round that arrived in a later term": (
         [(ROUND, ("S1",))],
-        acts(set_state("S3", current_term=3), lambda it: it.deliver("S3", heartbeat(2)), counts_round_of_s3),
+        acts(
+            set_state("S3", current_term=3),
+            lambda it: it.deliver("S3", heartbeat(2)),
+            counts_round_of_s3,
+        ),
     ),
     "a message to a client": ([], lambda it: it.deliver("C1", heartbeat(2))),
     "a message in an unsaved term": ([(DURABLE_TERM, ("S2",))], sends_in_unsaved_term()),
     "a copy of a message": ([], sends_in_unsaved_term(copy_of=6)),
     "a message in a saved term": (
         [],
-        acts(set_state("S2", current_term=3), lambda it: it.emit(ev.Synced, "S2", 3, None, 3), sends_in_unsaved_term()),
+        acts(
+            set_state("S2", current_term=3),
+            lambda it: it.emit(ev.Synced, "S2", 3, None, 3),
+            sends_in_unsaved_term(),
+        ),
     ),
     "a message after a sync while another one runs": (
         [(DURABLE_TERM, ("S2",))],
-        acts(set_state("S2", current_term=3), is_syncing("S2"), lambda it: it.emit(ev.Synced, "S2", 2, None, 3), sends_in_unsaved_term()),
+        acts(
+            set_state("S2", current_term=3),
+            is_syncing("S2"),
+            lambda it: it.emit(ev.Synced, "S2", 2, None, 3),
+            sends_in_unsaved_term(),
+        ),
     ),
-    "a message after a bit has flipped": ([], acts(lambda it: it.emit(ev.Acted, FlipBit(NOW_MS, "S2")), sends_in_unsaved_term())),
+    "a message after a bit has flipped": (
+        [],
+        acts(lambda it: it.emit(ev.Acted, FlipBit(NOW_MS, "S2")), sends_in_unsaved_term()),
+    ),
     "a message while the disk lies": (
         [],
-        acts(lambda it: it.emit(ev.Acted, SetDisk(NOW_MS, "S2", loses_writes=True)), sends_in_unsaved_term()),
+        acts(
+            lambda it: it.emit(ev.Acted, SetDisk(NOW_MS, "S2", loses_writes=True)),
+            sends_in_unsaved_term(),
+        ),
     ),
     "a message while the disk is slow": (
         [(DURABLE_TERM, ("S2",))],
-        acts(lambda it: it.emit(ev.Acted, SetDisk(NOW_MS, "S2", sync_ms=9.0)), sends_in_unsaved_term()),
+        acts(
+            lambda it: it.emit(ev.Acted, SetDisk(NOW_MS, "S2", sync_ms=9.0)),
+            sends_in_unsaved_term(),
+        ),
     ),
     "entries that replace synced ones": (
         [(DURABLE_LOG, ("S2",)), (MATCH, ("S1", "S2"))],
         acts(is_syncing("S2"), lambda it: it.emit(ev.LogTruncated, "S2", 1)),
     ),
-    "entries that no sync covers": ([(DURABLE_LOG, ("S3",))], acts(set_state("S3", synced_index=2), lambda it: it.step("S3"))),
+    "entries that no sync covers": (
+        [(DURABLE_LOG, ("S3",))],
+        acts(set_state("S3", synced_index=2), lambda it: it.step("S3")),
+    ),
     "entries that a paused server will sync": (
         [],
-        acts(set_state("S3", synced_index=2), lambda it: (setattr(it.servers["S3"], "paused", True), it.step("S3"))),
+        acts(
+            set_state("S3", synced_index=2),
+            lambda it: (setattr(it.servers["S3"], "paused", True), it.step("S3")),
+        ),
     ),
     "a follower that loses an entry": ([(MATCH, ("S1", "S2"))], loses_an_entry("S2")),
-    "a follower that loses an entry in a later term": ([], acts(set_state("S2", current_term=3), loses_an_entry("S2"))),
+    "a follower that loses an entry in a later term": (
+        [],
+        acts(set_state("S2", current_term=3), loses_an_entry("S2")),
+    ),
     "a follower that is not matched": ([], loses_an_entry("S3")),
     "a new match of a shorter log": (
         [(MATCH, ("S1", "S3"))],
-        acts(loses_an_entry("S3"), check, lambda it: (setattr(it.states["S1"].progress["S3"], "match_index", 3), it.step("S1"))),
+        acts(
+            loses_an_entry("S3"),
+            check,
+            lambda it: (setattr(it.states["S1"].progress["S3"], "match_index", 3), it.step("S1")),
+        ),
     ),
     "a follower of a leader that is down": ([], acts(is_down("S1"), check, loses_an_entry("S2"))),
     "a follower of a leader that has stepped down": (
         [],
         acts(
-            set_state("S1", role=FOLLOWER, leader_state=None, leader_id=None, progress={}, deadline_ms=NOW_MS + 200),
+            set_state(
+                "S1",
+                role=FOLLOWER,
+                leader_state=None,
+                leader_id=None,
+                progress={},
+                deadline_ms=NOW_MS + 200,
+            ),
             lambda it: it.step("S1"),
             check,
             loses_an_entry("S2"),
         ),
     ),
     "an election during a lease": ([(LEASE, ("S1", "S3"))], is_elected("S3")),
-    "an election during a lease, and one of an earlier term": ([(LEASE, ("S1", "S3"))], acts(is_elected("S3"), is_elected("S2", term=2))),
+    "an election during a lease, and one of an earlier term": (
+        [(LEASE, ("S1", "S3"))],
+        acts(is_elected("S3"), is_elected("S2", term=2)),
+    ),
     "an election after a lease": ([], acts(has_lease(NOW_MS), is_elected("S3"))),
-    "a lease after an election": ([(LEASE, ("S1", "S3"))], acts(has_lease(NOW_MS), is_elected("S3"), check, has_lease(NOW_MS + 1))),
-    "a lease while clocks differ": ([], acts(lambda it: it.emit(ev.ClockRateChanged, "S2", 2.0), is_elected("S3"))),
+    "a lease after an election": (
+        [(LEASE, ("S1", "S3"))],
+        acts(has_lease(NOW_MS), is_elected("S3"), check, has_lease(NOW_MS + 1)),
+    ),
+    "a lease while clocks differ": (
+        [],
+        acts(lambda it: it.emit(ev.ClockRateChanged, "S2", 2.0), is_elected("S3")),
+    ),
     "the lease of a leader that is down": ([], acts(is_down("S1"), is_elected("S3"))),
     "another follower": ([], lambda it: it.emit(ev.RoleChanged, "S3", FOLLOWER, 3)),
-    "a lower round": ([(ROUNDS, ("S1",))], lambda it: (leader_state(it.states["S1"]).answered.pop("S2"), it.step("S1"))),
+    "a lower round": (
+        [(ROUNDS, ("S1",))],
+        lambda it: (leader_state(it.states["S1"]).answered.pop("S2"), it.step("S1")),
+    ),
     "a round that was never sent": (
         [("Rounds In Order", ("S1",)), (ROUND, ("S1",))],
         lambda it: (leader_state(it.states["S1"]).answered.update(S2=4), it.step("S1")),
@@ -201,20 +301,36 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
     ),
     "a lower round after a restart": (
         [],
-        lambda it: (leader_state(it.states["S1"]).answered.pop("S2"), it.emit(ev.Restarted, "S1", 2, "S1", 3, ())),
+        lambda it: (
+            leader_state(it.states["S1"]).answered.pop("S2"),
+            it.emit(ev.Restarted, "S1", 2, "S1", 3, ()),
+        ),
     ),
     "a message of a new server": (
         [(DURABLE_TERM, ("S4",))],
-        acts(exists_since_now, lambda it: it.emit(ev.MessageSent, 7, "S4", "S1", RequestVoteReply(1, "S4", vote_granted=False), NOW_MS)),
+        acts(
+            exists_since_now,
+            lambda it: it.emit(
+                ev.MessageSent, 7, "S4", "S1", RequestVoteReply(1, "S4", vote_granted=False), NOW_MS
+            ),
+        ),
     ),
     "an entry of a new server": (
         [(DURABLE_LOG, ("S4",))],
-        acts(exists_since_now, set_state("S4", log=Log([Entry(1)], 0, 0, NOBODY), synced_index=1), lambda it: it.step("S4")),
+        acts(
+            exists_since_now,
+            set_state("S4", log=Log([Entry(1)], 0, 0, NOBODY), synced_index=1),
+            lambda it: it.step("S4"),
+        ),
     ),
     "a match in the leader's snapshot": (
         [],
         lambda it: (
-            set_state("S1", log=Log(it.states["S1"].log.entries[2:], 2, 1, THREE), snapshot=Snapshot(2, 1, THREE, b""))(it),
+            set_state(
+                "S1",
+                log=Log(it.states["S1"].log.entries[2:], 2, 1, THREE),
+                snapshot=Snapshot(2, 1, THREE, b""),
+            )(it),
             setattr(it.states["S1"].progress["S3"], "match_index", 1),
             set_state("S3", log=Log([Entry(2), Entry(2)], 0, 0, THREE), synced_index=2)(it),
             it.step("S1", "S3"),
@@ -233,13 +349,25 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
     "a leader that follows another one in its term": (
         [(ONE_LEADER, ("S1",))],
         acts(
-            set_state("S1", role=FOLLOWER, leader_state=None, leader_id="S3", progress={}, deadline_ms=NOW_MS + 200),
+            set_state(
+                "S1",
+                role=FOLLOWER,
+                leader_state=None,
+                leader_id="S3",
+                progress={},
+                deadline_ms=NOW_MS + 200,
+            ),
             lambda it: it.step("S1"),
         ),
     ),
     "a second leader in a term": (
         [(ONE_LEADER, ("S2",))],
-        acts(*(acts(check, set_state("S2", leader_id=name), lambda it: it.step("S2")) for name in ("S1", None, "S3"))),
+        acts(
+            *(
+                acts(check, set_state("S2", leader_id=name), lambda it: it.step("S2"))
+                for name in ("S1", None, "S3")
+            )
+        ),
     ),
 }
 
@@ -260,7 +388,11 @@ def test_violation_has_its_moment_and_its_place_in_the_trace() -> None:
     check(servers)
     counts_round_of_s3(servers)
     (violation,) = servers.monitor.check(NOW_MS)
-    assert (violation.at_ms, violation.evidence, violation.section) == (NOW_MS, (len(servers.trace) - 1,), "thesis 6.4, 6.4.1, 6.2")
+    assert (violation.at_ms, violation.evidence, violation.section) == (
+        NOW_MS,
+        (len(servers.trace) - 1,),
+        "thesis 6.4, 6.4.1, 6.2",
+    )
 
 
 def test_follower_that_loses_entries_is_found_though_its_leader_did_not_change() -> None:
@@ -269,7 +401,9 @@ def test_follower_that_loses_entries_is_found_though_its_leader_did_not_change()
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster._world.servers[follower].node.state.log.replace_from(1, ())
     cluster.run_until(lambda _: bool(cluster.violations))
-    assert (cluster.leader, follower) in [it.servers for it in cluster.violations if it.property == "Match Index Is Replicated"]
+    assert (cluster.leader, follower) in [
+        it.servers for it in cluster.violations if it.property == "Match Index Is Replicated"
+    ]
 
 
 def test_rounding_at_the_end_of_the_longest_run_is_no_violation() -> None:

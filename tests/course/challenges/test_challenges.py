@@ -15,18 +15,28 @@ each = pytest.mark.parametrize("challenge", CHALLENGES.values(), ids=CHALLENGES)
 
 @each
 @pytest.mark.parametrize("seed", SEEDS)
-def test_the_solution_solves_it_with_as_many_actions_as_it_says(challenge: Challenge, seed: int) -> None:
+def test_the_solution_solves_it_with_as_many_actions_as_it_says(
+    challenge: Challenge, seed: int
+) -> None:
     cluster = challenge.start(seed)
     given = len(cluster.scenario.actions)
     challenge.solution(cluster)
     judged = verify(cluster, challenge.name, seed)
-    assert (judged.solved, judged.actions, judged.points) == (True, challenge.par, MAX_POINTS), judged.text
-    only_in_python = [action for action in cluster.scenario.actions[given:] if not lab_offers(action, cluster.view.config)]
+    assert (judged.solved, judged.actions, judged.points) == (True, challenge.par, MAX_POINTS), (
+        judged.text
+    )
+    only_in_python = [
+        action
+        for action in cluster.scenario.actions[given:]
+        if not lab_offers(action, cluster.view.config)
+    ]
     assert not only_in_python
 
 
 def lab_offers(action: Action, config: Config) -> bool:
-    """Whether a person can take this action with the lab's controls, which offer fewer values than Python."""
+    """Whether a person can take this action with the lab's controls, which offer fewer values than
+    Python.
+    """
     match action:
         case SetTimers():  # Align
             return {*action.remaining_ms.values()} == {config.election_timeout_ms[0]}

@@ -13,7 +13,9 @@ SHORTER_IN_CODE = {"All servers replaced", "Fast failover"}
 """In Python, one action does what takes two in the lab."""
 
 
-@pytest.mark.parametrize("name", [name for name, it in CHALLENGES.items() if it.par > 1 and name not in SHORTER_IN_CODE])
+@pytest.mark.parametrize(
+    "name", [name for name, it in CHALLENGES.items() if it.par > 1 and name not in SHORTER_IN_CODE]
+)
 def test_the_solution_needs_each_of_its_actions(name: str) -> None:
     solved = CHALLENGES[name].start(1)
     given = len(solved.scenario.actions)
@@ -79,7 +81,9 @@ def test_a_leader_whose_messages_are_cut_is_not_deaf() -> None:
     cluster = start("Deaf leader")
     for name in ("S1", "S3", "S4"):
         cluster.set_link("S2", name, up=False)
-    assert tried(cluster, "Deaf leader").text.startswith("Nothing may change on the links on which S2 sends.")
+    assert tried(cluster, "Deaf leader").text.startswith(
+        "Nothing may change on the links on which S2 sends."
+    )
 
 
 def test_a_command_from_before_the_cut_does_not_count() -> None:

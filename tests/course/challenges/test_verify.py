@@ -76,7 +76,10 @@ def test_another_start_does_not_count() -> None:
     cluster = Cluster(5, 3)
     cluster.run_for(500)
     CHALLENGE.solution(cluster)
-    assert verify(cluster, "Two leaders").text == "This run began with another config than the challenge. Start again."
+    assert (
+        verify(cluster, "Two leaders").text
+        == "This run began with another config than the challenge. Start again."
+    )
 
 
 def test_an_action_before_the_start_does_not_count(cluster: Cluster) -> None:
@@ -91,7 +94,10 @@ def test_an_action_before_the_start_does_not_count(cluster: Cluster) -> None:
 def test_another_seed_does_not_count(cluster: Cluster) -> None:
     CHALLENGE.solution(cluster)
     assert verify(cluster, "Two leaders", seed=3).solved
-    assert verify(cluster, "Two leaders", seed=4).text == "This run has seed 3, and the challenge was to be solved with seed 4."
+    assert (
+        verify(cluster, "Two leaders", seed=4).text
+        == "This run has seed 3, and the challenge was to be solved with seed 4."
+    )
 
 
 def test_a_file_counts(cluster: Cluster, tmp_path: Path) -> None:
@@ -111,13 +117,18 @@ def test_the_events_of_another_run_do_not_help(cluster: Cluster) -> None:
 
 def test_actions_that_can_not_be_repeated_are_named(cluster: Cluster) -> None:
     cluster.crash("S1")
-    twice = replace(cluster.scenario, actions=(*cluster.scenario.actions, cluster.scenario.actions[-1]))
+    twice = replace(
+        cluster.scenario, actions=(*cluster.scenario.actions, cluster.scenario.actions[-1])
+    )
     edited = Recording(InMemorySource(cluster.trace, twice))
     assert verify(edited, "Two leaders").text.startswith("This run can't be repeated: S1")
 
 
 def test_an_unknown_challenge_is_refused(cluster: Cluster) -> None:
-    with pytest.raises(ConfigError, match="there is no challenge 'Two'; choose from Chosen leader, Three split votes"):
+    with pytest.raises(
+        ConfigError,
+        match="there is no challenge 'Two'; choose from Chosen leader, Three split votes",
+    ):
         verify(cluster, "Two")
     with pytest.raises(ConfigError, match="is not a run"):
         verify("Two leaders", cluster)  # type: ignore[arg-type]

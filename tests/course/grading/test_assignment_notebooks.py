@@ -1,4 +1,7 @@
-"""Exercises as assignments for nbgrader and Otter-Grader. tests/course grades them with these tools."""
+"""Exercises as assignments for nbgrader and Otter-Grader.
+
+tests/course grades them with these tools.
+"""
 
 import ast
 from typing import Any
@@ -8,13 +11,19 @@ import pytest
 from raftcore.course.grading.assignment_notebooks import nbgrader_notebook, otter_notebook
 from raftcore.vocabulary.errors import ConfigError
 
-ANSWER = 'def answer_request_vote(me, ask):\n    """Answer a candidate."""\n    return None\n\nprint("next")'
+ANSWER = (
+    'def answer_request_vote(me, ask):\n    """Answer a candidate."""\n    return None\n\n'
+    'print("next")'
+)
 
 OWN_GRADE = "report = grade(answer_request_vote=answer_request_vote)\nreport"
 
 
 def notebook(*cells: str) -> dict[str, Any]:
-    made = [{"cell_type": "code", "metadata": {}, "source": cell, "id": f"cell-{number}"} for number, cell in enumerate(cells)]
+    made = [
+        {"cell_type": "code", "metadata": {}, "source": cell, "id": f"cell-{number}"}
+        for number, cell in enumerate(cells)
+    ]
     return {"cells": made, "nbformat": 4, "nbformat_minor": 5}
 
 
@@ -30,10 +39,14 @@ def test_nbgrader_empties_only_the_body_of_the_function() -> None:
 
 def test_otter_has_a_test_for_each_criterion() -> None:
     cells = otter_notebook(notebook("%pip list", ANSWER))["cells"]
-    tests = [ast.parse(cell["source"]).body[-1] for cell in cells if "check_criterion" in cell["source"]]
+    tests = [
+        ast.parse(cell["source"]).body[-1] for cell in cells if "check_criterion" in cell["source"]
+    ]
     names = {test.name for test in tests if isinstance(test, ast.FunctionDef)}
     assert len(names) == len(tests) == 11  # Otter would keep only the last of equal names
-    assert "points: 20" in next(cell["source"] for cell in cells if "BEGIN QUESTION" in cell["source"])
+    assert "points: 20" in next(
+        cell["source"] for cell in cells if "BEGIN QUESTION" in cell["source"]
+    )
     assert len({cell["id"] for cell in cells}) == len(cells)
 
 

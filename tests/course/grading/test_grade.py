@@ -20,7 +20,9 @@ from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 
 def vote_twice(me: NodeState, request: RequestVote) -> RequestVoteReply:
-    if request.term < me.current_term or me.log.is_ahead_of(request.last_log_index, request.last_log_term):
+    if request.term < me.current_term or me.log.is_ahead_of(
+        request.last_log_index, request.last_log_term
+    ):
         return RequestVoteReply(me.current_term, me.id, False)
     me.vote_for(request.candidate_id)
     return RequestVoteReply(me.current_term, me.id, True)
@@ -43,7 +45,13 @@ def test_a_correct_function_gets_all_points(function: Callable[..., Any]) -> Non
 def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_and_line() -> None:
     report = grade(answer_request_vote=vote_twice)
     said, _, line = report.first_difference.partition(". Line ")
-    assert re.fullmatch(r"On (S.), your function granted S. a vote .*, because \1 has voted for S. in this term already \(§5.2\)", said)
+    assert re.fullmatch(
+        (
+            r"On (S.), your function granted S. a vote .*, because \1 has voted for S. "
+            r"in this term already \(§5.2\)"
+        ),
+        said,
+    )
     assert line.endswith(": return RequestVoteReply(me.current_term, me.id, True)")
     assert [result.name for result in report.criteria if not result.points] == [
         "Vote for one candidate in a term",
@@ -58,8 +66,13 @@ def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_
 def test_the_given_function_gets_no_points_and_is_shown_the_simplest_call() -> None:
     report = grade(answer_request_vote=EXERCISES["01"].given_names()["answer_request_vote"])
     assert report.points == 0
-    assert "<table" not in report._repr_html_().partition("<details>")[0], "a long table pushes the points out of view"
-    assert re.match(r"On (S.), your function refused S. a vote in term .; Raft grants it, because \1 has not", report.first_difference)
+    assert "<table" not in report._repr_html_().partition("<details>")[0], (
+        "a long table pushes the points out of view"
+    )
+    assert re.match(
+        r"On (S.), your function refused S. a vote in term .; Raft grants it, because \1 has not",
+        report.first_difference,
+    )
 
 
 CALLS = count()
@@ -85,17 +98,28 @@ def use_the_original(me: NodeState, request: RequestVote) -> RequestVoteReply:
     [
         (
             yield_the_answer,
-            "Your function returned <generator object yield_the_answer>; it must return a RequestVoteReply (defined in line ",
+            (
+                "Your function returned <generator object yield_the_answer>; "
+                "it must return a RequestVoteReply (defined in line "
+            ),
         ),
         (
             use_the_original,
-            "Your function uses Raft's own answer_request_vote, as election; write the rule yourself.",
+            (
+                "Your function uses Raft's own answer_request_vote, as election; "
+                "write the rule yourself."
+            ),
         ),
-        (lambda _me, _request: 1 / 0, "Your function raised ZeroDivisionError: division by zero (line "),
+        (
+            lambda _me, _request: 1 / 0,
+            "Your function raised ZeroDivisionError: division by zero (line ",
+        ),
         (raise_in_the_fifth_call, "Your function raised LookupError (line "),
     ],
 )
-def test_a_function_that_is_no_rule_gets_no_points_and_a_reason(function: Callable[..., Any], sentence: str) -> None:
+def test_a_function_that_is_no_rule_gets_no_points_and_a_reason(
+    function: Callable[..., Any], sentence: str
+) -> None:
     report = grade(answer_request_vote=function)
     assert report.points == 0
     assert report.first_difference.startswith(sentence)
@@ -107,7 +131,9 @@ def test_what_is_no_exercise_is_refused() -> None:
 
 
 @pytest.mark.parametrize("exercise", EXERCISES.values(), ids=EXERCISES)
-def test_a_function_that_no_cluster_can_go_on_with_has_a_run_that_ends_there(exercise: Exercise) -> None:
+def test_a_function_that_no_cluster_can_go_on_with_has_a_run_that_ends_there(
+    exercise: Exercise,
+) -> None:
     found = run_that_stops(exercise, Solution(exercise, lambda *_: {}["missing"]))
     assert found
     assert "KeyError" in found.violation.sentence

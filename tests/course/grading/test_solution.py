@@ -23,7 +23,13 @@ from raftcore.vocabulary.source_lines import is_user_code
 
 def election_call() -> RecordedCall:
     """A call of start_election, for a follower whose timer has run out."""
-    return RecordedCall(NodeState("S1", Configuration(("S1", "S2")), Config(), lambda: 0.0, HardState()), None, {}, 0, frozenset())
+    return RecordedCall(
+        NodeState("S1", Configuration(("S1", "S2")), Config(), lambda: 0.0, HardState()),
+        None,
+        {},
+        0,
+        frozenset(),
+    )
 
 
 def stand(me: NodeState) -> None:
@@ -31,12 +37,22 @@ def stand(me: NodeState) -> None:
 
 
 @pytest.mark.parametrize(
-    "function, place", [(stand, f" (line {stand.__code__.co_firstlineno} of {__file__})"), (partial(NodeState.become_candidate), "")]
+    "function, place",
+    [
+        (stand, f" (line {stand.__code__.co_firstlineno} of {__file__})"),
+        (partial(NodeState.become_candidate), ""),
+    ],
 )
-def test_a_timeout_during_validation_names_the_definition(function, place: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Validation takes long after a function has sent millions of messages. Then no frame is the student's."""
+def test_a_timeout_during_validation_names_the_definition(
+    function, place: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Validation takes long after a function has sent millions of messages.
+
+    Then no frame is the student's.
+    """
     monkeypatch.setattr("raftcore.course.grading.solution.TIMEOUT_S", 0.1)
-    endless = filter(None, map(is_user_code, repeat(guard.__file__)))  # finds no flaw, and runs no line of this file
+    # finds no flaw, and runs no line of this file
+    endless = filter(None, map(is_user_code, repeat(guard.__file__)))
     monkeypatch.setattr(guard, "_flaws_emitted", lambda *_: endless)
     with pytest.raises(Endless) as caught:
         Solution(EXERCISES["02"], function).call(election_call())
@@ -53,7 +69,13 @@ def test_printing_works_after_an_interrupted_call(monkeypatch: pytest.MonkeyPatc
     for chosen in count():
         starts = count()
 
-        def interrupt(_frame: object, event: str, _argument: object, chosen: int = chosen, starts: count = starts) -> None:
+        def interrupt(
+            _frame: object,
+            event: str,
+            _argument: object,
+            chosen: int = chosen,
+            starts: count = starts,
+        ) -> None:
             if event == "call" and next(starts) == chosen:
                 raise KeyboardInterrupt
 
@@ -78,13 +100,22 @@ def wrap_recursion(me: NodeState) -> None:
 
 def let_each_call_take(seconds: float, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftcore.course.grading.solution.BUDGET_S", 0.05)
-    monkeypatch.setattr("raftcore.course.grading.solution.processor_seconds", count(0, seconds).__next__)
+    monkeypatch.setattr(
+        "raftcore.course.grading.solution.processor_seconds", count(0, seconds).__next__
+    )
 
 
-@pytest.mark.parametrize("function, more", [(stand, "$"), (wrap_recursion, r"\. Your function raised ValueError: no election \(line ")])
-def test_a_slow_function_is_not_called_to_the_end(function, more: str, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(
+    "function, more",
+    [(stand, "$"), (wrap_recursion, r"\. Your function raised ValueError: no election \(line ")],
+)
+def test_a_slow_function_is_not_called_to_the_end(
+    function, more: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     let_each_call_take(0.01, monkeypatch)
-    with pytest.raises(Ungradable, match=f"^Your function is too slow: it takes more than 2 ms for a call{more}"):
+    with pytest.raises(
+        Ungradable, match=f"^Your function is too slow: it takes more than 2 ms for a call{more}"
+    ):
         Solution(EXERCISES["02"], function).call_all((election_call(),) * 100)
 
 

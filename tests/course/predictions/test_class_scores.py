@@ -14,7 +14,10 @@ from raftcore.course.predictions import Prediction, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, save_answer
 
 HOMEWORK = "exercises/homework.ipynb"
-QUESTIONS = ("Who can win the election?", "How many more servers may crash without stopping commits?")
+QUESTIONS = (
+    "Who can win the election?",
+    "How many more servers may crash without stopping commits?",
+)
 
 
 def hand_in(folder: Path, student: str) -> None:
@@ -43,10 +46,12 @@ def test_a_class_is_scored_and_copies_are_noticed(
     hand_in(tmp_path / "class" / "bob", "bob")
     shutil.copytree(tmp_path / "class" / "ada", tmp_path / "class" / "eve")  # eve copies from ada
     (tmp_path / "class" / "bob" / "again").mkdir()
-    shutil.copy(tmp_path / "class" / "bob" / FILE_NAME, tmp_path / "class" / "bob" / "again")  # which gives no more points
+    # which gives no more points
+    shutil.copy(tmp_path / "class" / "bob" / FILE_NAME, tmp_path / "class" / "bob" / "again")
     (tmp_path / "class" / "bob" / "link.json").symlink_to(tmp_path / "class" / "ada" / FILE_NAME)
     copied = (tmp_path / "class" / "ada" / FILE_NAME).read_text()
-    (tmp_path / "class" / "joe.json").write_text(copied.replace('"ada"', '"joe"'))  # joe also writes his own name into the copy
+    # joe also writes his own name into the copy
+    (tmp_path / "class" / "joe.json").write_text(copied.replace('"ada"', '"joe"'))
     solved = tmp_path / "class" / "bob" / "Two leaders.parquet"
     solved.rename(solved.with_name("two_leaders (1).parquet"))  # as after a download
     shutil.copy(tmp_path / "class" / "ada" / "Two leaders.parquet", solved)
@@ -57,10 +62,16 @@ def test_a_class_is_scored_and_copies_are_noticed(
     save_answer(tmp_path / "class" / "zoe.json", nameless)
     (tmp_path / "class" / "kim.zip").touch()
     assert main(["score", "class"]) == 0
-    assert capsys.readouterr().err == "Not scored, since they are neither folders nor JSON files: kim.zip\n"
+    assert (
+        capsys.readouterr().err
+        == "Not scored, since they are neither folders nor JSON files: kim.zip\n"
+    )
     with (tmp_path / "scores.csv").open(encoding="utf-8-sig", newline="") as file:
         rows = {row["submission"]: row for row in csv.DictReader(file)}
-    shown = {name: (row["student"], row["right answers"], row["challenge points"], row[QUESTIONS[0]]) for name, row in rows.items()}
+    shown = {
+        name: (row["student"], row["right answers"], row["challenge points"], row[QUESTIONS[0]])
+        for name, row in rows.items()
+    }
     everything = "2", "10", "1"
     assert shown == {
         "ada": ("ada", *everything),
@@ -69,7 +80,9 @@ def test_a_class_is_scored_and_copies_are_noticed(
         "joe": ("joe", "0", "0", "0"),
         "zoe": ("zoe", "0", "0", ""),
     }
-    assert rows["eve"]["problems"] == rows["ada"]["problems"] == "another submission has the same name"
+    assert (
+        rows["eve"]["problems"] == rows["ada"]["problems"] == "another submission has the same name"
+    )
     assert "none has a student's name" in rows["zoe"]["problems"]
     assert rows["bob"]["problems"] == "run.parquet is not named after a challenge"
     assert "this was not asked about the run of joe" in rows["joe"]["problems"]

@@ -1,4 +1,6 @@
-"""The examples in docs/predictions.md run, and the question that it shows has an answer for every seed."""
+"""The examples in docs/predictions.md run, and the question that it shows has an answer for every
+seed.
+"""
 
 import re
 from pathlib import Path
@@ -9,17 +11,28 @@ from helpers.paths import ROOT
 from raftcore.course.predictions import QUESTIONS, Prediction
 
 
-def test_the_examples_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_examples_run(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("raftcore.course.predictions.question.QUESTIONS", questions := dict(QUESTIONS))
-    ask, list_questions, judge, write = re.findall(r"```python\n(.*?)```", (ROOT / "docs/predictions.md").read_text("utf-8"), re.DOTALL)
+    monkeypatch.setattr(
+        "raftcore.course.predictions.question.QUESTIONS", questions := dict(QUESTIONS)
+    )
+    ask, list_questions, judge, write = re.findall(
+        r"```python\n(.*?)```", (ROOT / "docs/predictions.md").read_text("utf-8"), re.DOTALL
+    )
     names: dict[str, object] = {}
     exec(ask, names)
     exec(list_questions, names)
-    assert capsys.readouterr().out.count("\n") == sum(question.lab == 4 for question in QUESTIONS.values())
+    assert capsys.readouterr().out.count("\n") == sum(
+        question.lab == 4 for question in QUESTIONS.values()
+    )
     exec(judge, names)
     assert capsys.readouterr().out == "0 of 0\n"
     exec(write, names)
     assert len(write[write.index("def some_crashed") :].splitlines()) < 30
     assert len(questions) == len(QUESTIONS) + 1
-    assert {Prediction("How many servers will get the next command?", seed=seed).answer.right for seed in range(1, 9)} == {3, 4}
+    assert {
+        Prediction("How many servers will get the next command?", seed=seed).answer.right
+        for seed in range(1, 9)
+    } == {3, 4}

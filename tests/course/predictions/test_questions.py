@@ -1,4 +1,6 @@
-"""The questions: each has one right answer, which comes from the run, and says something about every wrong one."""
+"""The questions: each has one right answer, which comes from the run, and says something about
+every wrong one.
+"""
 
 import re
 from collections.abc import Mapping
@@ -29,22 +31,35 @@ def test_a_question_has_one_right_answer_for_every_seed(text: str) -> None:
             assert not any(answer.is_right(wrong) for wrong in answer.why), (seed, answer)
         else:
             assert len(answer.options) >= 2, seed
-            assert set(answer.right if isinstance(answer.right, tuple) else [answer.right]) <= set(answer.options), seed
+            assert set(answer.right if isinstance(answer.right, tuple) else [answer.right]) <= set(
+                answer.options
+            ), seed
         assert all(wrong_answers(prediction).values()), seed
         assert prediction.view.at_ms == prediction.at_ms
-    assert len({str((one.answer, one.view)) for one in asked.values()}) > len(asked) / 2, "another seed makes another question"
+    assert len({str((one.answer, one.view)) for one in asked.values()}) > len(asked) / 2, (
+        "another seed makes another question"
+    )
     assert Prediction(text, seed=1).answer == asked[1].answer
 
 
 def test_the_answer_to_a_wrong_one_fits_it() -> None:
-    cluster = Cluster(5, config=FIGURE_2, logs={"S1": "1 2", "S2": "1 2 2", "S3": "1 1 1 1", "S4": "1 2", "S5": "1"})
+    cluster = Cluster(
+        5,
+        config=FIGURE_2,
+        logs={"S1": "1 2", "S2": "1 2 2", "S3": "1 1 1 1", "S4": "1 2", "S5": "1"},
+    )
     verdict = Prediction("Who can win the election?", cluster).commit(["S1", "S2", "S3", "S4"])
-    assert "Not quite: the answer is S1, S2 and S4. S3 can't win: at most 2 of 5 servers would vote for it, since S1" in verdict
+    assert (
+        "Not quite: the answer is S1, S2 and S4. S3 can't win: "
+        "at most 2 of 5 servers would vote for it, since S1"
+    ) in verdict
 
 
 def test_the_longest_log_does_not_win() -> None:
     logs = {"S1": "1 1 1 1 1", "S2": "1 2", "S3": "1 2"}
-    assert Prediction("Who can win the election?", Cluster(3, config=FIGURE_2, logs=logs)).answer.right == ("S2", "S3")
+    assert Prediction(
+        "Who can win the election?", Cluster(3, config=FIGURE_2, logs=logs)
+    ).answer.right == ("S2", "S3")
 
 
 def test_a_question_changes_nothing_in_the_cluster() -> None:
@@ -68,7 +83,9 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
     for text, unsuitable in {
         "Which servers become candidates in the next term?": Cluster(1),
         "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}),
-        "Which election timeouts elect a first leader soonest?": Cluster(config=Config(heartbeat_ms=120)),
+        "Which election timeouts elect a first leader soonest?": Cluster(
+            config=Config(heartbeat_ms=120)
+        ),
         "In which order does this happen to the next command?": one_voter,
     }.items():
         with pytest.raises(ControlError, match="this question"):
@@ -91,10 +108,14 @@ def test_an_old_leader_that_is_cut_off_can_not_win() -> None:
     cluster = Cluster(5, config=FIGURE_2)
     leader = cluster.run_until_elected()
     cluster.isolate(leader)
-    cluster.run_until(lambda view: view.leader is None)  # another server is a candidate, and may win while the question is answered
+    # another server is a candidate, and may win while the question is answered
+    cluster.run_until(lambda view: view.leader is None)
     right = Prediction("Who can win the election?", cluster).answer.right
     assert right == tuple(name for name in cluster.server_ids if name != leader)
-    who, term = (Prediction(text, cluster) for text in ("Who will be the next leader?", "Which term will the next leader lead?"))
+    who, term = (
+        Prediction(text, cluster)
+        for text in ("Who will be the next leader?", "Which term will the next leader lead?")
+    )
     cluster.run_until(lambda view: view.leader is not None)
     assert (who.answer.right, term.answer.right) == (cluster.leader, cluster.totals.term)
 
@@ -104,7 +125,10 @@ def test_a_question_about_what_does_not_happen_is_refused() -> None:
     leader = cluster.run_until_elected()
     cluster.run_for(500)
     cluster.isolate(leader)
-    with pytest.raises(ControlError, match="this question does not suit the run: what it asks about does not happen"):
+    with pytest.raises(
+        ControlError,
+        match="this question does not suit the run: what it asks about does not happen",
+    ):
         Prediction("A leader removes itself. In which order does this happen?", cluster)
 
 
@@ -112,7 +136,10 @@ def test_clients_on_one_side_of_a_partition_do_not_change_which_side_works() -> 
     cluster = Cluster(5, config=FIGURE_2)
     cluster.run_for(500)
     cluster.partition({"S1", "S2", "C1"}, {"S3", "S4", "S5", "C2"})
-    assert Prediction("Which group of servers can still commit commands?", cluster).answer.right == "S3, S4 and S5"
+    assert (
+        Prediction("Which group of servers can still commit commands?", cluster).answer.right
+        == "S3, S4 and S5"
+    )
 
 
 @pytest.mark.parametrize("given", ["inf", 1e999, "nan", "three"])

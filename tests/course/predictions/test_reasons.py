@@ -1,4 +1,6 @@
-"""The reasons are true: the rule that a reason states, applied to the state before, gives the answer that the run has given."""
+"""The reasons are true: the rule that a reason states, applied to the state before, gives the
+answer that the run has given.
+"""
 
 from collections.abc import Callable
 
@@ -25,7 +27,11 @@ def is_majority(view: ClusterView, count: int) -> bool:
 def electable(view: ClusterView) -> list[str]:
     """The running servers whose log is at least as up to date as those of a majority that runs."""
     logs = {server.id: server.log.end for server in alive(view)}
-    return [name for name, own in logs.items() if is_majority(view, sum(end <= own for end in logs.values()))]
+    return [
+        name
+        for name, own in logs.items()
+        if is_majority(view, sum(end <= own for end in logs.values()))
+    ]
 
 
 def can_replace_majority(view: ClusterView) -> bool:
@@ -33,17 +39,29 @@ def can_replace_majority(view: ClusterView) -> bool:
 
 
 def waits_for_disk(view: ClusterView) -> bool:
-    slow = [server.id for server in view.servers.values() if server.disk and server.disk.sync_ms >= SLOW_MS]
+    slow = [
+        server.id
+        for server in view.servers.values()
+        if server.disk and server.disk.sync_ms >= SLOW_MS
+    ]
     return view.leader in slow or not is_majority(view, len(view.servers) - len(slow))
 
 
 def loses_x(view: ClusterView) -> bool:
-    return is_majority(view, sum(server.disk is not None and server.disk.loses_writes for server in view.servers.values()))
+    return is_majority(
+        view,
+        sum(
+            server.disk is not None and server.disk.loses_writes for server in view.servers.values()
+        ),
+    )
 
 
 def both_majorities_run(view: ClusterView) -> bool:
     names = {server.id for server in alive(view)}
-    return all(len(names & set(voters)) >= majority(len(voters)) for voters in view.configuration.voter_groups)
+    return all(
+        len(names & set(voters)) >= majority(len(voters))
+        for voters in view.configuration.voter_groups
+    )
 
 
 def end_of_receiver(view: ClusterView) -> int:
@@ -66,15 +84,21 @@ def old_leader_has_follower(view: ClusterView) -> bool:
 
 YES: dict[str, Callable[[ClusterView], bool]] = {
     "Can the old leader still commit its newest entry?": old_leader_has_follower,
-    "Does the client get an answer while these servers are crashed?": lambda view: is_majority(view, len(alive(view))),
+    "Does the client get an answer while these servers are crashed?": lambda view: is_majority(
+        view, len(alive(view))
+    ),
     "Will the leader keep its term when the network heals?": lambda view: view.config.pre_vote,
     "Will another server become the leader?": lambda view: not leader_is_heard(view),
     "A majority has this entry. Can it still be lost?": can_replace_majority,
     "Will the client have to wait for a slow disk?": waits_for_disk,
     "Can x be lost if all servers lose power now?": loses_x,
     "Can the change be completed while these servers are down?": both_majorities_run,
-    "Will the old leader answer with an old value?": lambda view: any(server.clock_rate < 0.9 for server in view.servers.values()),
-    "Two servers lead. Does this violate Raft's rules?": lambda view: len({server.current_term for server in view.leaders}) == 1,
+    "Will the old leader answer with an old value?": lambda view: any(
+        server.clock_rate < 0.9 for server in view.servers.values()
+    ),
+    "Two servers lead. Does this violate Raft's rules?": lambda view: (
+        len({server.current_term for server in view.leaders}) == 1
+    ),
     "Will a majority follow a leader three seconds from now?": lambda view: (
         view.config.election_timeout_ms[0] > 2 * view.config.delay_ms[1]
     ),
@@ -85,17 +109,27 @@ YES: dict[str, Callable[[ClusterView], bool]] = {
 @pytest.mark.parametrize("text", YES)
 def test_the_rule_in_the_reason_predicts_the_run(text: str) -> None:
     asked = [Prediction(text, seed=seed) for seed in SEEDS]
-    assert [one.answer.right for one in asked] == ["yes" if YES[text](one.view) else "no" for one in asked]
+    assert [one.answer.right for one in asked] == [
+        "yes" if YES[text](one.view) else "no" for one in asked
+    ]
 
 
 RIGHT: dict[str, Callable[[ClusterView], object]] = {
     "Where will the follower's log end after the old message?": end_of_receiver,
     "Who can win the election?": lambda view: tuple(electable(view)),
     "How many votes does the next leader need?": lambda view: majority(len(view.servers)),
-    "How many servers must store the next command before it is committed?": lambda view: majority(len(view.servers)),
-    "How many more servers may crash without stopping commits?": lambda view: len(alive(view)) - majority(len(view.servers)),
+    "How many servers must store the next command before it is committed?": lambda view: majority(
+        len(view.servers)
+    ),
+    "How many more servers may crash without stopping commits?": lambda view: (
+        len(alive(view)) - majority(len(view.servers))
+    ),
     "How many servers will soon believe that they lead?": lambda view: (
-        1 + any(is_majority(view, len(group)) and view.leader not in group for group in connected_groups(view))
+        1
+        + any(
+            is_majority(view, len(group)) and view.leader not in group
+            for group in connected_groups(view)
+        )
     ),
     "How many entries will the log have after three more reads?": lambda view: (
         view.servers[view.leader or ""].log.last_index + 3 * (view.config.reads is ReadMode.LOG)

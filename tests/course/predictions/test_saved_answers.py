@@ -61,14 +61,22 @@ def test_a_cell_finds_its_answer_at_another_time_of_the_same_run(tmp_path: Path)
 def test_a_damaged_file_is_named_and_kept(tmp_path: Path) -> None:
     path = tmp_path / "predictions.json"
     nested = '{"x": ' + "[" * 100_000
-    for text in ("{", '{"answers": 3}', json.dumps({"format": "other", "version": 1, "answers": []}), nested, '{"format": "é"}'):
+    for text in (
+        "{",
+        '{"answers": 3}',
+        json.dumps({"format": "other", "version": 1, "answers": []}),
+        nested,
+        '{"format": "é"}',
+    ):
         path.write_text(text, encoding="latin-1")
         with pytest.raises(FileError, match=r"has no answers|has the format"):
             save_answer(path, answered([]))
         assert path.read_text(encoding="latin-1") == text
 
 
-def test_runs_without_an_end_do_not_stop_the_others(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_runs_without_an_end_do_not_stop_the_others(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     path = tmp_path / "predictions.json"
     save_answer(path, answered([]))
     edited = json.loads(path.read_text())
@@ -80,7 +88,9 @@ def test_runs_without_an_end_do_not_stop_the_others(tmp_path: Path, monkeypatch:
     first, *others = score(path).answers
     assert "has not returned" in first.problem
     assert first.lab == 5
-    assert {other.problem for other in others} == {"was not judged: the answers before it took 0.05 s"}
+    assert {other.problem for other in others} == {
+        "was not judged: the answers before it took 0.05 s"
+    }
 
 
 def test_a_question_that_is_unknown_is_not_counted_as_right(tmp_path: Path) -> None:

@@ -1,7 +1,8 @@
 """Solutions of the exercises, right and wrong, as students write them.
 
-Each file has one right function (SOURCE), and changes of its text: RIGHT ones do the same in another way, and WRONG ones are mistakes. A
-change is what is replaced and by what, several times if need be; a text alone replaces the whole function.
+Each file has one right function (SOURCE), and changes of its text: RIGHT ones do the same in
+another way, and WRONG ones are mistakes. A change is what is replaced and by what, several times if
+need be; a text alone replaces the whole function.
 """
 
 import linecache
@@ -21,14 +22,29 @@ COMMON_MISTAKES = {
     "prints without end": ("", "while True: print('here')"),
     "calls itself without end": ("", "return {call}"),
     "fails at its fifth call": ("calls = []", "calls.append(1); assert len(calls) != 5"),
-    "does nothing in every seventh call": ("calls = 0", "global calls; calls += 1\n    if calls % 7 == 0: return None"),
+    "does nothing in every seventh call": (
+        "calls = 0",
+        "global calls; calls += 1\n    if calls % 7 == 0: return None",
+    ),
     "uses random numbers": ("import random", "if random.random() < 0.01: return None"),
     "uses the clock": ("from time import time", "if time() < 0: return None"),
     "has a typing error": ("", "print(mee)"),
 }
-"""Mistakes that each function may have: a line before it, and its first line; {call} is a call of itself with the same arguments."""
+"""Mistakes that each function may have: a line before it, and its first line; {call} is a call of
+itself with the same arguments.
+"""
 
-MODULES = (basic_types, commands, messages, persistent_state, quorum, reads, reasons, snapshots, state)
+MODULES = (
+    basic_types,
+    commands,
+    messages,
+    persistent_state,
+    quorum,
+    reads,
+    reasons,
+    snapshots,
+    state,
+)
 
 
 def solutions(number: str, kind: str) -> Iterator[tuple[str, Callable[..., Any]]]:

@@ -31,7 +31,13 @@ def advance_commit_index(me):
     if index > me.commit_index and me.log.term_at(index) == me.current_term:
         me.commit_index = index
 """,
-    "with the term first": (CONDITION, "me.log.term_at(max(index, me.commit_index)) == me.current_term and index > me.commit_index"),
+    "with the term first": (
+        CONDITION,
+        (
+            "me.log.term_at(max(index, me.commit_index)) == me.current_term and index > "
+            "me.commit_index"
+        ),
+    ),
     "with a loop from the commit index": """
 def advance_commit_index(me):
     reached = {follower: progress.match_index for follower, progress in me.progress.items()} | {me.id: me.synced_index}
@@ -53,7 +59,10 @@ def advance_commit_index(me):
             me.commit_index = index
         index -= 1
 """,
-    "with an early return": ("    reached = {", "    if me.commit_index == me.log.last_index:\n        return\n    reached = {"),
+    "with an early return": (
+        "    reached = {",
+        "    if me.commit_index == me.log.last_index:\n        return\n    reached = {",
+    ),
     "with two conditions": (
         CONDITION,
         "index > me.commit_index:\n        if me.log.term_at(index) == me.current_term",
@@ -80,14 +89,20 @@ WRONG = {
     "commits what one follower has": (QUORUM, "max(reached.values())"),
     "waits for all": (QUORUM, "min(reached.values())"),
     "ignores the configuration": (QUORUM, "sorted(reached.values())[(len(reached) - 1) // 2]"),
-    "counts three servers": (QUORUM, "sorted(reached.values(), reverse=True)[2] if len(reached) > 2 else 0"),
+    "counts three servers": (
+        QUORUM,
+        "sorted(reached.values(), reverse=True)[2] if len(reached) > 2 else 0",
+    ),
     "takes half for a majority": (QUORUM, "sorted(reached.values())[len(reached) // 2]"),
     "counts only the old voters": (QUORUM, "majority_index(me.configuration.voters, reached)"),
     "does not count itself": ("    reached[me.id] = me.synced_index\n", ""),
     "counts what is not on the disk": ("me.synced_index", "me.log.last_index"),
     "commits one entry": ("me.commit_index = index", "me.commit_index += 1"),
     "commits one entry less": ("me.commit_index = index", "me.commit_index = index - 1"),
-    "commits one entry more": ("me.commit_index = index", "me.commit_index = min(index + 1, me.log.last_index)"),
+    "commits one entry more": (
+        "me.commit_index = index",
+        "me.commit_index = min(index + 1, me.log.last_index)",
+    ),
     "lowers the commit index": (
         "index > me.commit_index and ",
         "",
@@ -96,17 +111,26 @@ WRONG = {
     ),
     "counts nextIndex": ("progress.match_index", "progress.next_index"),
     "returns the index": ("me.commit_index = index", "return index"),
-    "applies the entries itself": ("me.commit_index = index", "me.commit_index = me.last_applied = index"),
+    "applies the entries itself": (
+        "me.commit_index = index",
+        "me.commit_index = me.last_applied = index",
+    ),
     "looks only at the next entry": (
         "    if index",
         "    index = min(index, me.commit_index + 1)\n    if index",
     ),
-    "waits until everything is stored": ("index > me.commit_index", "index == me.log.last_index > me.commit_index"),
+    "waits until everything is stored": (
+        "index > me.commit_index",
+        "index == me.log.last_index > me.commit_index",
+    ),
     "takes two servers for a majority": (QUORUM, "sorted(reached.values(), reverse=True)[:2][-1]"),
     "compares with its last entry": ("== me.current_term", "== me.log.last_term - 1"),
     "asks for the voters it can reach": (QUORUM, "majority_index(list(me.progress), reached)"),
     "tells its followers": (
         "me.commit_index = index",
-        "me.commit_index = index\n        for follower in me.progress:\n            me.send(follower, 'commit')",
+        (
+            "me.commit_index = index\n        for follower in me.progress:\n"
+            "            me.send(follower, 'commit')"
+        ),
     ),
 }

@@ -18,12 +18,24 @@ def answer_install_snapshot(me, request):
 """
 
 RIGHT = {
-    "with the bytes of a complete snapshot": ("index, 0, True", "index, request.offset + len(request.data), True"),
+    "with the bytes of a complete snapshot": (
+        "index, 0, True",
+        "index, request.offset + len(request.data), True",
+    ),
     "as in Figure 13": (),
-    "with the chunk joined in another way": ("received += request.data", "received.extend(request.data)"),
-    "with the chunk checked the other way round": ("request.offset == len(received)", "not request.offset != len(received)"),
+    "with the chunk joined in another way": (
+        "received += request.data",
+        "received.extend(request.data)",
+    ),
+    "with the chunk checked the other way round": (
+        "request.offset == len(received)",
+        "not request.offset != len(received)",
+    ),
     "with the old snapshot's range": ("index <= me.commit_index", "not index > me.commit_index"),
-    "without the number of the heartbeat": ("index, len(received), False, request.round", "index, len(received), False"),
+    "without the number of the heartbeat": (
+        "index, len(received), False, request.round",
+        "index, len(received), False",
+    ),
     "without a reason": (", reason=Reason.STALE_TERM", ""),
     "with output": ("    index = ", "    print(me.id, request.offset)\n    index = "),
     "with one answer": """
@@ -49,18 +61,25 @@ def answer_install_snapshot(me, request):
 """,
     "with a new bytearray": (
         "        received += request.data\n",
-        "        me.incoming_snapshot.data = received = bytearray(bytes(received) + request.data)\n",
+        (
+            "        me.incoming_snapshot.data = received = bytearray(bytes(received) + "
+            "request.data)\n"
+        ),
     ),
     "with an early return for a wrong offset": (
         "    if request.offset == len(received):",
         (
             "    if request.offset != len(received):\n"
-            "        return InstallSnapshotReply(me.current_term, me.id, index, len(received), False, request.round)\n    if True:"
+            "        return InstallSnapshotReply(me.current_term, me.id, index, len(received), "
+            "False, request.round)\n    if True:"
         ),
     ),
     "with the methods of the state": (
         "    me.follow(request.leader_id, request.round)\n",
-        "    if me.role is not FOLLOWER:\n        me.step_down()\n    me.follow(request.leader_id, request.round)\n",
+        (
+            "    if me.role is not FOLLOWER:\n        me.step_down()\n"
+            "    me.follow(request.leader_id, request.round)\n"
+        ),
     ),
 }
 
@@ -68,9 +87,15 @@ WRONG = {
     "accepts an earlier term": ("request.term < me.current_term", "False"),
     "installs old snapshots": ("index <= me.commit_index", "False"),
     "keeps the chunks of another snapshot": (" or not me.incoming_snapshot.matches(request)", ""),
-    "begins again with each chunk": ("me.incoming_snapshot is None or not me.incoming_snapshot.matches(request)", "True"),
+    "begins again with each chunk": (
+        "me.incoming_snapshot is None or not me.incoming_snapshot.matches(request)",
+        "True",
+    ),
     "writes every chunk": ("request.offset == len(received)", "True"),
-    "skips the first chunk": ("request.offset == len(received)", "request.offset == len(received) > 0"),
+    "skips the first chunk": (
+        "request.offset == len(received)",
+        "request.offset == len(received) > 0",
+    ),
     "installs the first chunk": ("if request.done", "if True"),
     "never installs": ("if request.done", "if False"),
     "installs only the last chunk": ("bytes(received)", "request.data"),
@@ -78,12 +103,24 @@ WRONG = {
     "says too early that it is installed": ("len(received), False", "len(received), True"),
     "does not say how much it has": ("len(received), False", "0, False"),
     "forgets the configuration": ("request.configuration", "me.configuration"),
-    "returns nothing": ("return InstallSnapshotReply(me.current_term, me.id, index, len(received), False, request.round)", "return None"),
+    "returns nothing": (
+        (
+            "return InstallSnapshotReply(me.current_term, me.id, index, len(received), False, "
+            "request.round)"
+        ),
+        "return None",
+    ),
     "takes the wrong term": ("index, request.last_included_term", "index, request.term"),
     "compares with its last entry": ("index <= me.commit_index", "index <= me.log.last_index"),
     "installs what it has just committed": ("index <= me.commit_index", "index < me.commit_index"),
-    "answers with the offset of the chunk": ("index, len(received), False", "index, request.offset, False"),
-    "answers with the size of the chunk": ("index, len(received), False", "index, len(request.data), False"),
+    "answers with the offset of the chunk": (
+        "index, len(received), False",
+        "index, request.offset, False",
+    ),
+    "answers with the size of the chunk": (
+        "index, len(received), False",
+        "index, len(request.data), False",
+    ),
     "accepts a gap": ("request.offset == len(received)", "request.offset >= len(received)"),
     "accepts a chunk twice": ("request.offset == len(received)", "request.offset <= len(received)"),
     "follows only when it installs": (
@@ -93,8 +130,14 @@ WRONG = {
         "            me.follow(request.leader_id, request.round)\n            install_snapshot(",
     ),
     "only raises the commit index": (
-        "install_snapshot(me, Snapshot(index, request.last_included_term, request.configuration, bytes(received)))",
+        (
+            "install_snapshot(me, Snapshot(index, request.last_included_term, "
+            "request.configuration, bytes(received)))"
+        ),
         "me.commit_index = index",
     ),
-    "refuses an old snapshot": ("index, 0, True, request.round)\n    if", "index, 0, False, request.round)\n    if"),
+    "refuses an old snapshot": (
+        "index, 0, True, request.round)\n    if",
+        "index, 0, False, request.round)\n    if",
+    ),
 }

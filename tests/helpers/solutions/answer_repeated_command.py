@@ -24,9 +24,15 @@ def answer_repeated_command(session, entry):
 """,
     "with the new command first": (
         "    if session is None:",
-        "    if session is not None and entry.sequence_num > session.sequence_num:\n        return None\n    if session is None:",
+        (
+            "    if session is not None and entry.sequence_num > session.sequence_num:\n"
+            "        return None\n    if session is None:"
+        ),
     ),
-    "with a match on the difference": ("entry.sequence_num == session.sequence_num", "not entry.sequence_num - session.sequence_num"),
+    "with a match on the difference": (
+        "entry.sequence_num == session.sequence_num",
+        "not entry.sequence_num - session.sequence_num",
+    ),
     "with output": ("    if session is None", "    print(session, entry)\n    if session is None"),
     "with three branches": """
 def answer_repeated_command(session, entry):
@@ -55,7 +61,10 @@ def answer_repeated_command(session, entry):
         "    if session is None:\n",
         "    try:\n        session.sequence_num\n    except AttributeError:\n",
     ),
-    "with all fields of the result": (STORED, "Result(session.ok, session.value, None, None, True, None)"),
+    "with all fields of the result": (
+        STORED,
+        "Result(session.ok, session.value, None, None, True, None)",
+    ),
     "without the last line for new commands": """
 def answer_repeated_command(session, entry):
     if session is None:
@@ -70,17 +79,32 @@ WRONG = {
     "applies everything": "def answer_repeated_command(session, entry):\n    return None",
     "applies nothing": (">", ">= 0 * "),
     "applies the latest again": (">", ">="),
-    "applies earlier commands again": ("entry.sequence_num > session", "entry.sequence_num != session"),
-    "applies commands of an expired session": ("return Result(False, reason=Reason.SESSION_EXPIRED)", "return None"),
+    "applies earlier commands again": (
+        "entry.sequence_num > session",
+        "entry.sequence_num != session",
+    ),
+    "applies commands of an expired session": (
+        "return Result(False, reason=Reason.SESSION_EXPIRED)",
+        "return None",
+    ),
     "answers without the value": (STORED, "Result(session.ok, repeated=True)"),
     "fails without a session": ("if session is None", "if session.sequence_num is None"),
     "always answers with success": (STORED, "Result(True, session.value, repeated=True)"),
-    "answers a repeated command with an error": (STORED, "Result(False, repeated=True, reason=Reason.OVERTAKEN)"),
+    "answers a repeated command with an error": (
+        STORED,
+        "Result(False, repeated=True, reason=Reason.OVERTAKEN)",
+    ),
     "returns the value": (STORED, "session.value"),
     "returns a bool": ("return None", "return True"),
-    "expects each number in turn": ("entry.sequence_num > session.sequence_num", "entry.sequence_num == session.sequence_num + 2"),
+    "expects each number in turn": (
+        "entry.sequence_num > session.sequence_num",
+        "entry.sequence_num == session.sequence_num + 2",
+    ),
     "does not say that the command is repeated": (STORED, "Result(session.ok, session.value)"),
-    "answers earlier commands with the latest result": ("Result(False, repeated=True, reason=Reason.OVERTAKEN)", STORED),
+    "answers earlier commands with the latest result": (
+        "Result(False, repeated=True, reason=Reason.OVERTAKEN)",
+        STORED,
+    ),
     "mixes up the reasons": ("SESSION_EXPIRED", "OVERTAKEN"),
     "names another reason for earlier commands": ("OVERTAKEN", "SESSION_EXPIRED"),
     "gives no reason": (", reason=Reason.SESSION_EXPIRED", ""),
@@ -88,10 +112,16 @@ WRONG = {
         "        return None\n",
         "        session.sequence_num = entry.sequence_num\n        return None\n",
     ),
-    "compares the clients": ("entry.sequence_num == session.sequence_num", "entry.client_id == session.client_id"),
+    "compares the clients": (
+        "entry.sequence_num == session.sequence_num",
+        "entry.client_id == session.client_id",
+    ),
     "returns a pair": (STORED, "(session.ok, session.value)"),
     "returns text": ("Result(False, reason=Reason.SESSION_EXPIRED)", "'expired'"),
-    "repeats only a success": ("entry.sequence_num == session.sequence_num", "entry.sequence_num == session.sequence_num and session.ok"),
+    "repeats only a success": (
+        "entry.sequence_num == session.sequence_num",
+        "entry.sequence_num == session.sequence_num and session.ok",
+    ),
     "repeats only a result with a value": (
         "entry.sequence_num == session.sequence_num",
         "entry.sequence_num == session.sequence_num and session.value",

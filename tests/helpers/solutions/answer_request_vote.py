@@ -22,10 +22,16 @@ REFUSE = "        return RequestVoteReply(me.current_term, me.id, False)\n"
 RIGHT = {
     "as in Figure 2": (),
     "with the methods of the state": (VOTE + TIMER, "    me.vote_for(request.candidate_id)\n"),
-    "with the method of the log": (BEHIND, "me.log.is_ahead_of(request.last_log_index, request.last_log_term)"),
+    "with the method of the log": (
+        BEHIND,
+        "me.log.is_ahead_of(request.last_log_index, request.last_log_term)",
+    ),
     "with nested conditions": (
         BEHIND,
-        "not request.last_log_term > me.log.last_term and (request.last_log_term < me.log.last_term or BEHIND)",
+        (
+            "not request.last_log_term > me.log.last_term and (request.last_log_term < "
+            "me.log.last_term or BEHIND)"
+        ),
         "BEHIND",
         "request.last_log_index < me.log.last_index",
     ),
@@ -65,8 +71,14 @@ WRONG = {
         BEHIND,
         "(request.last_log_index, request.last_log_term) < (me.log.last_index, me.log.last_term)",
     ),
-    "refuses only if both are behind": (BEHIND, "request.last_log_term < me.log.last_term and request.last_log_index < me.log.last_index"),
-    "refuses if one is behind": (BEHIND, "request.last_log_term < me.log.last_term or request.last_log_index < me.log.last_index"),
+    "refuses only if both are behind": (
+        BEHIND,
+        "request.last_log_term < me.log.last_term and request.last_log_index < me.log.last_index",
+    ),
+    "refuses if one is behind": (
+        BEHIND,
+        "request.last_log_term < me.log.last_term or request.last_log_index < me.log.last_index",
+    ),
     "refuses an equal log": (BEHIND, BEHIND.replace("<", "<=")),
     "compares the logs the wrong way round": (BEHIND, BEHIND.replace("<", ">")),
     "compares with what is committed": (BEHIND, "request.last_log_index < me.commit_index"),
@@ -76,19 +88,37 @@ WRONG = {
     "does not restart the timer": (TIMER, ""),
     "always restarts the timer": (FIRST, TIMER + FIRST),
     "saves the vote before it checks the log": (f"    if {BEHIND}", f"{VOTE}    if {BEHIND}"),
-    "answers with the candidate's term": ("RequestVoteReply(me.current_term", "RequestVoteReply(request.term"),
+    "answers with the candidate's term": (
+        "RequestVoteReply(me.current_term",
+        "RequestVoteReply(request.term",
+    ),
     "answers in the candidate's name": ("me.id, True", "request.candidate_id, True"),
-    "always grants": "def answer_request_vote(me, request):\n    return RequestVoteReply(me.current_term, me.id, True)",
-    "always refuses": "def answer_request_vote(me, request):\n    return RequestVoteReply(me.current_term, me.id, False)",
+    "always grants": (
+        "def answer_request_vote(me, request):\n    return RequestVoteReply(me.current_term, "
+        "me.id, True)"
+    ),
+    "always refuses": (
+        "def answer_request_vote(me, request):\n    return RequestVoteReply(me.current_term, "
+        "me.id, False)"
+    ),
     "enters the next term": (FIRST, f"    me.current_term = request.term + 1\n{FIRST}"),
     "forgets its vote first": (FIRST, f"    me.voted_for = None\n{FIRST}"),
-    "returns nothing when it refuses": ("return RequestVoteReply(me.current_term, me.id, False)", "return None"),
+    "returns nothing when it refuses": (
+        "return RequestVoteReply(me.current_term, me.id, False)",
+        "return None",
+    ),
     "returns a bool": ("RequestVoteReply(me.current_term, me.id, True)", "True"),
     "fails on an empty log": (FIRST, f"    last = me.log.entries[-1]\n{FIRST}"),
     "changes the message": (FIRST, f"    request.term = me.current_term\n{FIRST}"),
     "keeps votes in a global variable": "votes = {}\n"
-    + SOURCE.replace("me.voted_for not in (None,", "votes.get((me.id, me.current_term)) not in (None,").replace(
-        VOTE, f"{VOTE}    votes[me.id, me.current_term] = me.voted_for\n"
+    + SOURCE.replace(
+        "me.voted_for not in (None,", "votes.get((me.id, me.current_term)) not in (None,"
+    ).replace(VOTE, f"{VOTE}    votes[me.id, me.current_term] = me.voted_for\n"),
+    "sends the answer, too": (
+        TIMER,
+        (
+            f"{TIMER}    me.send(request.candidate_id, RequestVoteReply(me.current_term, me.id, "
+            "True))\n"
+        ),
     ),
-    "sends the answer, too": (TIMER, f"{TIMER}    me.send(request.candidate_id, RequestVoteReply(me.current_term, me.id, True))\n"),
 }

@@ -17,23 +17,46 @@ RETRY = "follower.next_index = max(follower.match_index + 1, follower.next_index
 
 RIGHT = {
     "with the role first": (
-        "    follower = me.progress.get(reply.follower_id)\n    if follower is None or reply.term != me.current_term:\n        return\n",
-        ("    if me.role is not LEADER or reply.term != me.current_term:\n        return\n"
-        "    follower = me.progress[reply.follower_id]\n"),
+        (
+            "    follower = me.progress.get(reply.follower_id)\n"
+            "    if follower is None or reply.term != me.current_term:\n        return\n"
+        ),
+        (
+            "    if me.role is not LEADER or reply.term != me.current_term:\n        return\n"
+            "    follower = me.progress[reply.follower_id]\n"
+        ),
     ),
     "as in Figure 2": (),
-    "with nextIndex right after matchIndex": (NEXT, "        follower.next_index = follower.match_index + 1\n"),
-    "with the method of the follower": (MATCH + NEXT, "        follower.update_match(reply.match_index, me.leader_state.round)\n"),
-    "with the role": ("    if follower is None", "    if me.role is not LEADER or follower is None"),
-    "with the hint": ("follower.next_index - 1)", "min(follower.next_index - 1, reply.conflict_index))"),
+    "with nextIndex right after matchIndex": (
+        NEXT,
+        "        follower.next_index = follower.match_index + 1\n",
+    ),
+    "with the method of the follower": (
+        MATCH + NEXT,
+        "        follower.update_match(reply.match_index, me.leader_state.round)\n",
+    ),
+    "with the role": (
+        "    if follower is None",
+        "    if me.role is not LEADER or follower is None",
+    ),
+    "with the hint": (
+        "follower.next_index - 1)",
+        "min(follower.next_index - 1, reply.conflict_index))",
+    ),
     "with one comparison": (
         MATCH + NEXT,
-        ("        if reply.match_index > follower.match_index:\n            follower.match_index = reply.match_index\n"
-        "            follower.next_index = max(follower.next_index, reply.match_index + 1)\n"),
+        (
+            "        if reply.match_index > follower.match_index:\n"
+            "            follower.match_index = reply.match_index\n"
+            "            follower.next_index = max(follower.next_index, reply.match_index + 1)\n"
+        ),
     ),
     "with an exception": (
         "    follower = me.progress.get(reply.follower_id)\n",
-        "    try:\n        follower = me.progress[reply.follower_id]\n    except KeyError:\n        return\n",
+        (
+            "    try:\n        follower = me.progress[reply.follower_id]\n    except KeyError:\n"
+            "        return\n"
+        ),
     ),
     "with the last entry that matches": (RETRY, "follower.next_index = follower.match_index + 1"),
     "with a loop over the followers": """
@@ -48,7 +71,7 @@ def handle_append_entries_reply(me, reply):
             follower.next_index = max(follower.next_index, follower.match_index + 1)
 """,
     "with output": (MATCH, f"        print(reply.follower_id, reply.match_index)\n{MATCH}"),
-}  # fmt: skip
+}
 
 WRONG = {
     "believes a late reply": (MATCH, "        follower.match_index = reply.match_index\n"),
@@ -58,27 +81,51 @@ WRONG = {
     "ignores the term": (CURRENT, ""),
     "takes a refusal for a success": (
         "if reply.success:",
-        "if True:\n        reply = reply if reply.success else type(reply)(reply.term, reply.follower_id, True, reply.prev_log_index)",
+        (
+            "if True:\n        reply = reply if reply.success else type(reply)(reply.term, "
+            "reply.follower_id, True, reply.prev_log_index)"
+        ),
     ),
     "learns from refusals": (RETRY, "follower.match_index = reply.prev_log_index"),
     "does not raise matchIndex": (MATCH, ""),
     "does not raise nextIndex": (NEXT, ""),
     "believes that everything is stored": ("reply.match_index)", "me.log.last_index)"),
-    "raises matchIndex by one": ("max(follower.match_index, reply.match_index)", "follower.match_index + 1"),
-    "confirms one entry too many": (MATCH, MATCH.replace("reply.match_index)", "reply.match_index + 1)")),
-    "updates the wrong server": ("me.progress.get(reply.follower_id)", "next(iter(me.progress.values()), None)"),
-    "commits at once": (NEXT, f"{NEXT}        me.commit_index = max(me.commit_index, reply.match_index)\n"),
+    "raises matchIndex by one": (
+        "max(follower.match_index, reply.match_index)",
+        "follower.match_index + 1",
+    ),
+    "confirms one entry too many": (
+        MATCH,
+        MATCH.replace("reply.match_index)", "reply.match_index + 1)"),
+    ),
+    "updates the wrong server": (
+        "me.progress.get(reply.follower_id)",
+        "next(iter(me.progress.values()), None)",
+    ),
+    "commits at once": (
+        NEXT,
+        f"{NEXT}        me.commit_index = max(me.commit_index, reply.match_index)\n",
+    ),
     "forgets matchIndex after a refusal": (RETRY, "follower.match_index = 0"),
-    "fails where it does not lead": ("me.progress.get(reply.follower_id)", "me.progress[reply.follower_id]"),
+    "fails where it does not lead": (
+        "me.progress.get(reply.follower_id)",
+        "me.progress[reply.follower_id]",
+    ),
     "steps down after a refusal": (RETRY, "me.step_down()"),
     "returns True": (NEXT, f"{NEXT}        return True\n"),
     "keeps text": (MATCH, "        follower.match_index = str(reply.match_index)\n"),
     "lowers matchIndex": (MATCH, "        follower.match_index = max(reply.match_index - 1, 0)\n"),
     "enters the next term": (NEXT, f"{NEXT}        me.current_term += 1\n"),
-    "takes what it has sent for what is stored": ("max(follower.match_index, reply.match_index)", "follower.next_index - 1"),
+    "takes what it has sent for what is stored": (
+        "max(follower.match_index, reply.match_index)",
+        "follower.next_index - 1",
+    ),
     "updates all followers": (
         MATCH,
-        "        for it in me.progress.values():\n            it.match_index = max(it.match_index, reply.match_index)\n",
+        (
+            "        for it in me.progress.values():\n            it.match_index = "
+            "max(it.match_index, reply.match_index)\n"
+        ),
     ),
     "steps down after a late reply": (
         "    if follower is None",

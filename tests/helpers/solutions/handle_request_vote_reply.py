@@ -19,11 +19,20 @@ def handle_request_vote_reply(me, reply):
         return
     me.votes.add(reply.voter_id)
 """,
-    "with later terms excluded": ("reply.term == me.current_term", "not reply.term < me.current_term"),
-    "with a check for repeated votes": (COUNT, "me.votes.add(reply.voter_id) if reply.voter_id not in me.votes else None"),
+    "with later terms excluded": (
+        "reply.term == me.current_term",
+        "not reply.term < me.current_term",
+    ),
+    "with a check for repeated votes": (
+        COUNT,
+        "me.votes.add(reply.voter_id) if reply.voter_id not in me.votes else None",
+    ),
     "with output": (COUNT, f"{COUNT}\n        print(me.votes)"),
     "with update": (COUNT, "me.votes.update([reply.voter_id])"),
-    "in another order": (CONDITION, "reply.vote_granted and me.role is CANDIDATE and me.current_term == reply.term"),
+    "in another order": (
+        CONDITION,
+        "reply.vote_granted and me.role is CANDIDATE and me.current_term == reply.term",
+    ),
     "with the role's name": ("me.role is CANDIDATE", "me.role.value == 'candidate'"),
 }
 
@@ -34,7 +43,10 @@ WRONG = {
     "counts votes of earlier terms": ("reply.term == me.current_term and ", ""),
     "counts only votes of earlier terms": ("==", "<"),
     "counts messages": (COUNT, "me.votes.add(f'S{len(me.votes) + 1}')"),
-    "counts repeated votes": (COUNT, "me.votes.add(reply.voter_id if reply.voter_id not in me.votes else reply.voter_id + '0')"),
+    "counts repeated votes": (
+        COUNT,
+        "me.votes.add(reply.voter_id if reply.voter_id not in me.votes else reply.voter_id + '0')",
+    ),
     "counts itself": (COUNT, "me.votes.add(me.id)"),
     "forgets earlier votes": (COUNT, "me.votes = {reply.voter_id}"),
     "removes the vote": (COUNT, "me.votes.discard(reply.voter_id)"),
@@ -42,15 +54,24 @@ WRONG = {
     "keeps a list": (COUNT, "me.votes = [*me.votes, reply.voter_id]"),
     "votes for the voter": (COUNT, f"{COUNT}\n        me.voted_for = reply.voter_id"),
     "leads after the first vote": (COUNT, f"{COUNT}\n        me.become_leader()"),
-    "leads without a majority": (COUNT, f"{COUNT}\n        if len(me.votes) >= 2:\n            me.become_leader()"),
-    "gives up after a refusal": (SOURCE, f"{SOURCE}    elif not reply.vote_granted:\n        me.step_down()\n"),
+    "leads without a majority": (
+        COUNT,
+        f"{COUNT}\n        if len(me.votes) >= 2:\n            me.become_leader()",
+    ),
+    "gives up after a refusal": (
+        SOURCE,
+        f"{SOURCE}    elif not reply.vote_granted:\n        me.step_down()\n",
+    ),
     "restarts the timer": (COUNT, f"{COUNT}\n        me.reset_election_timer()"),
     "enters the next term": (COUNT, f"{COUNT}\n        me.current_term += 1"),
     "returns the votes": (COUNT, f"{COUNT}\n        return me.votes"),
     "answers the voter": (COUNT, f"{COUNT}\n        me.send(reply.voter_id, reply)"),
     "reads a field that is not there": ("reply.vote_granted", "reply.granted"),
     "compares the role with text": ("me.role is CANDIDATE", "me.role == 'candidate'"),
-    "counts only S2 and S3": ("and reply.vote_granted", "and reply.vote_granted and reply.voter_id in ('S2', 'S3')"),
+    "counts only S2 and S3": (
+        "and reply.vote_granted",
+        "and reply.vote_granted and reply.voter_id in ('S2', 'S3')",
+    ),
     "stops at three votes": (CONDITION, f"{CONDITION} and len(me.votes) < 2"),
     "keeps votes in a global variable": (
         SOURCE,

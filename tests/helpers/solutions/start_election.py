@@ -20,20 +20,33 @@ SEND = "me.send(voter, RequestVote(me.current_term, me.id, me.log.last_index, me
 
 RIGHT = {
     "as in Figure 2": (),
-    "with the method of the state": (TERM + ROLE + VOTE + COUNT + TIMER, "    me.become_candidate()\n"),
-    "with methods for the vote": (VOTE + COUNT + TIMER, "    me.vote_for(me.id)\n    me.votes = set()\n    me.count_vote(me.id)\n"),
+    "with the method of the state": (
+        TERM + ROLE + VOTE + COUNT + TIMER,
+        "    me.become_candidate()\n",
+    ),
+    "with methods for the vote": (
+        VOTE + COUNT + TIMER,
+        "    me.vote_for(me.id)\n    me.votes = set()\n    me.count_vote(me.id)\n",
+    ),
     "with the timer first": (TERM, TIMER + TERM, f"{COUNT}{TIMER}", COUNT),
     "with the role first": (TERM + ROLE, ROLE + TERM),
     "with one message for all": (
         f"    for voter in {VOTERS}",
-        f"    request = RequestVote(me.current_term, me.id, me.log.last_index, me.log.last_term)\n    for voter in {VOTERS}",
-        SEND, "me.send(voter, request)",
+        (
+            "    request = RequestVote(me.current_term, me.id, me.log.last_index, "
+            f"me.log.last_term)\n    for voter in {VOTERS}"
+        ),
+        SEND,
+        "me.send(voter, request)",
     ),
     "with sets": (VOTERS, "sorted(set(me.configuration.all_voters) - {me.id})"),
     "with the voters in another order": (VOTERS, "reversed(me.configuration.all_voters)"),
-    "with the groups of voters": (VOTERS, "{*me.configuration.voters, *me.configuration.next_voters}"),
+    "with the groups of voters": (
+        VOTERS,
+        "{*me.configuration.voters, *me.configuration.next_voters}",
+    ),
     "with the last entry": ("me.log.last_term", "me.log.term_at(me.log.last_index)"),
-}  # fmt: skip
+}
 
 WRONG = {
     "stays in its term": (TERM, ""),
@@ -55,12 +68,21 @@ WRONG = {
     "always asks S1 to S5": (VOTERS, "('S1', 'S2', 'S3', 'S4', 'S5')"),
     "asks for the next term": ("RequestVote(me.current_term", "RequestVote(me.current_term + 1"),
     "asks before it enters the term": (TERM, "", SEND, f"{SEND}\n{TERM}"),
-    "asks in the leader's name": ("RequestVote(me.current_term, me.id", "RequestVote(me.current_term, voter"),
+    "asks in the leader's name": (
+        "RequestVote(me.current_term, me.id",
+        "RequestVote(me.current_term, voter",
+    ),
     "tells its commit index": ("me.log.last_index,", "me.commit_index,"),
     "tells the length of the list": ("me.log.last_index,", "len(me.log.entries) + 1,"),
     "tells its own term": ("me.log.last_term", "me.current_term"),
-    "swaps index and term": ("me.log.last_index, me.log.last_term", "me.log.last_term, me.log.last_index"),
-    "sends a heartbeat": (SEND, "me.send(voter, AppendEntries(me.current_term, me.id, 0, 0, (), 0))"),
+    "swaps index and term": (
+        "me.log.last_index, me.log.last_term",
+        "me.log.last_term, me.log.last_index",
+    ),
+    "sends a heartbeat": (
+        SEND,
+        "me.send(voter, AppendEntries(me.current_term, me.id, 0, 0, (), 0))",
+    ),
     "returns the votes": (SEND, f"{SEND}\n    return me.votes"),
     "sends text": (SEND, "me.send(voter, 'vote for me')"),
     "commits its log": (TIMER, f"{TIMER}    me.commit_index = me.log.last_index\n"),

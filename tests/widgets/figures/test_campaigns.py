@@ -47,22 +47,44 @@ def test_a_campaign_without_parameters_has_one_distribution():
 
 def test_random_points_and_runs_without_a_value_are_shown_as_they_are():
     """As from `draws`, and from runs in which nothing was committed."""
-    table = pd.DataFrame({"loss": [0.9, 0.1, 0.5, 0.5], "latency_ms": pd.array([None, 10, 30, 30], dtype="Int64"), "size": [5, 3, 3, 5]})
+    table = pd.DataFrame(
+        {
+            "loss": [0.9, 0.1, 0.5, 0.5],
+            "latency_ms": pd.array([None, 10, 30, 30], dtype="Int64"),
+            "size": [5, 3, 3, 5],
+        }
+    )
     (line,) = sweep(table, "loss", "latency_ms").data
     assert list(line.x) == [0.1, 0.5]
-    assert [(one.name, one.y[-1]) for one in distributions(table, "latency_ms", ["size"], {5: Line({50: 40.0})}).data] == [
-        ("5", 50), ("5, published", 50), ("3", 100),
-    ]  # fmt: skip
+    assert [
+        (one.name, one.y[-1])
+        for one in distributions(table, "latency_ms", ["size"], {5: Line({50: 40.0})}).data
+    ] == [
+        ("5", 50),
+        ("5, published", 50),
+        ("3", 100),
+    ]
     nothing = table[:1]
-    assert len(sweep(nothing, "loss", "latency_ms").data) == len(distributions(nothing, "latency_ms", "size").data) == 0
-    with pytest.raises(ConfigError, match="kind has texts such as 'a', and this figure needs numbers"):
+    assert (
+        len(sweep(nothing, "loss", "latency_ms").data)
+        == len(distributions(nothing, "latency_ms", "size").data)
+        == 0
+    )
+    with pytest.raises(
+        ConfigError, match="kind has texts such as 'a', and this figure needs numbers"
+    ):
         sweep(TABLE, "size", "kind")
 
 
 def test_unknown_columns_are_named():
-    with pytest.raises(ConfigError, match="the table has no column 'delay'; it has size, kind, waited_ms, split"):
+    with pytest.raises(
+        ConfigError, match="the table has no column 'delay'; it has size, kind, waited_ms, split"
+    ):
         sweep(TABLE, "delay", "split")
 
 
 def test_only_numbers_are_joined_by_a_line():
-    assert [sweep(TABLE, x, "waited_ms").data[0].mode for x in ("size", "kind")] == ["lines+markers", "markers"]
+    assert [sweep(TABLE, x, "waited_ms").data[0].mode for x in ("size", "kind")] == [
+        "lines+markers",
+        "markers",
+    ]

@@ -11,7 +11,14 @@ from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.recording.recording import Recording
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.events import Committed, Completed, Crashed, MessageDropped, MessageSent, RoleChanged
+from raftcore.vocabulary.events import (
+    Committed,
+    Completed,
+    Crashed,
+    MessageDropped,
+    MessageSent,
+    RoleChanged,
+)
 from widgets import figures
 from widgets.figures import latency, log_grid, message_matrix, space_time, throughput, timeline
 from widgets.figures.causality import cone_of
@@ -22,7 +29,11 @@ from widgets.views.space_time.scene import BEFORE, MAX_MESSAGES, MessageFlight, 
 CLEAR = "rgba(0, 0, 0, 0)"
 
 OF_CAMPAIGNS = {"distributions", "sweep"}
-FUNCTIONS = [name for name in figures.__all__ if callable(getattr(figures, name)) and name not in OF_CAMPAIGNS]
+FUNCTIONS = [
+    name
+    for name in figures.__all__
+    if callable(getattr(figures, name)) and name not in OF_CAMPAIGNS
+]
 
 
 @cache
@@ -31,7 +42,9 @@ def eventful() -> Cluster:
     cluster = Cluster(size=5, seed=7, config=Config(check_quorum=False))
     cluster.run_for(1_500)
     for number in range(40):
-        cluster.submit(f"C{number % 3 + 1}", f"SET k{number % 8} {'<b>v</b>' if number == 30 else number}")
+        cluster.submit(
+            f"C{number % 3 + 1}", f"SET k{number % 8} {'<b>v</b>' if number == 30 else number}"
+        )
         cluster.run_for(80)
         if number == 12:
             cluster.crash(cluster.leader)
@@ -57,17 +70,30 @@ def points(figure: Figure) -> int:
     return sum(np.size(one.z if one.type == "heatmap" else one.x) for one in figure.data)
 
 
-FIGURES = [timeline, log_grid, latency, message_matrix, throughput, lambda run: space_time(run, 1_000, 1_200)]
+FIGURES = [
+    timeline,
+    log_grid,
+    latency,
+    message_matrix,
+    throughput,
+    lambda run: space_time(run, 1_000, 1_200),
+]
 NAMES = ["timeline", "log_grid", "latency", "message_matrix", "throughput", "space_time"]
 
 
 @pytest.mark.parametrize("draw", FIGURES, ids=NAMES)
-def test_a_figure_is_transparent_and_the_same_for_a_cluster_its_recording_and_its_file(draw, tmp_path):
+def test_a_figure_is_transparent_and_the_same_for_a_cluster_its_recording_and_its_file(
+    draw, tmp_path
+):
     figure = draw(recorded())
     recorded().save(tmp_path / "run.parquet")
     assert type(figure) is Figure
     assert figure.layout.paper_bgcolor == figure.layout.plot_bgcolor == CLEAR
-    assert figure.to_json() == draw(eventful()).to_json() == draw(Recording.load(tmp_path / "run.parquet")).to_json()
+    assert (
+        figure.to_json()
+        == draw(eventful()).to_json()
+        == draw(Recording.load(tmp_path / "run.parquet")).to_json()
+    )
 
 
 @pytest.mark.parametrize("draw", FIGURES, ids=NAMES)
@@ -96,11 +122,16 @@ def long_run() -> Cluster:
 
 def test_the_timeline_has_a_bar_for_each_leadership():
     bands = trace(timeline(recorded()), "bars")
-    drawn = {(base, colour): text for base, colour, text in zip(bands.base, bands.marker.color, bands.hovertext, strict=True)}
+    drawn = {
+        (base, colour): text
+        for base, colour, text in zip(bands.base, bands.marker.color, bands.hovertext, strict=True)
+    }
     elected = [event for event in of(RoleChanged) if event.role is Role.LEADER]
     assert len(elected) >= 3
     for event in elected:
-        assert drawn[event.at_ms, term_colours(event.term)[0]].startswith(f"{event.server} leader · term {event.term}")
+        assert drawn[event.at_ms, term_colours(event.term)[0]].startswith(
+            f"{event.server} leader · term {event.term}"
+        )
 
 
 def test_the_timeline_begins_at_the_beginning_and_its_commit_line_ends_at_the_commit_index():
@@ -114,7 +145,11 @@ def test_the_timeline_begins_at_the_beginning_and_its_commit_line_ends_at_the_co
 def test_the_timeline_marks_crashes_and_names_faults():
     figure = timeline(recorded())
     points = trace(figure, "points")
-    crashes = [at_ms for at_ms, text in zip(points.x, points.hovertext, strict=True) if " crashed<br>" in text]
+    crashes = [
+        at_ms
+        for at_ms, text in zip(points.x, points.hovertext, strict=True)
+        if " crashed<br>" in text
+    ]
     assert crashes == [event.at_ms for event in of(Crashed)]
     assert "partition S1 S2 S3 | S4 S5" in list(trace(figure, "bars").text)
 
@@ -158,7 +193,11 @@ def test_the_log_grid_shows_the_term_and_the_state_of_each_entry():
 def test_the_log_grid_can_begin_at_any_index_and_escapes_text():
     figure = log_grid(recorded(), from_index=3)
     assert min(trace(figure, "entries").base) == pytest.approx(3 - 0.46)
-    number = next(index for index, entry in enumerate(eventful().view.servers[eventful().leader].log, 1) if "<b>" in str(entry.command))
+    number = next(
+        index
+        for index, entry in enumerate(eventful().view.servers[eventful().leader].log, 1)
+        if "<b>" in str(entry.command)
+    )
     texts = trace(log_grid(recorded(), from_index=number), "entries").hovertext
     assert any("&lt;b&gt;v&lt;/b&gt;" in text for text in texts)
     assert not any("<b>v</b>" in text for text in texts)
@@ -194,7 +233,9 @@ def test_the_histogram_counts_every_answer_and_the_distribution_gives_its_percen
 def test_the_throughput_over_all_steps_is_the_number_of_answers():
     figure = throughput(recorded())
     line = trace(figure, "answered")
-    total = sum(rate * seconds for rate, seconds in zip(line.y[:-1], np.diff(line.x) / 1_000, strict=True))
+    total = sum(
+        rate * seconds for rate, seconds in zip(line.y[:-1], np.diff(line.x) / 1_000, strict=True)
+    )
     assert total == pytest.approx(sum(event.ok is not None for event in of(Completed)))
     outages = recorded().outages
     assert sorted(shape.x0 for shape in figure.layout.shapes) == sorted(outages["from_ms"])
@@ -212,7 +253,10 @@ def test_the_matrix_counts_every_message_once_and_the_share_that_was_lost():
     assert sent.z[0][4] == pair
     flying = {event.id for event in eventful().view.messages.values()}
     lost = sum(event.source == "S1" and event.target == "S5" for event in of(MessageDropped))
-    ended = pair - sum(event.id in flying and (event.source, event.target) == ("S1", "S5") for event in of(MessageSent))
+    ended = pair - sum(
+        event.id in flying and (event.source, event.target) == ("S1", "S5")
+        for event in of(MessageSent)
+    )
     assert lost > 0
     assert dropped.z[0][4] == pytest.approx(100 * lost / ended)
     assert np.isnan(sent.z[0][0])
@@ -231,14 +275,19 @@ def test_the_diagram_draws_each_message_of_the_window_from_sender_to_receiver():
     assert len(arrived) > 30
     for flight in arrived:
         assert (flight.sent_ms, flight.end_ms, row[flight.source], row[flight.target]) in drawn
-    assert any("message" in text and "AppendEntries" in text for text in trace(figure, "messages").hovertext)
+    assert any(
+        "message" in text and "AppendEntries" in text
+        for text in trace(figure, "messages").hovertext
+    )
 
 
 def test_a_lost_message_ends_with_a_cross():
     lost = of(MessageDropped)[0]
     figure = space_time(recorded(), lost.at_ms - 50, lost.at_ms + 1)
     ends = trace(figure, "messages")
-    crosses = [x for x, symbol in zip(ends.x, ends.marker.symbol, strict=True) if symbol == "x-thin"]
+    crosses = [
+        x for x, symbol in zip(ends.x, ends.marker.symbol, strict=True) if symbol == "x-thin"
+    ]
     assert lost.at_ms in crosses
 
 
@@ -249,12 +298,20 @@ def test_a_message_that_was_held_ends_when_it_is_released():
     cluster.hold_message(message)
     cluster.run_for(300)
     held = next(
-        flight for flight in scene_of(cluster.trace, cluster.server_ids, begun_ms - 1, cluster.now_ms).flights if flight.id == message
+        flight
+        for flight in scene_of(
+            cluster.trace, cluster.server_ids, begun_ms - 1, cluster.now_ms
+        ).flights
+        if flight.id == message
     )
     assert (held.arrived, held.end_ms) == (False, cluster.now_ms)
     cluster.release_message(message)
     released = next(
-        flight for flight in scene_of(cluster.trace, cluster.server_ids, begun_ms - 1, cluster.now_ms).flights if flight.id == message
+        flight
+        for flight in scene_of(
+            cluster.trace, cluster.server_ids, begun_ms - 1, cluster.now_ms
+        ).flights
+        if flight.id == message
     )
     assert (released.arrived, released.end_ms) == (True, cluster.now_ms)
 
@@ -269,12 +326,18 @@ def test_a_highlighted_message_has_its_causal_past_and_future_in_colours():
     assert len(trace(figure, "past").x) == 3 * len(cone.past)
     assert len(trace(figure, "future").x) == 3 * len(cone.future)
     assert cone.future
-    assert all(flight.sent_ms >= chosen.end_ms for flight in scene.flights if flight.id in cone.future)
+    assert all(
+        flight.sent_ms >= chosen.end_ms for flight in scene.flights if flight.id in cone.future
+    )
 
 
 def test_a_window_with_too_many_messages_ends_early_and_says_so():
     figure = space_time(long_run(), 2_000, 60_000)
-    sent = [event.at_ms for event in long_run().trace if type(event) is MessageSent and event.at_ms > 2_000]
+    sent = [
+        event.at_ms
+        for event in long_run().trace
+        if type(event) is MessageSent and event.at_ms > 2_000
+    ]
     assert figure.layout.title.text.startswith(f"{MAX_MESSAGES} messages")
     assert figure.layout.xaxis.range[1] <= sent[MAX_MESSAGES]
     assert "not up to 60,000 ms" in figure.layout.title.text
@@ -282,7 +345,11 @@ def test_a_window_with_too_many_messages_ends_early_and_says_so():
 
 @pytest.mark.parametrize(
     "window, highlight, said",
-    [((5, 5), None, "is empty"), ((-1, 5), None, "is not a time"), ((1_000, 1_100), 10**9, "no message 1000000000")],
+    [
+        ((5, 5), None, "is empty"),
+        ((-1, 5), None, "is not a time"),
+        ((1_000, 1_100), 10**9, "no message 1000000000"),
+    ],
 )
 def test_an_empty_window_and_an_unknown_message_are_refused(window, highlight, said):
     with pytest.raises(ConfigError, match=said):
@@ -292,9 +359,13 @@ def test_an_empty_window_and_an_unknown_message_are_refused(window, highlight, s
 # ---- causality, by hand
 
 
-def flown(number: int, source: str, target: str, sent_at: int, ended_at: int | None, why_lost: str = "") -> MessageFlight:
+def flown(
+    number: int, source: str, target: str, sent_at: int, ended_at: int | None, why_lost: str = ""
+) -> MessageFlight:
     end_ms = float(ended_at if ended_at is not None else 99)
-    return MessageFlight(number, source, target, float(sent_at), end_ms, sent_at, ended_at, why_lost, 1.0, "")
+    return MessageFlight(
+        number, source, target, float(sent_at), end_ms, sent_at, ended_at, why_lost, 1.0, ""
+    )
 
 
 def test_the_causal_past_and_future_follow_happened_before():
@@ -328,7 +399,9 @@ def draw(figure: str, run: object) -> object:
 
 
 @pytest.mark.parametrize("figure", FUNCTIONS)
-@pytest.mark.parametrize("what", [3, Cluster(3).view, Cluster], ids=["a number", "a view", "a class"])
+@pytest.mark.parametrize(
+    "what", [3, Cluster(3).view, Cluster], ids=["a number", "a view", "a class"]
+)
 def test_an_argument_that_is_no_run_is_refused(figure: str, what: object) -> None:
     with pytest.raises(ConfigError, match="is not a run; give a cluster or a recording"):
         draw(figure, what)

@@ -43,7 +43,9 @@ def test_each_client_has_a_row_and_each_operation_a_bar_in_simulated_time() -> N
     assert figure.layout.xaxis.range[0] == bars.base[0] > 0
     for operation, begin, length in zip(operations, bars.base, bars.x, strict=True):
         end = cluster.trace[int(operation.ended)].at_ms if operation.ended < inf else cluster.now_ms
-        assert (begin, begin + length) == pytest.approx((cluster.trace[int(operation.began)].at_ms, end))
+        assert (begin, begin + length) == pytest.approx(
+            (cluster.trace[int(operation.began)].at_ms, end)
+        )
     assert bars.y[0] == bars.y[2] != bars.y[1]
     assert list(figure.layout.yaxis.ticktext)[-2:] == ["C1", "C2"]
     assert "Linearizable" in figure.layout.title.text
@@ -56,7 +58,10 @@ def test_leaders_and_faults_share_the_time_axis() -> None:
     first, second = background.lanes
     assert first[0].begin_ms < second[0].begin_ms < first[0].end_ms, "two led at once"
     drawn = traces(history_figure(cluster))
-    assert list(drawn["leaders"].text) == [f"{first[0].server} · term 1", f"{second[0].server} · term 2"]
+    assert list(drawn["leaders"].text) == [
+        f"{first[0].server} · term 1",
+        f"{second[0].server} · term 2",
+    ]
     assert list(drawn["fault labels"].text) == [background.faults[0].label]
     assert background.faults[0].label == f"{first[0].server} isolated"
     assert drawn["faults"].base[0] == background.faults[0].begin_ms
@@ -84,12 +89,18 @@ def test_the_contradicting_operation_is_red_and_those_without_a_place_are_pale()
     assert [colour == RED for colour in bars.marker.color] == [False, True, False]
     assert list(bars.marker.opacity) == [1.0, 1.0, PALE]
     assert list(traces(figure)["moments"].text) == ["1"]
-    assert "Not linearizable: C2 GET x → absent contradicts" in figure.layout.title.text.replace("<br>", " ")
+    assert "Not linearizable: C2 GET x → absent contradicts" in figure.layout.title.text.replace(
+        "<br>", " "
+    )
     assert figure.layout.xaxis.title.text == "line"
 
 
 def test_reads_are_hollow_and_open_operations_thin() -> None:
-    bars = traces(history_figure([Operation("C1", Set("x", "1"), 1), Operation("C1", Get("x"), 2, 3, True, "1")]))["operations"]
+    bars = traces(
+        history_figure(
+            [Operation("C1", Set("x", "1"), 1), Operation("C1", Get("x"), 2, 3, True, "1")]
+        )
+    )["operations"]
     assert [colour == CLEAR for colour in bars.marker.color] == [False, True]
     assert bars.width[0] < bars.width[1]
     assert bars.base[0] + bars.x[0] > bars.base[1] + bars.x[1], "it goes on to the end"
@@ -108,7 +119,10 @@ def test_an_empty_history_is_an_empty_figure() -> None:
 
 
 def test_a_long_history_is_cut_to_the_part_before_the_contradiction() -> None:
-    history = [Operation("C1", Set("x", str(number)), 2 * number, 2 * number + 1, True) for number in range(3 * MAX_OPERATIONS)]
+    history = [
+        Operation("C1", Set("x", str(number)), 2 * number, 2 * number + 1, True)
+        for number in range(3 * MAX_OPERATIONS)
+    ]
     assert len(bars_of(history_figure(history))[0]) == MAX_OPERATIONS
     stale = Operation("C2", Get("x"), 2_000.1, 2_000.2, True, "7")
     figure = history_figure([*history[:1_001], stale, *history[1_001:]])
@@ -141,10 +155,18 @@ def bars_of(figure: Any) -> tuple[list[str], list[str]]:
     return list(bars.text), list(bars.marker.color)
 
 
-@given(st.lists(st.tuples(st.integers(0, 20), st.integers(0, 20)).map(sorted).map(tuple), max_size=8))
-def test_linearization_points_lie_in_their_spans_and_are_in_order(spans: list[tuple[int, int]]) -> None:
+@given(
+    st.lists(st.tuples(st.integers(0, 20), st.integers(0, 20)).map(sorted).map(tuple), max_size=8)
+)
+def test_linearization_points_lie_in_their_spans_and_are_in_order(
+    spans: list[tuple[int, int]],
+) -> None:
     found = moments(spans)
-    possible = all(max(begin for begin, _ in spans[: place + 1]) <= end for place, (_, end) in enumerate(spans))
+    possible = all(
+        max(begin for begin, _ in spans[: place + 1]) <= end for place, (_, end) in enumerate(spans)
+    )
     assert found == sorted(found)
     if possible:
-        assert all(begin <= moment <= end for (begin, end), moment in zip(spans, found, strict=True))
+        assert all(
+            begin <= moment <= end for (begin, end), moment in zip(spans, found, strict=True)
+        )

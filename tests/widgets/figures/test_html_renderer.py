@@ -8,7 +8,14 @@ import plotly.io as pio
 import pytest
 
 from widgets.figures import html_renderer
-from widgets.figures.html_renderer import IN_JUPYTER, NAME, HtmlRenderer, html_of, install, packed_plotly
+from widgets.figures.html_renderer import (
+    IN_JUPYTER,
+    NAME,
+    HtmlRenderer,
+    html_of,
+    install,
+    packed_plotly,
+)
 
 FIGURE = go.Figure(go.Scatter(x=[1, 2], y=[3, 4], text=["</script><b>", "&"])).to_dict()
 
@@ -23,7 +30,9 @@ def carries(monkeypatch: pytest.MonkeyPatch, cell: str | None, execution: str) -
     return "application/gzip" in HtmlRenderer().to_mimebundle(FIGURE)["text/html"]
 
 
-def test_the_first_figure_of_a_kernel_contains_plotly_also_when_its_cell_runs_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_first_figure_of_a_kernel_contains_plotly_also_when_its_cell_runs_again(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     assert carries(monkeypatch, "a", "1")
     assert not carries(monkeypatch, "a", "1")  # a second one of the same cell
     assert not carries(monkeypatch, "b", "2")
@@ -31,7 +40,9 @@ def test_the_first_figure_of_a_kernel_contains_plotly_also_when_its_cell_runs_ag
     assert not carries(monkeypatch, "b", "4")
 
 
-def test_without_cell_ids_only_the_first_figure_contains_plotly(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_cell_ids_only_the_first_figure_contains_plotly(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     assert [carries(monkeypatch, None, execution) for execution in "123"] == [True, False, False]
 
 
@@ -62,6 +73,9 @@ def test_a_renderer_that_was_chosen_is_kept(monkeypatch: pytest.MonkeyPatch) -> 
         pio.renderers.default = IN_JUPYTER
         install()
         assert pio.renderers.default == f"{IN_JUPYTER}+{NAME}"
-        assert set(go.Figure(FIGURE)._repr_mimebundle_()) == {"application/vnd.plotly.v1+json", "text/html"}
+        assert set(go.Figure(FIGURE)._repr_mimebundle_()) == {
+            "application/vnd.plotly.v1+json",
+            "text/html",
+        }
     finally:
         pio.renderers.default = before

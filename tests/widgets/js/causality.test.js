@@ -14,7 +14,8 @@ const flown = (id, source, target, sent_at, ended_at, lost = "") => ({
   end_ms: ended_at ?? 99,
 });
 
-// A → B → C, then C → D. Message 4 comes too late to be a cause, and 5 leaves C before message 2 arrives there.
+// A → B → C, then C → D. Message 4 comes too late to be a cause, and 5 leaves C before message 2
+// arrives there.
 const MESSAGES = [
   flown(1, "A", "B", 0, 2),
   flown(2, "B", "C", 3, 6),

@@ -2,7 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DIAL_FIELDS } from "../../../widgets/views/links/dials.js";
 
-const TIMING = { delay_ms: [10, 20], loss: 0, election_timeout_ms: [150, 300], heartbeat_ms: 50, text: "", alarming: false };
+const TIMING = {
+  delay_ms: [10, 20],
+  loss: 0,
+  election_timeout_ms: [150, 300],
+  heartbeat_ms: 50,
+  text: "",
+  alarming: false,
+};
 const turned = (name, value) => DIAL_FIELDS[name].change(value, TIMING);
 
 test("a dial for the least value keeps the width of the range", () => {

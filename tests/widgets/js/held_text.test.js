@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { HeldText, VISIBLE_MS } from "../../../widgets/views/narration/narration.js";
 
-/** @param {number} hold_ms @returns {{ shown: string[], text: HeldText, pass(ms: number): void }} */
+/**
+ * @param {number} hold_ms @returns {{ shown: string[], text: HeldText, pass(ms: number): void }}
+ */
 function held(hold_ms = 1000) {
   let now = 0;
   mock.timers.enable({ apis: ["setTimeout"] });

@@ -19,7 +19,11 @@ const whole = (count, width, height) => ringLayout(names(count), [names(count)],
 
 /** No partition, each split in two, and every server alone. */
 function partitions(ids) {
-  return [[ids], ...ids.slice(1).map((_, place) => [ids.slice(0, place + 1), ids.slice(place + 1)]), ids.map((id) => [id])];
+  return [
+    [ids],
+    ...ids.slice(1).map((_, place) => [ids.slice(0, place + 1), ids.slice(place + 1)]),
+    ids.map((id) => [id]),
+  ];
 }
 
 test("servers stand clockwise, the first one at the top", () => {
@@ -38,11 +42,17 @@ for (const [width, height] of ROOMS) {
         const { positions, edge, clients } = ringLayout(ids, sides, width, height);
         const all = [...positions.values()];
         for (const [place, one] of all.entries()) {
-          assert.ok(one.x >= edge && one.x <= width - edge && one.y >= edge && one.y <= height - edge, sides.join(" "));
-          for (const other of all.slice(place + 1)) assert.ok(apart(one, other) >= 2 * edge, sides.join(" "));
-          for (const box of buttonBoxes(width)) assert.ok(distanceTo(one, box) >= edge, sides.join(" "));
+          assert.ok(
+            one.x >= edge && one.x <= width - edge && one.y >= edge && one.y <= height - edge,
+            sides.join(" "),
+          );
+          for (const other of all.slice(place + 1))
+            assert.ok(apart(one, other) >= 2 * edge, sides.join(" "));
+          for (const box of buttonBoxes(width))
+            assert.ok(distanceTo(one, box) >= edge, sides.join(" "));
         }
-        for (const { x, y } of clients.values()) assert.ok(x > 0 && x < width && y > 0 && y < height);
+        for (const { x, y } of clients.values())
+          assert.ok(x > 0 && x < width && y > 0 && y < height);
       }
     }
   });
@@ -54,7 +64,9 @@ test("a partition moves its sides apart, also if their servers were not neighbou
     ["S2", "S4", "S5"],
   ];
   const { positions, edge, gaps } = ringLayout(names(5), sides, 274, 224);
-  const [one, other] = sides.map((side) => side.map((id) => positions.get(id).x)).sort((a, b) => a[0] - b[0]);
+  const [one, other] = sides
+    .map((side) => side.map((id) => positions.get(id).x))
+    .sort((a, b) => a[0] - b[0]);
   for (const { x } of gaps) assert.ok(Math.max(...one) + edge < x && x < Math.min(...other) - edge);
 });
 
@@ -66,7 +78,14 @@ test("'term 15' fits its disc among nine servers, in letters of 11 px", () => {
 });
 
 /** @returns {any} */
-const candidate = (id) => ({ id, tally: "2 of 3", groups: [], place: "voter", clock_rate: 1, disk: { faults: [] } });
+const candidate = (id) => ({
+  id,
+  tally: "2 of 3",
+  groups: [],
+  place: "voter",
+  clock_rate: 1,
+  disk: { faults: [] },
+});
 
 test("each of five servers has room for its votes", () => {
   for (const id of names(5)) {

@@ -3,8 +3,16 @@ import { test } from "node:test";
 import { legendOf } from "../../../widgets/views/ring/legend.js";
 
 /** @type {any} */
-const FIGURE_2 = { pre_vote: false, leader_guard: false, has_snapshots: false, servers: [], flights: [], available_commands: [] };
-const listed = (state) => legendOf({ ...FIGURE_2, ...state }).flatMap(({ entries }) => entries.map(({ name }) => name));
+const FIGURE_2 = {
+  pre_vote: false,
+  leader_guard: false,
+  has_snapshots: false,
+  servers: [],
+  flights: [],
+  available_commands: [],
+};
+const listed = (state) =>
+  legendOf({ ...FIGURE_2, ...state }).flatMap(({ entries }) => entries.map(({ name }) => name));
 const added = (state) => listed(state).filter((name) => !listed({}).includes(name));
 
 test("the legend lists an extension only where it can occur", () => {

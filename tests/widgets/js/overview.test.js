@@ -19,7 +19,13 @@ const overview = {
 test("a moment is described by its leaders, or by a mark beside it", () => {
   assert.deepEqual(
     [50, 200, 495, 502, 880].map((ms) => momentText(overview, ms, 5)),
-    ["50 ms: no leader", "200 ms: S1 leads term 1", "500 ms: crash S1", "500 ms: crash S1", "880 ms: S2 leads term 2"],
+    [
+      "50 ms: no leader",
+      "200 ms: S1 leads term 1",
+      "500 ms: crash S1",
+      "500 ms: crash S1",
+      "880 ms: S2 leads term 2",
+    ],
   );
   assert.equal(momentText(overview, 494, 5), "494 ms: S1 leads term 1, S2 leads term 2");
 });
@@ -31,5 +37,6 @@ test("a run without marks has none beside any moment", () => {
 test("the room for a growing run changes rarely, and holds the run", () => {
   assert.deepEqual([1000, 2000, 2001].map(roomFor), [1000, 2000, 2500]);
   assert.equal(roomFor(1001), roomFor(1250));
-  for (let end = 1; end < 1e7; end *= 1.7) assert.ok(roomFor(end) >= end && (end < 100 || roomFor(end) <= 1.29 * end));
+  for (let end = 1; end < 1e7; end *= 1.7)
+    assert.ok(roomFor(end) >= end && (end < 100 || roomFor(end) <= 1.29 * end));
 });

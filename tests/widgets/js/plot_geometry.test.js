@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { indexRange, placeLabels, ROW_PX, stepPath, stepsBetween } from "../../../widgets/commit_plot/plot_geometry.js";
+import {
+  indexRange,
+  placeLabels,
+  ROW_PX,
+  stepPath,
+  stepsBetween,
+} from "../../../widgets/commit_plot/plot_geometry.js";
 
 /** @type {[number, number | null][]} */
 const STEPS = [
@@ -33,7 +39,9 @@ test("servers with the same commit index share a label", () => {
 });
 
 test("labels of close lines neither overlap nor leave the plot", () => {
-  const commits = Object.fromEntries([1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => [`S${number}`, number]));
+  const commits = Object.fromEntries(
+    [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => [`S${number}`, number]),
+  );
   const places = placeLabels(commits, (index) => 130 - index, 0, 130).map(({ y }) => y);
   assert.deepEqual(
     places,

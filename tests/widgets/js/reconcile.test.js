@@ -34,7 +34,8 @@ function draw(parent, names) {
 
 test("the children follow the items, in order", () => {
   const parent = new FakeElement();
-  for (const names of ["abc", "cab", "bd", "", "dcba"]) assert.equal(draw(parent, [...names]), names);
+  for (const names of ["abc", "cab", "bd", "", "dcba"])
+    assert.equal(draw(parent, [...names]), names);
 });
 
 test("a child is kept while its item is there", () => {

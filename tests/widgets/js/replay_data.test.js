@@ -23,9 +23,22 @@ test("a patch replaces what changed and shares the rest", () => {
 });
 
 test("the narration of a moment is the latest before it, and the next and previous ones are found", () => {
-  const narrations = [0, 10, 25].map((at_ms) => ({ at_ms, text: `at ${at_ms}`, servers: [], entry: 0 }));
+  const narrations = [0, 10, 25].map((at_ms) => ({
+    at_ms,
+    text: `at ${at_ms}`,
+    servers: [],
+    entry: 0,
+  }));
   const empty = { n: [], at: [], kind: [], message: [], durations: [] };
-  const run = /** @type {any} */ ({ narrations, at: [], kinds: [], messages: empty, drops: empty, lines: empty, end: 30_000 });
+  const run = /** @type {any} */ ({
+    narrations,
+    at: [],
+    kinds: [],
+    messages: empty,
+    drops: empty,
+    lines: empty,
+    end: 30_000,
+  });
   const data = new ReplayData(run);
   const told = [0, 9_999, 10_000, 30_000].map((now) => data.narrationAt(now).text);
   assert.deepEqual(told, ["at 0", "at 0", "at 10", "at 25"]);

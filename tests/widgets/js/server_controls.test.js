@@ -7,7 +7,13 @@ const timed = (id, more = {}) => ({ id, timer: [0, 200], paused: false, ...more 
 /** @type {any} As much of a state as the controls use. */
 const STATE = {
   election_timeout_ms: [150, 300],
-  servers: [timed("S1"), timed("S2", { timer: null }), timed("S3"), timed("S4", { paused: true }), timed("S5")],
+  servers: [
+    timed("S1"),
+    timed("S2", { timer: null }),
+    timed("S3"),
+    timed("S4", { paused: true }),
+    timed("S5"),
+  ],
 };
 
 /** @returns {any} */
@@ -27,8 +33,20 @@ test("one timer can't be aligned or spread", () => {
   assert.equal(control("align_timers").refuses([], STATE), "");
 });
 
-const running = (id, more = {}) => ({ id, alive: true, paused: false, role: "follower", place: "voter", ...more });
-const SERVERS = [running("S1", { role: "leader" }), running("S2"), running("S3", { alive: false }), running("S4")];
+const running = (id, more = {}) => ({
+  id,
+  alive: true,
+  paused: false,
+  role: "follower",
+  place: "voter",
+  ...more,
+});
+const SERVERS = [
+  running("S1", { role: "leader" }),
+  running("S2"),
+  running("S3", { alive: false }),
+  running("S4"),
+];
 
 /** The first controls in the menu of these servers. S4 is isolated. */
 function offered(ids, available_commands = null) {
@@ -47,7 +65,10 @@ test("a menu offers only what is possible now", () => {
 });
 
 test("a menu offers only what its challenge allows", () => {
-  assert.deepEqual(offered(["S1", "S2"], ["Isolate", "Partition", "Heal"]), ["isolate", "partition"]);
+  assert.deepEqual(offered(["S1", "S2"], ["Isolate", "Partition", "Heal"]), [
+    "isolate",
+    "partition",
+  ]);
 });
 
 test("the help of Time out speaks of a majority only with pre-vote", () => {

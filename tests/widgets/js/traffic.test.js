@@ -3,7 +3,11 @@ import { test } from "node:test";
 import { bundle } from "../../../widgets/views/ring/traffic.js";
 
 /** As much of a message as `bundle` uses. @returns {any} */
-const flying = (id, x, source = "S1", target = "S2") => ({ flight: { id, source, target }, node: null, point: { x, y: 0 } });
+const flying = (id, x, source = "S1", target = "S2") => ({
+  flight: { id, source, target },
+  node: null,
+  point: { x, y: 0 },
+});
 
 test("messages that can't be told apart are bundled behind the first one", () => {
   const all = [flying(1, 10), flying(2, 14), flying(3, 40), flying(4, 12)];

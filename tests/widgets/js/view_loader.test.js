@@ -5,7 +5,12 @@ import loader from "../../../widgets/js/view_loader.js";
 test("the comm of a closed widget, which JupyterLab keeps, leads to nothing", () => {
   /** @type {Map<string, any>} */
   const listeners = new Map();
-  loader.initialize({ model: { on: (/** @type {string} */ event, /** @type {any} */ listener) => listeners.set(event, listener) } });
+  loader.initialize({
+    model: {
+      on: (/** @type {string} */ event, /** @type {any} */ listener) =>
+        listeners.set(event, listener),
+    },
+  });
   /** @type {Record<string, any>} */
   const handlers = { close: "the model's", message: "the model's" };
   const comm = {

@@ -11,5 +11,7 @@ def test_a_closed_box_leads_to_no_other_widget(monkeypatch: pytest.MonkeyPatch) 
     sent: list[object] = []
     monkeypatch.setattr(VBox, "send_state", lambda box, key: sent.append((key, box.children)))
     close_widgets([outer])
-    assert sent == [("children", ()), ("children", ())], "the browser keeps the children before the last message"
+    assert sent == [("children", ()), ("children", ())], (
+        "the browser keeps the children before the last message"
+    )
     assert (inner.comm, outer.comm) == (None, None)

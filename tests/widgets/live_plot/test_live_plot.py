@@ -1,4 +1,6 @@
-"""A live plot shows the moment of its run that a lab shows, at a bounded cost, and says nothing false about a crashed server."""
+"""A live plot shows the moment of its run that a lab shows, at a bounded cost, and says nothing
+false about a crashed server.
+"""
 
 import json
 from collections.abc import Iterator
@@ -112,7 +114,9 @@ def test_it_goes_on_when_its_lab_closes(cluster: Cluster):
 def test_a_function_is_called_for_a_bounded_number_of_moments_and_once_for_each(cluster: Cluster):
     cluster.run_for(60_000)
     called = []
-    plot = LivePlot(cluster, lambda view: called.append(view.at_ms) or {"time": view.at_ms, "gap": None})
+    plot = LivePlot(
+        cluster, lambda view: called.append(view.at_ms) or {"time": view.at_ms, "gap": None}
+    )
     cluster.run_for(1_000)
     data = plot.data
     assert list(data["time"]) == list(data["at_ms"])
@@ -130,7 +134,9 @@ def test_zooming_in_adds_moments(cluster: Cluster):
     assert len(plot.data) == before
 
 
-def test_frames_are_sent_only_by_its_pacer_and_only_the_latest(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+def test_frames_are_sent_only_by_its_pacer_and_only_the_latest(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+):
     ticks, states = [], []
     monkeypatch.setattr(live_plot, "start_pacer", ticks.append)
     plot = LivePlot(cluster, "commit_index")
@@ -153,7 +159,9 @@ def test_frames_are_sent_only_by_its_pacer_and_only_the_latest(cluster: Cluster,
         (lambda view: {f"at {view.at_ms}": 1}, "more than 18 names"),
     ],
 )
-def test_a_mistake_in_the_function_is_shown_in_place_and_the_lab_goes_on(cluster: Cluster, function, said: str):
+def test_a_mistake_in_the_function_is_shown_in_place_and_the_lab_goes_on(
+    cluster: Cluster, function, said: str
+):
     with Lab(cluster) as lab:
         plot = LivePlot(cluster, function)
         wait_until(lambda: said in plot.state.get("problem", "") and cluster.now_ms > 1_310)
@@ -164,18 +172,26 @@ def test_a_mistake_in_the_function_is_shown_in_place_and_the_lab_goes_on(cluster
 def test_styles_and_traces_of_the_user_are_sent_and_stay(cluster: Cluster):
     plot = LivePlot(cluster, "commit_index")
     sent(plot)
-    plot.figure.update_layout(height=333).update_traces(line_width=9).add_scatter(x=[0], y=[1], name="mine")
+    plot.figure.update_layout(height=333).update_traces(line_width=9).add_scatter(
+        x=[0], y=[1], name="mine"
+    )
     wait_until(lambda: len(sent(plot)["data"]) == 4)
     write(cluster, "x", "2")
     wait_until(lambda: plot.state["moment"] == "1,600 ms")
-    assert (sent(plot)["layout"]["height"], sent(plot)["data"][0]["line"]["width"], sent(plot)["data"][3]["name"]) == (333, 9, "mine")
+    assert (
+        sent(plot)["layout"]["height"],
+        sent(plot)["data"][0]["line"]["width"],
+        sent(plot)["data"][3]["name"],
+    ) == (333, 9, "mine")
 
 
 def test_running_its_cell_again_leaves_one_plot(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(cell_outputs, "has_kernel", lambda: True)
     plots = []
     for execution in ("first", "second"):
-        monkeypatch.setattr(cell_outputs, "current_execution", lambda execution=execution: ("cell", execution))
+        monkeypatch.setattr(
+            cell_outputs, "current_execution", lambda execution=execution: ("cell", execution)
+        )
         plots.append(LivePlot(cluster))
     assert [plot.comm is None for plot in plots] == [True, False]
     assert plots[0].code is plots[1].code
@@ -184,7 +200,14 @@ def test_running_its_cell_again_leaves_one_plot(cluster: Cluster, monkeypatch: p
     assert cluster not in _players
 
 
-@pytest.mark.parametrize("what, said", [("log", 'give "logs", "commit_index"'), (["logs"], "can't be plotted"), (dict, "one argument")])
+@pytest.mark.parametrize(
+    "what, said",
+    [
+        ("log", 'give "logs", "commit_index"'),
+        (["logs"], "can't be plotted"),
+        (dict, "one argument"),
+    ],
+)
 def test_other_arguments_are_refused(cluster: Cluster, what: object, said: str):
     with pytest.raises(ConfigError, match=said):
         LivePlot(cluster, what)
@@ -204,7 +227,9 @@ def test_a_height_that_the_user_has_chosen_stays_when_a_server_is_added(cluster:
     assert plot.figure.layout.height == 700
 
 
-def test_an_endless_function_is_stopped_and_not_called_again(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+def test_an_endless_function_is_stopped_and_not_called_again(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+):
     monkeypatch.setattr("widgets.live_plot.samples.RULE_TIMEOUT_S", 0.1)
     calls = []
 

@@ -1,4 +1,6 @@
-"""The exported page: its states are those of the live views, its size is bounded, and the same run gives the same page."""
+"""The exported page: its states are those of the live views, its size is bounded, and the same run
+gives the same page.
+"""
 
 import json
 import re
@@ -38,7 +40,9 @@ def eventful() -> Cluster:
     cluster = Cluster(size=5, seed=7, config=Config(heartbeat_ms=60, snapshot_every=20))
     cluster.run_for(1_000)
     for number in range(30):
-        cluster.submit(f"C{number % 3 + 1}", f"SET k{number % 5} {NASTY if number == 4 else number}")
+        cluster.submit(
+            f"C{number % 3 + 1}", f"SET k{number % 5} {NASTY if number == 4 else number}"
+        )
         cluster.run_for(80)
         if number == 10:
             cluster.crash(cluster.leader)
@@ -54,7 +58,10 @@ def patched(old: Any, change: Any) -> Any:
     if isinstance(change, list):
         return change[0]
     pairs = old.items() if isinstance(old, dict) else enumerate(old)
-    new = {str(key): patched(value, change[str(key)]) if str(key) in change else value for key, value in pairs}
+    new = {
+        str(key): patched(value, change[str(key)]) if str(key) in change else value
+        for key, value in pairs
+    }
     return new if isinstance(old, dict) else list(new.values())
 
 
@@ -82,16 +89,22 @@ def test_each_state_equals_the_state_of_the_live_view_at_that_moment():
         view = run.trace.view_at(at / 1_000 + 0.0006)
         assert picture["ring"] == rounded(ring_state(view))
         log = log_state(view, None)
-        assert [replay_data["entries"][number] for number in picture["log"]["entries"]] == log["entries"]
+        assert [replay_data["entries"][number] for number in picture["log"]["entries"]] == log[
+            "entries"
+        ]
         assert picture["log"]["servers"] == log["servers"]
         assert picture["status"] == {**status_state(Frame(view=view)), "unclear": False}
-        assert {row["title"] for row in picture["kv"]["keys"]} == {key for server in view.servers.values() for key in server.kv_store}
+        assert {row["title"] for row in picture["kv"]["keys"]} == {
+            key for server in view.servers.values() for key in server.kv_store
+        }
 
 
 def test_the_last_state_is_the_end_of_the_run():
     _, picture = shown(build_replay_data(eventful()))[-1]
     view = eventful().view
-    assert [server["commit"] for server in picture["log"]["servers"]] == [server.known_committed for server in view.servers.values()]
+    assert [server["commit"] for server in picture["log"]["servers"]] == [
+        server.known_committed for server in view.servers.values()
+    ]
 
 
 def test_each_message_and_each_drop_is_stored_once():
@@ -101,12 +114,18 @@ def test_each_message_and_each_drop_is_stored_once():
     lost = [event for event in run.trace if type(event) is MessageDropped]
     messages, drops = replay_data["messages"], replay_data["drops"]
 
-    assert [replay_data["names"][number] for number in messages["source"]] == [event.source for event in sent]
+    assert [replay_data["names"][number] for number in messages["source"]] == [
+        event.source for event in sent
+    ]
     assert sum(messages["at"]) == round(sent[-1].at_ms * 1_000)
-    assert messages["durations"][-1] == pytest.approx((sent[-1].deliver_at_ms - sent[-1].at_ms) * 1_000, abs=1)
+    assert messages["durations"][-1] == pytest.approx(
+        (sent[-1].deliver_at_ms - sent[-1].at_ms) * 1_000, abs=1
+    )
     assert len(lost) > 10
     assert [sent[number].id for number in drops["message"]] == [event.id for event in lost]
-    assert {replay_data["texts"][number] for number in drops["reason"]} == {event.reason.value for event in lost}
+    assert {replay_data["texts"][number] for number in drops["reason"]} == {
+        event.reason.value for event in lost
+    }
 
 
 def test_a_message_that_was_held_flies_until_it_is_released():
@@ -142,7 +161,9 @@ def test_thinning_keeps_what_matters_and_an_even_selection_of_the_rest():
     assert len(thinned(list(range(1_000)), 50, lambda number: number >= 0)) == 50
 
 
-def test_the_replay_data_of_a_long_run_is_bounded_and_says_what_is_left_out(monkeypatch: pytest.MonkeyPatch):
+def test_the_replay_data_of_a_long_run_is_bounded_and_says_what_is_left_out(
+    monkeypatch: pytest.MonkeyPatch,
+):
     for name, most in (("MAX_VIEW_STATES", 100), ("MAX_MESSAGES", 600), ("MAX_LINES", 200)):
         monkeypatch.setattr(replay_module, name, most)
     run = eventful()
@@ -179,7 +200,8 @@ def test_typed_text_is_escaped_in_the_page():
     replay_data = unpacked(page)
     assert any(NASTY in entry[2] for entry in replay_data["entries"])
     assert page.count("<script") == 2
-    assert set(re.findall(r"https?://[^\"'\s]*", page)) == {"http://www.w3.org/2000/svg"}  # a name, which nobody fetches
+    # a name, which nobody fetches
+    assert set(re.findall(r"https?://[^\"'\s]*", page)) == {"http://www.w3.org/2000/svg"}
 
 
 def test_the_scenario_in_the_page_repeats_the_run(tmp_path, monkeypatch):
@@ -187,7 +209,9 @@ def test_the_scenario_in_the_page_repeats_the_run(tmp_path, monkeypatch):
     run = Cluster(seed=1)
     run.run_until(lambda view: view.leader is not None)  # at a time with many digits
     page = page_html(run)
-    code, scenario = re.search(r"<code>(cluster = .*?)</code>.*<pre data-scenario[^>]*>(.*?)</pre>", page, re.DOTALL).groups()
+    code, scenario = re.search(
+        r"<code>(cluster = .*?)</code>.*<pre data-scenario[^>]*>(.*?)</pre>", page, re.DOTALL
+    ).groups()
     Path("run.json").write_text(unescape(scenario), encoding="utf-8")
     names = {"Cluster": Cluster, "Scenario": Scenario}
     exec(unescape(code), names)
@@ -210,8 +234,12 @@ def test_an_empty_run_has_a_page():
 def test_the_page_has_a_bar_for_each_leadership():
     run = eventful()
     bars = {(bar[1], bar[5].split("\n")[0]) for bar in unpacked(page_html(run))["timeline"]["bars"]}
-    elected = [event for event in run.trace if isinstance(event, RoleChanged) and event.role is Role.LEADER]
-    assert {(round(event.at_ms, 2), f"{event.server} leader · term {event.term}") for event in elected} <= bars
+    elected = [
+        event for event in run.trace if isinstance(event, RoleChanged) and event.role is Role.LEADER
+    ]
+    assert {
+        (round(event.at_ms, 2), f"{event.server} leader · term {event.term}") for event in elected
+    } <= bars
     assert "partition S1 S2 | S3 S4 S5" in {words for _, words in bars}
 
 
@@ -222,7 +250,12 @@ def test_a_server_that_joined_later_has_a_lane_and_is_in_no_earlier_state():
     cluster.run_for(1_000)
     pictures = shown(build_replay_data(cluster.recording))
     assert [len(pictures[place][1]["ring"]["servers"]) for place in (0, -1)] == [3, 4]
-    assert [name for name, _ in unpacked(page_html(cluster))["timeline"]["lanes"]][:4] == ["S1", "S2", "S3", "S4"]
+    assert [name for name, _ in unpacked(page_html(cluster))["timeline"]["lanes"]][:4] == [
+        "S1",
+        "S2",
+        "S3",
+        "S4",
+    ]
 
 
 def test_links_with_the_configured_delay_are_healthy():
@@ -236,7 +269,9 @@ def violated_at(page: str) -> list[float]:
 
 
 def first_violations(cluster: Cluster) -> list[Violation]:
-    return list({violation.property: violation for violation in reversed(cluster.violations)}.values())[::-1]
+    return list(
+        {violation.property: violation for violation in reversed(cluster.violations)}.values()
+    )[::-1]
 
 
 def test_a_page_names_each_violation_and_its_moment():
@@ -256,12 +291,18 @@ def test_a_page_says_which_invariants_hold_and_which_the_run_has_not_exercised()
     cluster = Cluster(size=3, seed=1)
     cluster.run_for(600)
     page = page_html(cluster.recording)
-    assert "<p>Of 17 invariants 12 hold; not exercised: Leader Completeness, Commit Only Own Term, Configuration Follows Log, " in page
+    assert (
+        "<p>Of 17 invariants 12 hold; not exercised: Leader Completeness, "
+        "Commit Only Own Term, Configuration Follows Log, "
+    ) in page
     assert "The run has not converged" not in page
     broken = PLANTED_BUGS["9"].reproduce()
     assert "Election Safety" not in re.search("<p>Of 17 invariants .*?</p>", page_html(broken))[0]
     silent = Cluster(size=3, rules=Rules(start_election=lambda me: me.become_candidate()))
     silent.run_for(10_000)
-    said = "The run has not converged: for 10,000 ms there was no fault, but there is no leader with a majority."
+    said = (
+        "The run has not converged: for 10,000 ms there was no fault, "
+        "but there is no leader with a majority."
+    )
     assert said in page_html(silent.recording)
     assert "<p>The invariants were not checked.</p>" in page_html(Cluster(size=3, checks=False))

@@ -10,7 +10,10 @@ from widgets.play.run_checker import RunChecker
 
 
 def sentences(run: Run) -> list[str]:
-    notable, checked = NotableEvents(run.trace), RunChecker(run).report_at(len(run.trace), paused=False, view=run.view)
+    notable, checked = (
+        NotableEvents(run.trace),
+        RunChecker(run).report_at(len(run.trace), paused=False, view=run.view),
+    )
     notable.update(len(run.trace), checked.first_violations)
     return [one["text"] for one in narrations_of(run, notable, checked)]
 
@@ -30,7 +33,10 @@ def test_each_notable_moment_has_a_sentence():
 def test_a_violation_is_told():
     cluster = PLANTED_BUGS["9"].reproduce()
     assert any(
-        text.startswith(f"{cluster.violations[0].property} is violated ({cluster.violations[0].section}): ") for text in sentences(cluster)
+        text.startswith(
+            f"{cluster.violations[0].property} is violated ({cluster.violations[0].section}): "
+        )
+        for text in sentences(cluster)
     )
 
 

@@ -1,4 +1,6 @@
-"""The autopilot acts at fixed simulated times, and everything that it does belongs to the run's scenario."""
+"""The autopilot acts at fixed simulated times, and everything that it does belongs to the run's
+scenario.
+"""
 
 import pytest
 
@@ -27,8 +29,14 @@ def test_the_same_seed_gets_the_same_actions_at_any_speed():
 
 
 def test_the_next_turn_is_never_now():
-    """Otherwise it would act for ever at one moment. The time of a turn is rounded, and may be a little early."""
-    cluster, autopilot = Cluster(1, config=Config(election_timeout_ms=(150, 300.1))), Autopilot("mild")
+    """Otherwise it would act for ever at one moment.
+
+    The time of a turn is rounded, and may be a little early.
+    """
+    cluster, autopilot = (
+        Cluster(1, config=Config(election_timeout_ms=(150, 300.1))),
+        Autopilot("mild"),
+    )
     for _ in range(20):
         before_ms = cluster.now_ms
         cluster.run_to(autopilot._next_turn_ms(cluster))
@@ -54,7 +62,10 @@ def test_the_mild_one_never_leaves_the_cluster_without_a_leader_for_long(size: i
 
 
 def test_a_stronger_one_causes_more_elections():
-    terms = [max(server.current_term for server in flown(strength).view.servers.values()) for strength in ("off", "mild", "medium", "wild")]
+    terms = [
+        max(server.current_term for server in flown(strength).view.servers.values())
+        for strength in ("off", "mild", "medium", "wild")
+    ]
     assert terms == sorted(set(terms))
 
 
@@ -72,7 +83,9 @@ def test_a_person_turns_it_on_and_off_and_takes_back_what_it_did():
         player.playhead.advance(1_000)
         assert cluster.scenario.actions == actions
         lab.undo()
-        assert lab.cluster.scenario.actions == actions[: len(lab.cluster.scenario.actions)] != actions
+        assert (
+            lab.cluster.scenario.actions == actions[: len(lab.cluster.scenario.actions)] != actions
+        )
 
 
 def test_it_leaves_the_past_as_it_is():

@@ -42,7 +42,10 @@ def test_the_progress_of_a_fork_has_a_text(cluster: Cluster):
     fork = ForkBuilder(Branch(1, cluster), 2_000.0)
     for _ in range(5):
         assert not fork.advance(0.0)
-    assert (fork.progress.done, fork.progress.text) == (0.25, "Forking at 2,000 ms: its past is executed again, 25 % so far.")
+    assert (fork.progress.done, fork.progress.text) == (
+        0.25,
+        "Forking at 2,000 ms: its past is executed again, 25 % so far.",
+    )
 
 
 def fork_done(player: Player) -> float:
@@ -58,7 +61,9 @@ def slow(monkeypatch):
     monkeypatch.setattr(ForkBuilder, "advance", lambda fork, _real_s: real(fork, 0.0) and False)
 
 
-def test_the_lab_continues_while_a_fork_is_made_and_the_fork_can_be_cancelled(cluster: Cluster, slow):
+def test_the_lab_continues_while_a_fork_is_made_and_the_fork_can_be_cancelled(
+    cluster: Cluster, slow
+):
     with Lab(cluster) as lab:
         lab.speed = 1
         player = Player.of(cluster)
@@ -75,7 +80,9 @@ def test_the_lab_continues_while_a_fork_is_made_and_the_fork_can_be_cancelled(cl
         assert (len(player.playhead.branches), player.notice) == (1, "")
 
 
-def test_an_error_while_a_fork_is_made_becomes_the_notice_and_ends_the_fork(cluster: Cluster, monkeypatch):
+def test_an_error_while_a_fork_is_made_becomes_the_notice_and_ends_the_fork(
+    cluster: Cluster, monkeypatch
+):
     def fails(_fork, _real_s):
         raise ZeroDivisionError("once")
 
@@ -125,14 +132,21 @@ def test_undo_takes_back_one_action_after_the_other(cluster: Cluster):
         cluster.cut("S2", "S3")
         handle_command(
             lab._player,
-            {"type": "TakeActions", "what": "stop S2", "actions": [{"type": "Isolate", "server": "S2"}, {"type": "Pause", "server": "S2"}]},
+            {
+                "type": "TakeActions",
+                "what": "stop S2",
+                "actions": [{"type": "Isolate", "server": "S2"}, {"type": "Pause", "server": "S2"}],
+            },
         )
         ended_ms, links = cluster.now_ms, cluster.view.links
         lab.undo()
         assert lab.cluster.now_ms == ended_ms
         assert not lab.cluster.view.servers["S2"].paused
         assert branches(lab) == ["run 1", "without: stop S2"]
-        assert lab._player.confirmation == "Taken back: stop S2. “run 1” still has it: select it to return."
+        assert (
+            lab._player.confirmation
+            == "Taken back: stop S2. “run 1” still has it: select it to return."
+        )
         lab.undo()
         lab.undo()
         assert not lab.cluster.view.links
@@ -155,7 +169,11 @@ def test_undo_takes_back_a_command_whose_actions_are_spread_over_time(cluster: C
     with Lab(cluster, playing=False) as lab:
         handle_command(
             lab._player,
-            {"type": "TakeActions", "what": "flap", "actions": [down, {**down, "at_ms": 100, "up": True}, {**down, "at_ms": 200}]},
+            {
+                "type": "TakeActions",
+                "what": "flap",
+                "actions": [down, {**down, "at_ms": 100, "up": True}, {**down, "at_ms": 200}],
+            },
         )
         cluster.run_for(150)
         lab.undo()
@@ -168,7 +186,14 @@ def test_undo_takes_back_a_command_whose_actions_are_spread_over_time(cluster: C
 def test_undo_takes_back_what_was_done_before_a_refusal(cluster: Cluster):
     cut = [{"type": "Isolate", "server": "S2"}, {"type": "Pause", "server": "S3"}]
     with Lab(cluster, playing=False) as lab:
-        handle_command(lab._player, {"type": "TakeActions", "what": "stop all", "actions": [*cut, {"type": "Crash", "server": "S1"}]})
+        handle_command(
+            lab._player,
+            {
+                "type": "TakeActions",
+                "what": "stop all",
+                "actions": [*cut, {"type": "Crash", "server": "S1"}],
+            },
+        )
         assert "S1" in lab.notice
         lab.undo()
         assert [type(action) for action in lab.cluster.scenario.actions] == [Crash]
@@ -191,7 +216,11 @@ def test_a_deleted_run_leaves_with_its_forks(cluster: Cluster):
             forked(head)
         assert [branch.number for branch in head.branches] == [1, 2, 3]
         handle_command(lab._player, {"type": "DeleteRun", "run": 2})
-        assert ([branch.number for branch in head.branches], lab.run, head.is_comparing) == ([1], cluster, False)
+        assert ([branch.number for branch in head.branches], lab.run, head.is_comparing) == (
+            [1],
+            cluster,
+            False,
+        )
         head.go_to(1_200)
         forked(head)
         assert [branch.number for branch in head.branches] == [1, 4]
@@ -218,7 +247,9 @@ def test_an_action_that_waits_for_a_fork_leaves_with_its_run(cluster: Cluster, i
         assert player.question == ""
 
 
-def test_undo_in_a_cell_is_refused_while_a_fork_is_made(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+def test_undo_in_a_cell_is_refused_while_a_fork_is_made(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+):
     """It could remove the run that is being forked."""
     monkeypatch.setattr(Forks, "advance", lambda *_: None)
     with Lab(cluster, playing=False) as lab:

@@ -1,4 +1,7 @@
-"""The introduction: an election that one can follow, one write, one invitation. Whatever a person does ends it."""
+"""The introduction: an election that one can follow, one write, one invitation.
+
+Whatever a person does ends it.
+"""
 
 from collections.abc import Callable, Iterator
 
@@ -48,14 +51,19 @@ def test_an_election_of_four_to_six_seconds_then_one_write_then_the_invitation(p
     assert 4 <= watch(player, lambda view: view.leaders) <= 6
     assert watch(player, lambda _: invitation(player)) < 15
     assert invitation(player) == "Your turn: click the leader, S2, and then Crash."
-    assert [dict(server.kv_store) for server in player.cluster.view.servers.values()] == [{"x": "1"}] * 5
+    assert [dict(server.kv_store) for server in player.cluster.view.servers.values()] == [
+        {"x": "1"}
+    ] * 5
     watch(player, lambda _: False, limit_s=30)
     assert (len(player.cluster.scenario.actions), player.speed) == (1, DEFAULT_SPEED)
 
 
 @pytest.mark.parametrize(
     "act",
-    [lambda player: handle_command(player, {"type": "Dismiss"}), lambda player: player.cluster.crash("S5")],
+    [
+        lambda player: handle_command(player, {"type": "Dismiss"}),
+        lambda player: player.cluster.crash("S5"),
+    ],
     ids=["a click", "an action in a cell"],
 )
 def test_whatever_a_person_does_ends_it(player: Player, act: Callable[[Player], None]):

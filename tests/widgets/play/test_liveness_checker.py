@@ -37,15 +37,22 @@ def sign(run: Cluster, at_ms: float | None = None, checking: RunChecker | None =
     """The overdue condition that the lab shows at this moment; "" if there is none."""
     moment_ms = run.now_ms if at_ms is None else at_ms
     view = run.trace.view_at(moment_ms)
-    checked = (checking or RunChecker(run)).report_at(run.trace.position_at(moment_ms), paused=False, view=view)
+    checked = (checking or RunChecker(run)).report_at(
+        run.trace.position_at(moment_ms), paused=False, view=view
+    )
     picture = ChecksPanel().view_state(Frame(view=view, check_report=checked))["overdue"]
     return f"{picture['title']}: {picture['sentence']}" if picture else ""
 
 
-NO_LEADER = f"The run has not converged: for {WAIT_MS:,.0f} ms there was no fault, but there is no leader with a majority."
+NO_LEADER = (
+    f"The run has not converged: for {WAIT_MS:,.0f} ms there was no fault, "
+    "but there is no leader with a majority."
+)
 
 
-def test_a_cluster_without_an_election_is_overdue_after_the_limit_and_not_at_earlier_moments() -> None:
+def test_a_cluster_without_an_election_is_overdue_after_the_limit_and_not_at_earlier_moments() -> (
+    None
+):
     cluster = Cluster(3, rules=LEADERLESS)
     cluster.run_for(WAIT_MS + 4_000)
     checking = RunChecker(cluster)
@@ -65,7 +72,9 @@ def test_a_cluster_with_constant_client_traffic_is_not_overdue() -> None:
         cluster.submit(f"C{number % 5 + 1}", f"SET x {number}")
         cluster.run_for(77)
         leader = cluster.view.servers.get(cluster.leader or "")
-        behind += leader is not None and any(it.last_applied < leader.log.last_index for it in cluster.view.servers.values())
+        behind += leader is not None and any(
+            it.last_applied < leader.log.last_index for it in cluster.view.servers.values()
+        )
         assert sign(cluster, checking=checking) == ""
     assert behind > 100
     assert cluster.now_ms > WAIT_MS + 3_000
@@ -94,7 +103,9 @@ def test_an_action_starts_the_time_limit_again() -> None:
         lambda cluster: cluster.partition(["S1"], ["S2"], ["S3"]),
     ],
 )
-def test_while_a_fault_keeps_every_quorum_apart_nothing_is_overdue(fault: Callable[[Cluster], object]) -> None:
+def test_while_a_fault_keeps_every_quorum_apart_nothing_is_overdue(
+    fault: Callable[[Cluster], object],
+) -> None:
     config = Config(pre_vote=False)  # so that nothing is promised to a quorum that stays connected
     cluster = Cluster(3, config=config, rules=LEADERLESS)
     fault(cluster)
@@ -105,7 +116,10 @@ def test_while_a_fault_keeps_every_quorum_apart_nothing_is_overdue(fault: Callab
 def test_a_follower_that_never_applies_what_its_leader_has_is_named() -> None:
     cluster = Cluster(3, rules=Rules(advance_commit_index=commit_nothing))
     cluster.run_for(WAIT_MS + 3_000)
-    assert "there was no fault, but S1 has not applied index 1, which has been in the log of S" in sign(cluster)
+    assert (
+        "there was no fault, but S1 has not applied index 1, which has been in the log of S"
+        in sign(cluster)
+    )
 
 
 def test_a_connected_quorum_without_a_leader_is_overdue() -> None:
@@ -141,8 +155,15 @@ def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
     assert sign(cluster) == ""
     cluster.run_for(2_000)
     said = sign(cluster)
-    assert said.startswith(f"A client is not answered: for {WAIT_MS:,.0f} ms there was no fault, but C1 gave up on its command 1 after 10,")
-    patient = Cluster(3, config=Config(client_limit_ms=60_000), rules=Rules(answer_client_request=refuse_everything))
+    assert said.startswith(
+        f"A client is not answered: for {WAIT_MS:,.0f} ms there was no fault, "
+        "but C1 gave up on its command 1 after 10,"
+    )
+    patient = Cluster(
+        3,
+        config=Config(client_limit_ms=60_000),
+        rules=Rules(answer_client_request=refuse_everything),
+    )
     patient.run_for(WAIT_MS)
     patient.submit("C1", "SET x 1")
     patient.run_for(15_000)
@@ -179,7 +200,9 @@ def sign_after_giving_up(cluster: Cluster) -> str:
 
 
 def test_a_client_that_gives_up_before_a_late_reply_is_not_overdue() -> None:
-    config = Config(delay_ms=(1, 2), late_replies_ms=(100, 100), client_retry_ms=110, client_limit_ms=80)
+    config = Config(
+        delay_ms=(1, 2), late_replies_ms=(100, 100), client_retry_ms=110, client_limit_ms=80
+    )
     assert sign_after_giving_up(Cluster(3, config=config)) == ""
 
 
@@ -190,7 +213,9 @@ def test_a_client_that_waits_for_no_redirect_is_not_overdue() -> None:
 
 @pytest.mark.parametrize("retry_ms", [5, 300])
 def test_a_client_may_give_up_at_servers_that_know_no_leader(retry_ms: float) -> None:
-    cluster = Cluster(5, config=Config(delay_ms=(1, 1), client_retry_ms=retry_ms, client_limit_ms=80))
+    cluster = Cluster(
+        5, config=Config(delay_ms=(1, 1), client_retry_ms=retry_ms, client_limit_ms=80)
+    )
     cluster.isolate("S1")
     cluster.isolate("S2")
     assert sign_after_giving_up(cluster) == ""
@@ -198,7 +223,9 @@ def test_a_client_may_give_up_at_servers_that_know_no_leader(retry_ms: float) ->
 
 def test_a_client_may_give_up_during_a_short_backlog() -> None:
     """The backlog begins after the latest of the earlier moments that the check samples."""
-    cluster = Cluster(3, config=Config(max_entries_per_message=1, max_messages_in_flight=1, client_limit_ms=300))
+    cluster = Cluster(
+        3, config=Config(max_entries_per_message=1, max_messages_in_flight=1, client_limit_ms=300)
+    )
     cluster.run_for(WAIT_MS + 1_300)
     for number in range(1, 31):
         cluster.submit(f"C{number}", "SET x 1", cluster.leader)
@@ -208,7 +235,9 @@ def test_a_client_may_give_up_during_a_short_backlog() -> None:
 
 
 def test_a_leader_that_is_paused_while_it_removes_itself_is_a_fault() -> None:
-    """Only its own log has the configuration without it, so the other server still needs its vote."""
+    """Only its own log has the configuration without it, so the other server still
+    needs its vote.
+    """
     cluster = Cluster(2)
     cluster.run_for(1_000)
     leader = cluster.leader
@@ -251,7 +280,9 @@ def test_leaders_that_never_stay_are_overdue(config: Config) -> None:
     assert sign(cluster) == ""
     for _ in range(5):
         cluster.run_for(700)
-        assert "there was no fault, but no leader has stayed: the term has risen from " in sign(cluster)
+        assert "there was no fault, but no leader has stayed: the term has risen from " in sign(
+            cluster
+        )
 
 
 def test_one_change_of_the_leader_is_not_overdue() -> None:
@@ -263,7 +294,11 @@ def test_one_change_of_the_leader_is_not_overdue() -> None:
 
 
 def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
-    cluster = Cluster(3, config=Config(client_limit_ms=60_000), rules=Rules(answer_client_request=refuse_everything))
+    cluster = Cluster(
+        3,
+        config=Config(client_limit_ms=60_000),
+        rules=Rules(answer_client_request=refuse_everything),
+    )
     cluster.submit("C1", "SET x 1")
     cluster.run_for(WAIT_MS + answer_limit_ms(cluster.config, 3))
     assert sign(cluster) == ""

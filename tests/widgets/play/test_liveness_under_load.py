@@ -1,4 +1,6 @@
-"""What the lab says of clients that give up: correct servers are not accused where they must be slow, and wrong ones are under load."""
+"""What the lab says of clients that give up: correct servers are not accused where they must be
+slow, and wrong ones are under load.
+"""
 
 from collections.abc import Iterator
 
@@ -116,7 +118,12 @@ def test_dropped_command_is_reported_while_another_client_writes() -> None:
 
 
 def test_impatient_client_is_named_if_a_leader_that_hears_nobody_stays() -> None:
-    cluster = Cluster(3, seed=3, config=Config(client_limit_ms=3_000), rules=Rules(has_lost_majority=lambda _me: False))
+    cluster = Cluster(
+        3,
+        seed=3,
+        config=Config(client_limit_ms=3_000),
+        rules=Rules(has_lost_majority=lambda _me: False),
+    )
     leader, followers = with_leader(cluster)
     for name in followers:
         cluster.set_link(name, leader, up=False)

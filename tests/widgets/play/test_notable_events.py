@@ -46,7 +46,8 @@ def test_an_election_the_steps_of_a_write_and_a_crash_are_notable():
     assert kinds(cluster) == ELECTED
     cluster.submit("C1", "SET x 1")
     cluster.run_for(300)
-    assert kinds(cluster) == [*ELECTED, "request", *WRITTEN]  # neither that of the no-op nor that of the session
+    # neither that of the no-op nor that of the session
+    assert kinds(cluster) == [*ELECTED, "request", *WRITTEN]
     cluster.crash(cluster.leader)
     assert kinds(cluster) == [*ELECTED, "request", *WRITTEN, "fault"]
 
@@ -54,7 +55,9 @@ def test_an_election_the_steps_of_a_write_and_a_crash_are_notable():
 def test_a_follower_that_tells_a_client_who_leads_is_notable():
     cluster = with_leader()
     cluster.run_for(50)
-    cluster.submit("C1", "SET x 1", through=next(name for name in cluster.server_ids if name != cluster.leader))
+    cluster.submit(
+        "C1", "SET x 1", through=next(name for name in cluster.server_ids if name != cluster.leader)
+    )
     cluster.run_for(300)
     assert kinds(cluster) == [*ELECTED, "request", "refusal", *WRITTEN]
 
@@ -67,7 +70,8 @@ def test_the_restart_of_a_leader_that_crashed_ends_no_leadership():
     cluster.restart(leader)
     cluster.run_for(100)
     assert cluster.view.servers[leader].current_term == 2
-    assert kinds(cluster) == [*ELECTED, "fault", *ELECTED, "commit", "fault"]  # the commit is that of the first no-op
+    # the commit is that of the first no-op
+    assert kinds(cluster) == [*ELECTED, "fault", *ELECTED, "commit", "fault"]
 
 
 def test_a_refusal_that_is_repeated_is_notable_once():
@@ -78,7 +82,9 @@ def test_a_refusal_that_is_repeated_is_notable_once():
     cluster.run_for(1_000)
     refused = [event.prev_log_index for event in cluster.trace if isinstance(event, AppendRefused)]
     assert len(refused) > len(dict.fromkeys(refused))
-    assert kinds(cluster).count("refusal") == sum(one != other for one, other in pairwise([0, *refused]))
+    assert kinds(cluster).count("refusal") == sum(
+        one != other for one, other in pairwise([0, *refused])
+    )
 
 
 def test_a_leader_that_steps_down_is_notable():

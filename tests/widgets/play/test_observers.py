@@ -1,4 +1,6 @@
-"""Which frames a view receives when it is closed and reopened in the browser, and when its lab closes."""
+"""Which frames a view receives when it is closed and reopened in the browser, and when its lab
+closes.
+"""
 
 import threading
 
@@ -66,13 +68,19 @@ def test_a_lab_closes_although_a_rule_does_not_return():
     assert not closing.is_alive()
 
 
-def test_a_filter_that_is_typed_while_a_frame_is_shown_is_applied_after_it(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+def test_a_filter_that_is_typed_while_a_frame_is_shown_is_applied_after_it(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+):
     table, others = KvTable(), []
     real = table.view_state
 
     def interrupted(frame: Frame) -> object:
         if not others:
-            others.append(threading.Thread(target=table._handle_custom_msg, args=({"type": "FilterKeys", "text": "x"}, [])))
+            others.append(
+                threading.Thread(
+                    target=table._handle_custom_msg, args=({"type": "FilterKeys", "text": "x"}, [])
+                )
+            )
             others[0].start()
             others[0].join(0.1)  # it has to wait for this frame
             assert others[0].is_alive()

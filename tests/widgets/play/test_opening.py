@@ -34,7 +34,9 @@ def test_a_scheduled_action_is_not_skipped():
 
 
 @pytest.mark.parametrize("timeouts_ms", [(2, 4), (1e10, 1e11)])
-def test_a_timeout_that_comes_at_once_or_hardly_ever_skips_nothing(timeouts_ms: tuple[float, float]):
+def test_a_timeout_that_comes_at_once_or_hardly_ever_skips_nothing(
+    timeouts_ms: tuple[float, float],
+):
     cluster = Cluster(size=3, config=Config(election_timeout_ms=timeouts_ms, heartbeat_ms=1))
     skip_to_first_election(cluster)
     assert cluster.now_ms == 0

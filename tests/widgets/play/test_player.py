@@ -75,7 +75,8 @@ def test_a_wrong_command_becomes_the_notice_and_the_lab_plays_on(cluster: Cluste
 
 def test_a_run_that_is_not_linearizable_opens_paused():
     bug = PLANTED_BUGS["28"]
-    stale = Cluster(bug.size, bug.seed, bug.config, bug.rules, checks=False)  # or an invariant would report it first
+    # or an invariant would report it first
+    stale = Cluster(bug.size, bug.seed, bug.config, bug.rules, checks=False)
     bug.trigger(stale)
     with Lab(stale) as lab:
         assert not lab.playing
@@ -111,7 +112,18 @@ def test_the_actions_of_the_browser_reach_the_cluster(cluster: Cluster):
             handle_command(player, command)
             assert lab.notice == "", command
         names = [type(action).__name__ for action in cluster.scenario.actions]
-        assert names == ["Crash", "Restart", "Pause", "Resume", "TimeOut", "Isolate", "Partition", "Heal", "SetLink", "Submit"]
+        assert names == [
+            "Crash",
+            "Restart",
+            "Pause",
+            "Resume",
+            "TimeOut",
+            "Isolate",
+            "Partition",
+            "Heal",
+            "SetLink",
+            "Submit",
+        ]
         handle_command(player, {"type": "StepForward"})
         handle_command(player, {"type": "SetSpeed", "speed": 1_000})
         assert lab.speed == 10
@@ -125,11 +137,16 @@ def test_an_error_of_a_rule_pauses_the_lab_and_becomes_the_notice():
     with Lab(cluster) as lab:
         lab.speed = 10
         wait_until(lambda: "a student's mistake" in lab.notice)
-        assert "the rule answer_request_vote (mine) raised ValueError: a student's mistake (line " in lab.notice
+        assert (
+            "the rule answer_request_vote (mine) raised ValueError: a student's mistake (line "
+            in lab.notice
+        )
         assert not lab.playing
 
 
-def test_after_a_rule_returned_none_the_run_can_be_viewed_and_forked_but_not_continued(cluster: Cluster):
+def test_after_a_rule_returned_none_the_run_can_be_viewed_and_forked_but_not_continued(
+    cluster: Cluster,
+):
     def mine(me, request):
         me.vote_for(request.candidate_id)
 
@@ -138,7 +155,11 @@ def test_after_a_rule_returned_none_the_run_can_be_viewed_and_forked_but_not_con
         lab.speed = 10
         wait_until(lambda: bool(lab.notice))
         assert re.fullmatch(
-            r"the rule answer_request_vote \(.*mine\) returned None; it must return a RequestVoteReply \(defined in .*\)", lab.notice
+            (
+                r"the rule answer_request_vote \(.*mine\) returned None; "
+                r"it must return a RequestVoteReply \(defined in .*\)"
+            ),
+            lab.notice,
         )
         stopped_ms, player = cluster.now_ms, Player.of(cluster)
         lab.play()
@@ -158,7 +179,9 @@ def test_a_cell_can_act_while_the_lab_plays(cluster: Cluster):
         assert cluster.client("C1").set("x", "1").ok
         with pytest.raises(ServerNotFound):
             cluster.crash("S7")
-        assert [event.at_ms for event in cluster.trace] == sorted(event.at_ms for event in cluster.trace)
+        assert [event.at_ms for event in cluster.trace] == sorted(
+            event.at_ms for event in cluster.trace
+        )
 
 
 def test_a_snapshot_escapes_keys_and_values(cluster: Cluster):
@@ -244,7 +267,9 @@ class Broken(FrameObserver):
             raise ValueError("a broken picture")
 
 
-def test_an_error_of_a_view_becomes_the_notice_and_stops_neither_time_nor_other_views(cluster: Cluster):
+def test_an_error_of_a_view_becomes_the_notice_and_stops_neither_time_nor_other_views(
+    cluster: Cluster,
+):
     with Lab(cluster) as lab:
         broken, player = Broken(), Player.of(cluster)
         player.attach(broken)
@@ -281,11 +306,17 @@ def test_a_paused_lab_sends_no_frames(cluster: Cluster):
         assert len(observer.frames) == known
 
 
-def test_a_view_computes_its_state_again_only_when_its_inputs_change(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+def test_a_view_computes_its_state_again_only_when_its_inputs_change(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+):
     cluster.run_for(600)
     computed: list[int] = []
     real = LogGrid.view_state
-    monkeypatch.setattr(LogGrid, "view_state", lambda grid, frame: computed.append(frame.position) or real(grid, frame))
+    monkeypatch.setattr(
+        LogGrid,
+        "view_state",
+        lambda grid, frame: computed.append(frame.position) or real(grid, frame),
+    )
     grid = LogGrid()
     pane = Pane(Branch(1, cluster))
     pane.attach(grid)
@@ -327,7 +358,11 @@ def test_an_invalid_moment_becomes_the_notice_and_the_moment_stays(cluster: Clus
     with Lab(cluster):
         player = Player.of(cluster)
         handle_command(player, {"type": "GoToTime", "at_ms": 300})
-        for command in ({"type": "GoToTime", "at_ms": "soon"}, {"type": "GoToEvent", "position": 10**9}, {"type": "GoToTime"}):
+        for command in (
+            {"type": "GoToTime", "at_ms": "soon"},
+            {"type": "GoToEvent", "position": 10**9},
+            {"type": "GoToTime"},
+        ):
             handle_command(player, command)
             assert player.notice
             assert player.playhead.shown_ms == 300
@@ -342,7 +377,10 @@ def test_playing_from_the_past_replays_the_run_and_then_continues_it(cluster: Cl
         lab.speed = 1
         handle_command(player, {"type": "PlayRun"})
         wait_until(lambda: player.playhead.shown_ms > 950)
-        assert (cluster.now_ms, len(cluster.trace)) == (begin, before) or player.playhead.shown_ms > begin
+        assert (cluster.now_ms, len(cluster.trace)) == (
+            begin,
+            before,
+        ) or player.playhead.shown_ms > begin
         wait_until(lambda: cluster.now_ms > begin)
 
 
@@ -355,7 +393,10 @@ def test_an_action_in_the_past_is_taken_in_a_fork_after_a_question(cluster: Clus
         player = Player.of(cluster)
         handle_command(player, {"type": "GoToTime", "at_ms": 600})
         handle_command(player, {"type": "Crash", "server": "S1"})
-        assert player.question == "You are viewing 600 ms. The past can't change. Fork here and crash S1 in the fork?"
+        assert (
+            player.question
+            == "You are viewing 600 ms. The past can't change. Fork here and crash S1 in the fork?"
+        )
         assert cluster.now_ms == now_ms
         handle_command(player, {"type": "ForkRun"})
         assert (player.question, player.notice) == ("", "")
@@ -368,7 +409,15 @@ def test_an_action_in_the_past_is_taken_in_a_fork_after_a_question(cluster: Clus
     assert cluster.trace.to_bytes()[: len(before)] == before
 
 
-@pytest.mark.parametrize("answer", [{"type": "Dismiss"}, {"type": "GoToEnd"}, {"type": "GoToTime", "at_ms": 10}, {"type": "PlayRun"}])
+@pytest.mark.parametrize(
+    "answer",
+    [
+        {"type": "Dismiss"},
+        {"type": "GoToEnd"},
+        {"type": "GoToTime", "at_ms": 10},
+        {"type": "PlayRun"},
+    ],
+)
 def test_without_consent_the_pending_action_is_dropped(cluster: Cluster, answer: dict):
     cluster.run_for(1_000)
     with Lab(cluster):

@@ -1,4 +1,6 @@
-"""Threads that use one player at the same time: each frame is of one run at one moment, and a pause is complete when it returns."""
+"""Threads that use one player at the same time: each frame is of one run at one moment, and a pause
+is complete when it returns.
+"""
 
 import logging
 import sys
@@ -59,7 +61,9 @@ def player(cluster: Cluster, fork: Cluster) -> Iterator[Player]:
 
 
 def check_frames(frames: list[Frame], runs: dict[int, Run]) -> None:
-    """Each frame is of one run at one moment, and continues the one before unless it is a discontinuity."""
+    """Each frame is of one run at one moment, and continues the one before unless it is a
+    discontinuity.
+    """
     for frame in frames:
         run = runs[frame.run]
         assert frame.run == frame.lab.selected_run
@@ -76,7 +80,8 @@ def check_frames(frames: list[Frame], runs: dict[int, Run]) -> None:
             assert frame.events == tuple(runs[frame.run].trace[before.position : frame.position])
 
 
-# ---- forced scheduling: another thread acts just before a chosen line of the code that makes a frame
+# ---- forced scheduling: another thread acts just before a chosen line of the code that makes a
+# frame
 
 
 ACTS: dict[str, Callable[[Player, Cluster], object]] = {
@@ -168,7 +173,9 @@ def slow(monkeypatch: pytest.MonkeyPatch) -> threading.Event:
         lambda lab: lab._watch(False),
     ],
 )
-def test_after_a_pause_has_returned_no_time_passes(cluster: Cluster, slow: threading.Event, stop: Callable[[Lab], object]):
+def test_after_a_pause_has_returned_no_time_passes(
+    cluster: Cluster, slow: threading.Event, stop: Callable[[Lab], object]
+):
     with Lab(cluster) as lab:
         lab.speed = 10
         assert slow.wait(20)
@@ -219,10 +226,14 @@ def test_a_rule_may_pause_the_lab_that_executes_it():
 # ---- answers
 
 
-def test_an_answer_is_computed_once_for_each_moment(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
+def test_an_answer_is_computed_once_for_each_moment(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+):
     cluster.isolate(cluster.leader)
     answers: list[float] = []
-    monkeypatch.setattr(questions, "why_no_leader", lambda view: answers.append(view.at_ms) or why_no_leader(view))
+    monkeypatch.setattr(
+        questions, "why_no_leader", lambda view: answers.append(view.at_ms) or why_no_leader(view)
+    )
     with Lab(cluster) as lab:
         lab.pause()
         handle_command(lab._player, {"type": "AskAboutLeader"})
@@ -239,7 +250,9 @@ def test_an_answer_is_computed_once_for_each_moment(cluster: Cluster, monkeypatc
 # ---- unexpected errors
 
 
-def test_an_unexpected_error_is_logged_once_with_its_traceback(cluster: Cluster, caplog: pytest.LogCaptureFixture):
+def test_an_unexpected_error_is_logged_once_with_its_traceback(
+    cluster: Cluster, caplog: pytest.LogCaptureFixture
+):
     class Broken(FrameList):
         def show(self, frame: Frame) -> None:
             if len(self.frames) == 1:
@@ -265,7 +278,9 @@ def test_an_unexpected_error_is_logged_once_with_its_traceback(cluster: Cluster,
 # ---- random commands
 
 
-def test_with_random_commands_each_frame_is_of_one_run_at_one_moment(player: Player, cluster: Cluster, fork: Cluster):
+def test_with_random_commands_each_frame_is_of_one_run_at_one_moment(
+    player: Player, cluster: Cluster, fork: Cluster
+):
     chance, observer, interval = Random(5), FrameList(), sys.getswitchinterval()
     player.attach(observer)
     player.set_speed(2)
@@ -273,7 +288,18 @@ def test_with_random_commands_each_frame_is_of_one_run_at_one_moment(player: Pla
         *(
             {"type": kind}
             for kind in (
-                *("PlayRun", "PlayRun", "StepBack", "StepForward", "GoToEnd", "StopComparing", "Dismiss", "ForkRun", "CancelFork", "Heal"),
+                *(
+                    "PlayRun",
+                    "PlayRun",
+                    "StepBack",
+                    "StepForward",
+                    "GoToEnd",
+                    "StopComparing",
+                    "Dismiss",
+                    "ForkRun",
+                    "CancelFork",
+                    "Heal",
+                ),
             )
         ),
         *({"type": "GoToTime", "at_ms": at_ms} for at_ms in (0, 300, 900, 1_400, 10**6)),
@@ -298,7 +324,9 @@ def test_with_random_commands_each_frame_is_of_one_run_at_one_moment(player: Pla
     player.pause()
     player.cancel_fork()
     player.publish()
-    check_frames(observer.frames, {branch.number: branch.run for branch in player.playhead.branches})
+    check_frames(
+        observer.frames, {branch.number: branch.run for branch in player.playhead.branches}
+    )
     for run in (cluster, fork):
         again = Cluster.from_scenario(run.scenario)
         again.run_to(run.now_ms)
@@ -327,11 +355,19 @@ def test_a_run_played_again_from_before_a_violation_pauses_at_it_again():
             wait_until(lambda: not lab.playing)
             assert lab.notice == violation_text(first)
             lab.play()
-            wait_until(lambda: lab._player.playhead.shown_ms > first.at_ms + 3 * SLICE_MS or not lab.playing)
+            wait_until(
+                lambda: (
+                    lab._player.playhead.shown_ms > first.at_ms + 3 * SLICE_MS or not lab.playing
+                )
+            )
 
 
-def test_a_command_acts_on_the_run_that_was_shown_when_it_came(cluster: Cluster, fork: Cluster, player: Player, monkeypatch):
-    """Another thread, such as the one that has completed a fork, selects another run just before the command is carried out."""
+def test_a_command_acts_on_the_run_that_was_shown_when_it_came(
+    cluster: Cluster, fork: Cluster, player: Player, monkeypatch
+):
+    """Another thread, such as the one that has completed a fork, selects another run just before
+    the command is carried out.
+    """
     player.pause()
     is_live, threads = Playhead.is_live, []
 
@@ -362,7 +398,9 @@ def test_an_interrupted_cell_leaves_no_player(make: Callable[[Cluster], Lab | Ri
         assert set(_players) <= before
 
 
-def test_a_lab_that_closes_during_a_click_on_play_does_not_play(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_lab_that_closes_during_a_click_on_play_does_not_play(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
     lab = Lab(cluster, playing=False)
     monkeypatch.setattr(Player, "_end_views", lambda player, _reason: player.play())
     lab.close()

@@ -22,7 +22,9 @@ def cluster() -> Cluster:
 # ---- moments
 
 
-def test_the_playhead_follows_the_end_until_it_is_moved_and_again_when_it_is_moved_behind_the_end(cluster: Cluster):
+def test_the_playhead_follows_the_end_until_it_is_moved_and_again_when_it_is_moved_behind_the_end(
+    cluster: Cluster,
+):
     head = Playhead(cluster)
     cluster.run_for(10)
     assert head.shown_ms == 2_010
@@ -160,7 +162,11 @@ def test_selecting_a_run_keeps_the_moment_and_compares_it_with_the_run_before(cl
     first = forked(head)
     head.go_to(400)
     second = forked(head)
-    assert [(one.number, one.parent and one.parent.number, one.at_ms) for one in head.branches] == [(1, None, 0), (2, 1, 900), (3, 2, 400)]
+    assert [(one.number, one.parent and one.parent.number, one.at_ms) for one in head.branches] == [
+        (1, None, 0),
+        (2, 1, 900),
+        (3, 2, 400),
+    ]
     head.select(1)
     assert (head.main.branch.run, head.compared.branch.run, head.shown_ms) == (cluster, second, 400)
     head.select(2)
@@ -191,7 +197,9 @@ def test_a_frame_has_the_new_events_and_after_a_discontinuity_the_latest_ones(cl
     assert [frame.discontinuity for frame in frames] == [1, 1, 2, 2]
     assert [frame.changed_keys is None for frame in frames] == [True, False, True, False]
     begins = [0, positions[0], 0, positions[2]]
-    assert [frame.events for frame in frames] == [tuple(trace[begin:end]) for begin, end in zip(begins, positions, strict=True)]
+    assert [frame.events for frame in frames] == [
+        tuple(trace[begin:end]) for begin, end in zip(begins, positions, strict=True)
+    ]
     assert all(frame.past for frame in frames)
 
 

@@ -35,13 +35,18 @@ def test_the_answer_about_an_entry_stays_until_it_is_closed(split: Cluster):
         assert "once it knows that 3 of 5 servers have stored it" in player.why.answer
         split.heal()
         split.run_for(500)
-        assert player.why.answer == f"Entry {index} is committed, and {leader} knows it. §5.3", "the answer follows the moment"
+        assert player.why.answer == f"Entry {index} is committed, and {leader} knows it. §5.3", (
+            "the answer follows the moment"
+        )
         handle_command(player, {"type": "CloseAnswer"})
         assert player.why is None
 
 
 def test_leaders_operations_and_refusals_are_explained(split: Cluster):
-    denied = next((at for at, event in enumerate(split.trace) if type(event).__name__ == "MessageDropped"), None)
+    denied = next(
+        (at for at, event in enumerate(split.trace) if type(event).__name__ == "MessageDropped"),
+        None,
+    )
     with Lab(split, playing=False) as lab:
         player = Player.of(split)
         for command, words in (
@@ -64,7 +69,9 @@ def test_leaders_operations_and_refusals_are_explained(split: Cluster):
         ({"type": "AskAboutEvent", "position": 0}, "refuses nothing"),
     ],
 )
-def test_a_question_about_something_that_has_gone_says_so(split: Cluster, command: dict, answer: str):
+def test_a_question_about_something_that_has_gone_says_so(
+    split: Cluster, command: dict, answer: str
+):
     with Lab(split, playing=False) as lab:
         handle_command(Player.of(split), command)
         assert answer in Player.of(split).why.answer

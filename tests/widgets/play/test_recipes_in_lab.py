@@ -29,7 +29,11 @@ def test_a_recipe_is_shown_paused_and_continues_by_hand(cluster: Cluster) -> Non
     with Lab(cluster) as lab:
         handle_command(lab._player, {"type": "SetAutopilot", "strength": "wild"})
         open_recipe(lab, "Figure 8")
-        assert (lab.notice, lab.playing, lab._player.playhead.autopilot.strength) == ("", False, "off")
+        assert (lab.notice, lab.playing, lab._player.playhead.autopilot.strength) == (
+            "",
+            False,
+            "off",
+        )
         made = lab.cluster
         assert made is not cluster
         assert made.trace.to_bytes() == RECIPES["Figure 8"].cluster().trace.to_bytes()
@@ -40,7 +44,9 @@ def test_a_recipe_is_shown_paused_and_continues_by_hand(cluster: Cluster) -> Non
         assert "cluster.restart('S1')" in lab._player.clipboard.text
 
 
-def test_the_run_before_can_be_selected_again_and_is_shown_alone_at_its_end(cluster: Cluster) -> None:
+def test_the_run_before_can_be_selected_again_and_is_shown_alone_at_its_end(
+    cluster: Cluster,
+) -> None:
     with Lab(cluster, playing=False) as lab:
         ended_ms = cluster.now_ms
         player = Player.of(cluster)
@@ -50,7 +56,11 @@ def test_the_run_before_can_be_selected_again_and_is_shown_alone_at_its_end(clus
         assert (runs(lab), bar.state["recipe"]) == (["run 1", "Split vote"], "Split vote")
         handle_command(player, {"type": "SelectRun", "run": 1})
         player.publish()
-        assert (lab.cluster, player.playhead.shown_ms, player.playhead.is_comparing) == (cluster, ended_ms, False)
+        assert (lab.cluster, player.playhead.shown_ms, player.playhead.is_comparing) == (
+            cluster,
+            ended_ms,
+            False,
+        )
         assert bar.state["recipe"] == ""
         handle_command(player, {"type": "SelectRun", "run": 2})
         handle_command(player, {"type": "DeleteRun", "run": 2})

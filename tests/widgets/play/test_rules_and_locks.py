@@ -36,7 +36,9 @@ def test_a_rule_may_use_the_lab_that_plays_it(use: Callable[[Lab], object]):
 
 
 @pytest.mark.parametrize("stop", [Lab.pause, Lab.close])
-def test_a_pause_waits_for_its_slice_without_a_limit(stop: Callable[[Lab], None], monkeypatch: pytest.MonkeyPatch):
+def test_a_pause_waits_for_its_slice_without_a_limit(
+    stop: Callable[[Lab], None], monkeypatch: pytest.MonkeyPatch
+):
     """A slice has many calls of a rule, and each may take seconds."""
     lab, limits = Lab(Cluster(size=3, seed=1), playing=False), []
     real_lock, real_join = lab._player.playhead.lock, threading.Thread.join
@@ -52,6 +54,10 @@ def test_a_pause_waits_for_its_slice_without_a_limit(stop: Callable[[Lab], None]
         __enter__, __exit__ = acquire, release
 
     monkeypatch.setattr(lab._player.playhead, "lock", Lock())
-    monkeypatch.setattr(threading.Thread, "join", lambda thread, timeout=None: (limits.append(timeout), real_join(thread)))
+    monkeypatch.setattr(
+        threading.Thread,
+        "join",
+        lambda thread, timeout=None: (limits.append(timeout), real_join(thread)),
+    )
     stop(lab)
     assert set(limits) == {None}

@@ -51,7 +51,10 @@ def test_an_unknown_format_is_refused(cluster: Cluster):
 
 def test_a_saved_run_is_two_new_files_that_repeat_it(cluster: Cluster, tmp_path: Path):
     scenario, recording = share.save_run(cluster, tmp_path)
-    assert [path.name for path in (scenario, recording)] == ["run-seed2-2500ms.json", "run-seed2-2500ms.parquet"]
+    assert [path.name for path in (scenario, recording)] == [
+        "run-seed2-2500ms.json",
+        "run-seed2-2500ms.parquet",
+    ]
     assert Scenario.load(scenario) == cluster.scenario
     assert Recording.load(recording).trace.to_bytes() == cluster.trace.to_bytes()
     again, _ = share.save_run(cluster, tmp_path)
@@ -59,7 +62,9 @@ def test_a_saved_run_is_two_new_files_that_repeat_it(cluster: Cluster, tmp_path:
     assert len(list(tmp_path.iterdir())) == 4
 
 
-def test_a_run_that_goes_on_is_saved_as_of_one_moment(cluster: Cluster, tmp_path: Path, monkeypatch):
+def test_a_run_that_goes_on_is_saved_as_of_one_moment(
+    cluster: Cluster, tmp_path: Path, monkeypatch
+):
     """Otherwise the recording would have actions that the scenario lacks."""
 
     def save(scenario: Scenario, path: Path) -> None:
@@ -73,13 +78,17 @@ def test_a_run_that_goes_on_is_saved_as_of_one_moment(cluster: Cluster, tmp_path
     assert Recording.load(recording).scenario.actions == Scenario.load(scenario).actions
 
 
-def test_the_lab_shows_the_copied_text_and_where_it_saved_or_why_not(cluster: Cluster, tmp_path: Path, monkeypatch):
+def test_the_lab_shows_the_copied_text_and_where_it_saved_or_why_not(
+    cluster: Cluster, tmp_path: Path, monkeypatch
+):
     monkeypatch.chdir(tmp_path)
     with Lab(cluster, playing=False) as lab:
         player = Player.of(cluster)
         handle_command(player, {"type": "GoToTime", "at_ms": 1_500})
         handle_command(player, {"type": "CopyRun", "what": "code"})
-        assert player.lab_state(player.playhead.moments).clipboard.text == share.run_as_code(cluster, 1_500.0, "code")
+        assert player.lab_state(player.playhead.moments).clipboard.text == share.run_as_code(
+            cluster, 1_500.0, "code"
+        )
         handle_command(player, {"type": "SaveRun"})
         assert str(tmp_path) in player.confirmation
         monkeypatch.setattr(Path, "cwd", lambda: tmp_path / "gone")

@@ -1,4 +1,6 @@
-"""Several labs and views may show one cluster, but only one player lets its time pass: the one that was started last."""
+"""Several labs and views may show one cluster, but only one player lets its time pass: the one that
+was started last.
+"""
 
 from collections.abc import Callable
 
@@ -45,7 +47,9 @@ WAYS = pytest.mark.parametrize("way", [showing, comparing, bar])
 
 
 @WAYS
-def test_play_pauses_the_other_player_of_the_cluster(cluster: Cluster, first: Lab, way: Callable[[Cluster], Player]):
+def test_play_pauses_the_other_player_of_the_cluster(
+    cluster: Cluster, first: Lab, way: Callable[[Cluster], Player]
+):
     second = way(cluster)
     first.play()
     second.play()
@@ -55,7 +59,9 @@ def test_play_pauses_the_other_player_of_the_cluster(cluster: Cluster, first: La
 
 
 @WAYS
-def test_a_pause_stops_time_whichever_player_lets_it_pass(cluster: Cluster, first: Lab, way: Callable[[Cluster], Player]):
+def test_a_pause_stops_time_whichever_player_lets_it_pass(
+    cluster: Cluster, first: Lab, way: Callable[[Cluster], Player]
+):
     second = way(cluster)
     first.play()
     second.pause()
@@ -68,14 +74,18 @@ def test_showing_a_cluster_paused_stops_its_time(cluster: Cluster, first: Lab):
 
 
 @pytest.mark.parametrize("way", [comparing, bar])
-def test_looking_at_a_cluster_leaves_it_to_its_player(cluster: Cluster, first: Lab, way: Callable[[Cluster], Player]):
+def test_looking_at_a_cluster_leaves_it_to_its_player(
+    cluster: Cluster, first: Lab, way: Callable[[Cluster], Player]
+):
     way(cluster)
     began_ms = cluster.now_ms
     wait_until(lambda: cluster.now_ms > began_ms)
     assert first.playing
 
 
-def test_of_two_playing_labs_that_come_to_one_cluster_the_later_one_goes_on(cluster: Cluster, first: Lab):
+def test_of_two_playing_labs_that_come_to_one_cluster_the_later_one_goes_on(
+    cluster: Cluster, first: Lab
+):
     second = Lab(Cluster(size=3, seed=3))
     second.compare(cluster)
     wait_until(lambda: not first.playing)
@@ -88,7 +98,9 @@ def test_of_two_playing_labs_that_come_to_one_cluster_the_later_one_goes_on(clus
     assert first.playing
 
 
-def test_a_lab_that_is_docked_again_leaves_its_cluster_to_the_lab_that_plays_it_by_now(cluster: Cluster, first: Lab):
+def test_a_lab_that_is_docked_again_leaves_its_cluster_to_the_lab_that_plays_it_by_now(
+    cluster: Cluster, first: Lab
+):
     first._watch(watched=False)
     second = showing(cluster)
     second.play()
@@ -110,6 +122,8 @@ def test_a_lab_that_opens_paused_stops_the_bar_that_plays_its_cluster(cluster: C
     assert not Lab(cluster, playing=False).playing
 
 
-def test_a_lab_opens_on_its_run_although_a_bar_of_that_run_has_selected_another_one(cluster: Cluster):
+def test_a_lab_opens_on_its_run_although_a_bar_of_that_run_has_selected_another_one(
+    cluster: Cluster,
+):
     handle_command(bar(cluster), {"type": "OpenRecipe", "name": "Figure 8"})
     assert Lab(cluster).cluster is cluster

@@ -28,7 +28,13 @@ def follower(name: str, **more: object) -> ServerView:
 def without_links(view: ClusterView, *sides: str) -> ClusterView:
     """The links between these groups of servers are cut."""
     groups = [side.split() for side in sides]
-    cut = [(one, other) for side in groups for one in side for other in view.servers if other not in side]
+    cut = [
+        (one, other)
+        for side in groups
+        for one in side
+        for other in view.servers
+        if other not in side
+    ]
     return replace(view, links=dict.fromkeys(cut, CUT), cut_ms=dict.fromkeys(cut, 900.0))
 
 
@@ -36,8 +42,14 @@ FIVE = (leader(), *map(follower, ("S2", "S3", "S4", "S5")))
 JOINT = Configuration(("S1", "S2", "S3"), next_voters=("S2", "S4", "S5"))
 
 CASES = {
-    "S1 leads term 2. No other server follows it.": (cluster_view(leader(quorum_heard_ms=900.0), server("S2", 2)), "calm"),
-    "S1 leads term 2. 2 of 3 old and 3 of 3 new voters support it; S3 is crashed. Old and new voters each need a majority. §6": (
+    "S1 leads term 2. No other server follows it.": (
+        cluster_view(leader(quorum_heard_ms=900.0), server("S2", 2)),
+        "calm",
+    ),
+    (
+        "S1 leads term 2. 2 of 3 old and 3 of 3 new voters support it; S3 is crashed. "
+        "Old and new voters each need a majority. §6"
+    ): (
         cluster_view(*(replace(it, configuration=JOINT, alive=it.id != "S3") for it in FIVE)),
         "calm",
     ),
@@ -53,12 +65,18 @@ CASES = {
         without_links(cluster_view(*FIVE), "S4 S5", "S1 S2 S3"),
         "calm",
     ),
-    "S1 has won term 2 and is announcing itself.": (cluster_view(leader(), server("S2", 1), server("S3", 2)), "calm"),
+    "S1 has won term 2 and is announcing itself.": (
+        cluster_view(leader(), server("S2", 1), server("S3", 2)),
+        "calm",
+    ),
     "S1 leads term 2, but only S2 can answer it: it can't commit. S3, S4 and S5 still follow it.": (
         without_links(cluster_view(*FIVE), "S1 S2", "S3 S4 S5"),
         "notable",
     ),
-    "S1 leads term 2, but no other server can answer it: it can't commit. S2, S3, S4 and S5 still follow it.": (
+    (
+        "S1 leads term 2, but no other server can answer it: it can't commit. S2, S3, "
+        "S4 and S5 still follow it."
+    ): (
         without_links(cluster_view(*FIVE), "S1", "S2 S3 S4 S5"),
         "notable",
     ),
@@ -71,7 +89,9 @@ CASES = {
         "notable",
     ),
     "S1 leads term 2, but is paused. The first election timer runs out at 1,100 ms.": (
-        cluster_view(leader(paused=True), follower("S2", timer_ms=(900.0, 1_100.0)), follower("S3")),
+        cluster_view(
+            leader(paused=True), follower("S2", timer_ms=(900.0, 1_100.0)), follower("S3")
+        ),
         "notable",
     ),
     "Two servers believe they lead: S4 (term 3) can commit, S1 (term 2) can't commit.": (
@@ -82,13 +102,22 @@ CASES = {
         cluster_view(server("S1"), server("S2", timer_ms=(900.0, 1_100.0)), server("S3")),
         "calm",
     ),
-    "No leader yet. S2 asks who would vote for it.": (cluster_view(server("S1"), server("S2", pre_votes=("S2",)), server("S3")), "calm"),
+    "No leader yet. S2 asks who would vote for it.": (
+        cluster_view(server("S1"), server("S2", pre_votes=("S2",)), server("S3")),
+        "calm",
+    ),
     "No leader yet. S2 is a candidate in term 1 and has the votes of 1 of 3.": (
         cluster_view(server("S1"), server("S2", role=Role.CANDIDATE, votes=("S2",)), server("S3")),
         "calm",
     ),
-    "No leader yet. S1, S2 and S3 compete for the votes of term 1.": (  # and not who wins, which the labs ask
-        cluster_view(*(server(name, role=Role.CANDIDATE, votes=(name,), voted_for=name) for name in ("S1", "S2", "S3"))),
+    # and not who wins, which the labs ask
+    "No leader yet. S1, S2 and S3 compete for the votes of term 1.": (
+        cluster_view(
+            *(
+                server(name, role=Role.CANDIDATE, votes=(name,), voted_for=name)
+                for name in ("S1", "S2", "S3")
+            )
+        ),
         "calm",
     ),
     "No leader is possible: only 1 of 3 servers is running.": (
@@ -111,17 +140,27 @@ def test_the_status_says(text: str) -> None:
 
 def test_a_joint_configuration_and_a_transfer_are_named():
     joint = Configuration(("S1", "S2", "S3"), next_voters=("S2", "S3", "S4"))
-    servers = [replace(it, configuration=joint) for it in (leader(), follower("S2"), follower("S3"), follower("S4"))]
-    assert "Old and new voters each need a majority. §6" in cluster_status(cluster_view(*servers)).text
+    servers = [
+        replace(it, configuration=joint)
+        for it in (leader(), follower("S2"), follower("S3"), follower("S4"))
+    ]
+    assert (
+        "Old and new voters each need a majority. §6" in cluster_status(cluster_view(*servers)).text
+    )
     handing = leader(transfer=TransferStarted(1.0, "S1", "S3", 9.0))
-    assert "transfers its leadership to S3." in cluster_status(cluster_view(handing, follower("S2"), follower("S3"))).text
+    assert (
+        "transfers its leadership to S3."
+        in cluster_status(cluster_view(handing, follower("S2"), follower("S3"))).text
+    )
 
 
 def test_nothing_is_alarming_from_the_start_to_the_first_commits_and_after_a_crash():
     cluster = Cluster(size=5, seed=7)
     seen = set()
     for _ in range(2):
-        while cluster.now_ms < 2_000 and (cluster.leader is None or not cluster.view.servers[cluster.leader].commit_index):
+        while cluster.now_ms < 2_000 and (
+            cluster.leader is None or not cluster.view.servers[cluster.leader].commit_index
+        ):
             cluster.step()
             seen.add(cluster_status(cluster.view).tone)
         cluster.crash(cluster.leader)
@@ -141,7 +180,9 @@ def test_an_isolated_leader_is_reported_before_any_timeout():
 def answers(view: ClusterView, leader: str, name: str) -> bool:
     """Whether a server runs, and messages pass in both directions."""
     runs = view.servers[name].alive and not view.servers[name].paused
-    return runs and all(view.links[pair].carries for pair in ((leader, name), (name, leader)) if pair in view.links)
+    return runs and all(
+        view.links[pair].carries for pair in ((leader, name), (name, leader)) if pair in view.links
+    )
 
 
 def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None:
@@ -153,12 +194,20 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
     if "can answer it" in text:
         told = re.findall(r"S\d+", text.partition("but ")[2].partition(" can answer")[0])
         assert told == answering
-        still = re.findall(r"S\d+", match[1]) if (match := re.search(r"can't commit\. ([^.]*) still follows? it", text)) else []
+        still = (
+            re.findall(r"S\d+", match[1])
+            if (match := re.search(r"can't commit\. ([^.]*) still follows? it", text))
+            else []
+        )
         assert all(view.servers[peer].leader == name and peer not in answering for peer in still)
     if "is announcing itself" in text:
         assert it.quorum_heard_ms is None
     if found := re.search(r"(?:(\d+) of the|All) (\d+) other servers follows? it", text):
-        following = [peer for peer in answering if (view.servers[peer].leader, view.servers[peer].current_term) == (name, term)]
+        following = [
+            peer
+            for peer in answering
+            if (view.servers[peer].leader, view.servers[peer].current_term) == (name, term)
+        ]
         assert int(found[2]) == len(others)
         assert int(found[1] or found[2]) == len(following)
 

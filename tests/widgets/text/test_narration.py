@@ -37,7 +37,11 @@ def led_by_s1(size: int, config: Config | None = None) -> Cluster:
     cluster = Cluster(size=size, seed=1, config=config or Config())
     cluster.run_for(150)
     cluster.time_out("S1")
-    cluster.run_until(lambda view: view.leader == "S1" and all(it.commit_index >= 1 for it in view.servers.values()))
+    cluster.run_until(
+        lambda view: (
+            view.leader == "S1" and all(it.commit_index >= 1 for it in view.servers.values())
+        )
+    )
     return cluster
 
 
@@ -135,7 +139,9 @@ def old_style_elections() -> Cluster:
 
 
 def outdated_leader() -> Cluster:
-    """S1 appends an entry of term 1 that nobody else has, and asks for votes when the others are in term 3."""
+    """S1 appends an entry of term 1 that nobody else has, and asks for votes when the others are in
+    term 3.
+    """
     cluster = led_by_s1(3, Config(pre_vote=False, leader_guard=False))
     cluster.isolate("S1")
     cluster.submit("C1", "SET x 1", through="S1")
@@ -164,7 +170,10 @@ def figure_8() -> Cluster:
 def story(scenario: object) -> dict[float, str]:
     """What is told at each moment of a scenario."""
     trace = scenario().trace  # type: ignore[operator]
-    told = {at_ms: narrate(trace, trace.position_at(at_ms)).text for at_ms in dict.fromkeys(event.at_ms for event in trace)}
+    told = {
+        at_ms: narrate(trace, trace.position_at(at_ms)).text
+        for at_ms in dict.fromkeys(event.at_ms for event in trace)
+    }
     for at_ms, text in told.items():
         assert is_true(text, trace, at_ms), f"{at_ms} ms: {text}"
     return told
@@ -237,18 +246,28 @@ EXAMPLES = {
         "S2 refuses S1 its vote: S1's last entry is of term 1, and S2's of term 3. §5.4.1",
         "S3 refuses S1 its vote: S3 is already in term 3. §5.1",
         "S3 refuses S1 its vote: S3 has voted for itself in term 3. §5.2",
-        "S1 refuses S3's AppendEntries: it continues after entry 2, which has another term in S1's log. §5.3",
+        (
+            "S1 refuses S3's AppendEntries: it continues after entry 2, "
+            "which has another term in S1's log. §5.3"
+        ),
     ),
 }
 
 
-@pytest.mark.parametrize("scenario, sentence", [(scenario, one) for scenario, all_ in EXAMPLES.items() for one in all_])
+@pytest.mark.parametrize(
+    "scenario, sentence", [(scenario, one) for scenario, all_ in EXAMPLES.items() for one in all_]
+)
 def test_it_tells(scenario: object, sentence: str) -> None:
     assert sentence in story(scenario).values()
 
 
 def test_each_claim_that_is_checked_occurs_in_the_examples():
-    seen = {form for scenario in EXAMPLES for text in story(scenario).values() for form, _ in claims_of(text)}
+    seen = {
+        form
+        for scenario in EXAMPLES
+        for text in story(scenario).values()
+        for form, _ in claims_of(text)
+    }
     assert set(CLAIMS) == seen
 
 
@@ -300,7 +319,9 @@ def test_no_fault_is_hidden_by_a_later_action_at_the_same_time():
     cluster.submit("C1", "SET x 1", through="S1")
     text = latest(cluster).text
     assert text.startswith("S5 crashes. ")
-    assert text.endswith("Figure 2 (At the same time: S4 crashed, C1 asks to set x=1, and 1 more action.)")
+    assert text.endswith(
+        "Figure 2 (At the same time: S4 crashed, C1 asks to set x=1, and 1 more action.)"
+    )
 
 
 def test_timeouts_that_end_together_are_told_together():
@@ -311,14 +332,20 @@ def test_timeouts_that_end_together_are_told_together():
         cluster = Cluster(size=3, seed=1, config=Config(pre_vote=pre_vote))
         cluster.set_timers({"S1": 100, "S3": 100})
         cluster.run_for(100)
-        assert latest(cluster).text.startswith(f"The election timeouts of S1 and S3 are over: {then}")
+        assert latest(cluster).text.startswith(
+            f"The election timeouts of S1 and S3 are over: {then}"
+        )
         assert latest(cluster).servers == ("S1", "S3")
 
 
 def test_messages_wait_at_a_paused_server():
     cluster = led_by_s1(3)
     cluster.pause("S2")
-    cluster.run_until(lambda _: any(isinstance(it, ev.MessageDelivered) and it.target == "S2" for it in cluster.trace[-3:]))
+    cluster.run_until(
+        lambda _: any(
+            isinstance(it, ev.MessageDelivered) and it.target == "S2" for it in cluster.trace[-3:]
+        )
+    )
     assert "waits at S2, which is paused" in latest(cluster).text
 
 
@@ -329,7 +356,10 @@ def test_a_transfer_that_waited_for_the_disk_is_no_timeout():
     cluster.run_for(40)
     cluster.transfer_leadership("S2")
     cluster.run_until(lambda view: view.servers["S2"].role is Role.CANDIDATE)
-    assert latest(cluster).text == "S1 transfers its leadership: S2 becomes a candidate in term 2. §5.2"
+    assert (
+        latest(cluster).text
+        == "S1 transfers its leadership: S2 becomes a candidate in term 2. §5.2"
+    )
 
 
 def test_a_restart_names_the_entries_that_the_disk_has_lost():

@@ -26,7 +26,11 @@ from widgets.timeline.drawing import GLYPHS, LOOKS, Bar, Drawing, draw
 from widgets.timeline.series import TimelineSeries
 from widgets.timeline.static_timeline import timeline_svg
 
-ELECTION = (RoleChanged(100.0, "S1", Role.CANDIDATE, 1), RoleChanged(105.0, "S2", Role.FOLLOWER, 1), RoleChanged(110.0, "S1", LEADER, 1))
+ELECTION = (
+    RoleChanged(100.0, "S1", Role.CANDIDATE, 1),
+    RoleChanged(105.0, "S2", Role.FOLLOWER, 1),
+    RoleChanged(110.0, "S1", LEADER, 1),
+)
 
 
 def drawn(*events: Event) -> Drawing:
@@ -42,7 +46,11 @@ def bars_of(drawing: Drawing, server: str) -> list[Bar]:
 
 def test_a_bar_has_the_colour_of_its_term_and_the_height_of_its_role():
     follower, candidate, leader = bars_of(drawn(*ELECTION), "S1")
-    assert [(bar.begin_ms, bar.end_ms, bar.term) for bar in (follower, candidate, leader)] == [(0, 100, 0), (100, 110, 1), (110, None, 1)]
+    assert [(bar.begin_ms, bar.end_ms, bar.term) for bar in (follower, candidate, leader)] == [
+        (0, 100, 0),
+        (100, 110, 1),
+        (110, None, 1),
+    ]
     assert (follower.look, candidate.look, leader.look) == ("follower", "candidate", "leader")
     assert follower.height < leader.height
     assert leader.labels == ("leader · term 1", "1")
@@ -50,7 +58,11 @@ def test_a_bar_has_the_colour_of_its_term_and_the_height_of_its_role():
 
 def test_a_paused_and_a_crashed_server_say_so():
     paused = bars_of(drawn(*ELECTION, Paused(300.0, "S1")), "S1")[-1]
-    assert (paused.look, paused.labels, paused.title) == ("paused", ("paused",), "S1 leader · term 1 · paused\nsince 300 ms")
+    assert (paused.look, paused.labels, paused.title) == (
+        "paused",
+        ("paused",),
+        "S1 leader · term 1 · paused\nsince 300 ms",
+    )
     crashed = drawn(*ELECTION, Crashed(300.0, "S1"))
     assert bars_of(crashed, "S1")[-1].labels == ("crashed",)
     assert [(point.glyph, point.at_ms) for point in crashed.points] == [("cross", 300.0)]
@@ -81,7 +93,11 @@ def test_configurations_snapshots_and_transfers_are_shown():
         ("voters", ("voters 1–3",)),
         ("joint", ("1–3→3 4",)),
     ]
-    assert [point.glyph for point in drawing.points] == ["square", "triangle-down", "triangle-right"]
+    assert [point.glyph for point in drawing.points] == [
+        "square",
+        "triangle-down",
+        "triangle-right",
+    ]
     assert "S1 took a snapshot up to 1,000" in drawing.points[0].title
 
 
@@ -100,12 +116,17 @@ def busy() -> Drawing:
 def test_voters_are_shown_once_they_have_changed():
     first = ConfigurationChanged(0.0, "S1", 0, Configuration(("S1", "S2", "S3")))
     assert "voters" not in dict(drawn(first).lanes)
-    assert "voters" in dict(drawn(first, ConfigurationChanged(100.0, "S1", 5, Configuration(("S1", "S2")))).lanes)
+    assert "voters" in dict(
+        drawn(first, ConfigurationChanged(100.0, "S1", 5, Configuration(("S1", "S2")))).lanes
+    )
 
 
 @pytest.mark.parametrize("servers", [3, 5])
 def test_the_timeline_of_five_servers_is_low(servers: int):
-    assert draw(TimelineSeries([f"S{number}" for number in range(1, servers + 1)], Config())).height <= 106
+    assert (
+        draw(TimelineSeries([f"S{number}" for number in range(1, servers + 1)], Config())).height
+        <= 106
+    )
 
 
 def test_clients_have_a_lane_once_one_has_sent_a_command():

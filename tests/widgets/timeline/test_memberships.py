@@ -15,7 +15,10 @@ NEW = Configuration(("S3", "S4"))
 
 def series_of(*events) -> TimelineSeries:
     series = TimelineSeries(["S1", "S2", "S3"], Config())
-    for event in (*[ConfigurationChanged(0.0, name, 0, OLD) for name in ("S1", "S2", "S3")], *events):
+    for event in (
+        *[ConfigurationChanged(0.0, name, 0, OLD) for name in ("S1", "S2", "S3")],
+        *events,
+    ):
         series.absorb(event)
     return series
 

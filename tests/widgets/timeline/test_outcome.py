@@ -9,7 +9,9 @@ from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab
 from widgets.timeline.outcome import Probability, probabilities
 
-TABLE = pd.DataFrame({"at_ms": [0.0, 0.0, 250.0, 250.0, 250.0], "outcome": [True, False, True, True, None]})
+TABLE = pd.DataFrame(
+    {"at_ms": [0.0, 0.0, 250.0, 250.0, 250.0], "outcome": [True, False, True, True, None]}
+)
 
 
 def lanes(lab: Lab) -> list[str]:
@@ -38,10 +40,22 @@ def test_a_lab_shows_how_probable_an_outcome_was_along_the_selected_run():
 
 
 def test_another_table_is_refused():
-    with Lab(Cluster(size=3, seed=1), playing=False) as lab, pytest.raises(ConfigError, match="it has no column at_ms"):
+    with (
+        Lab(Cluster(size=3, seed=1), playing=False) as lab,
+        pytest.raises(ConfigError, match="it has no column at_ms"),
+    ):
         lab.show_outcome(pd.DataFrame({"outcome": [True]}))
 
 
 def test_neighbouring_moments_with_equal_results_are_one_bar():
-    table = pd.DataFrame({"at_ms": [0, 10, 20, 30, 40], "outcome": pd.array([False, True, True, False, False], "boolean")})
-    assert probabilities(table) == (Probability(0, 10, 0, 1), Probability(10, 30, 1, 1), Probability(30, None, 0, 1))
+    table = pd.DataFrame(
+        {
+            "at_ms": [0, 10, 20, 30, 40],
+            "outcome": pd.array([False, True, True, False, False], "boolean"),
+        }
+    )
+    assert probabilities(table) == (
+        Probability(0, 10, 0, 1),
+        Probability(10, 30, 1, 1),
+        Probability(30, None, 0, 1),
+    )

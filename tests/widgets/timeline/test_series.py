@@ -25,7 +25,15 @@ from raftcore.vocabulary.events import (
     RoleChanged,
 )
 from raftcore.vocabulary.link_state import Link
-from widgets.timeline.series import BANDS, STEP_MS, WINDOW_MS, Band, Condition, Fault, TimelineSeries
+from widgets.timeline.series import (
+    BANDS,
+    STEP_MS,
+    WINDOW_MS,
+    Band,
+    Condition,
+    Fault,
+    TimelineSeries,
+)
 
 F, C, L = Role.FOLLOWER, Role.CANDIDATE, Role.LEADER
 RUNNING, PAUSED, CRASHED = Condition
@@ -41,10 +49,16 @@ def series_of(*events: Event, servers: str = "S1 S2 S3") -> TimelineSeries:
 
 
 def election(at_ms: float = 100.0, term: int = 1) -> list[Event]:
-    return [RoleChanged(at_ms, "S1", C, term), RoleChanged(at_ms + 5, "S2", F, term), RoleChanged(at_ms + 10, "S1", L, term)]
+    return [
+        RoleChanged(at_ms, "S1", C, term),
+        RoleChanged(at_ms + 5, "S2", F, term),
+        RoleChanged(at_ms + 10, "S1", L, term),
+    ]
 
 
-def operation(at_ms: float, sequence_num: int, *, key: str = "x", client: str = "C1", ok: bool | None = True) -> list[Event]:
+def operation(
+    at_ms: float, sequence_num: int, *, key: str = "x", client: str = "C1", ok: bool | None = True
+) -> list[Event]:
     return [
         Invoked(at_ms, client, sequence_num, Set(key, "1")),
         Completed(at_ms + 10, client, sequence_num, Set(key, "1"), ok, None, 4, 1, 10.0),
@@ -62,27 +76,48 @@ def test_an_election_becomes_bands_of_role_and_term():
         Band(100.0, 110.0, C, 1, RUNNING),
         Band(110.0, inf, L, 1, RUNNING),
     ]
-    assert list(series.servers["S2"].bands) == [Band(0.0, 105.0, F, 0, RUNNING), Band(105.0, inf, F, 1, RUNNING)]
+    assert list(series.servers["S2"].bands) == [
+        Band(0.0, 105.0, F, 0, RUNNING),
+        Band(105.0, inf, F, 1, RUNNING),
+    ]
 
 
 def test_a_role_of_no_duration_has_no_band():
     series = series_of(RoleChanged(100.0, "S1", C, 1), RoleChanged(100.0, "S1", L, 1))
-    assert list(series.servers["S1"].bands) == [Band(0.0, 100.0, F, 0, RUNNING), Band(100.0, inf, L, 1, RUNNING)]
+    assert list(series.servers["S1"].bands) == [
+        Band(0.0, 100.0, F, 0, RUNNING),
+        Band(100.0, inf, L, 1, RUNNING),
+    ]
 
 
 def test_a_crash_and_a_restart_end_bands_and_interrupt_the_commit_index():
-    server = series_of(*election(), Committed(200.0, "S1", 3), Crashed(300.0, "S1"), Restarted(400.0, "S1", 1, "S1", 3, ())).servers["S1"]
-    assert list(server.bands)[2:] == [Band(110.0, 300.0, L, 1, RUNNING), Band(300.0, 400.0, L, 1, CRASHED), Band(400.0, inf, F, 1, RUNNING)]
+    server = series_of(
+        *election(),
+        Committed(200.0, "S1", 3),
+        Crashed(300.0, "S1"),
+        Restarted(400.0, "S1", 1, "S1", 3, ()),
+    ).servers["S1"]
+    assert list(server.bands)[2:] == [
+        Band(110.0, 300.0, L, 1, RUNNING),
+        Band(300.0, 400.0, L, 1, CRASHED),
+        Band(400.0, inf, F, 1, RUNNING),
+    ]
     assert list(server.commits.steps) == [(0.0, 0), (200.0, 3), (300.0, None), (400.0, 0)]
 
 
 def test_a_pause_keeps_role_and_term():
     server = series_of(*election(), Paused(300.0, "S1"), Resumed(400.0, "S1")).servers["S1"]
-    assert list(server.bands)[2:] == [Band(110.0, 300.0, L, 1, RUNNING), Band(300.0, 400.0, L, 1, PAUSED), Band(400.0, inf, L, 1, RUNNING)]
+    assert list(server.bands)[2:] == [
+        Band(110.0, 300.0, L, 1, RUNNING),
+        Band(300.0, 400.0, L, 1, PAUSED),
+        Band(400.0, inf, L, 1, RUNNING),
+    ]
 
 
 def faults_of(*happenings: Callable[[Cluster], None]) -> list[Fault]:
-    """The faults in the timeline of three servers, to which these things happen at 100 ms, 200 ms …"""
+    """The faults in the timeline of three servers, to which these things happen at
+    100 ms, 200 ms …
+    """
     cluster = Cluster(size=3)
     for happening in happenings:
         cluster.run_for(100)
@@ -94,14 +129,20 @@ def faults_of(*happenings: Callable[[Cluster], None]) -> list[Fault]:
 
 
 def test_a_partition_lasts_until_the_next_one_or_until_healed():
-    assert faults_of(lambda it: it.partition({"S1", "S2"}, {"S3"}), lambda it: it.partition({"S1"}), Cluster.heal) == [
+    assert faults_of(
+        lambda it: it.partition({"S1", "S2"}, {"S3"}), lambda it: it.partition({"S1"}), Cluster.heal
+    ) == [
         Fault(100.0, 200.0, "S3 isolated"),
         Fault(200.0, 300.0, "S1 isolated"),
     ]
 
 
 def test_a_partition_has_a_name_however_its_links_were_cut():
-    assert faults_of(lambda it: (it.cut("S1", "S2"), it.cut("S1", "S3")), Cluster.heal, lambda it: it.isolate("S1")) == [
+    assert faults_of(
+        lambda it: (it.cut("S1", "S2"), it.cut("S1", "S3")),
+        Cluster.heal,
+        lambda it: it.isolate("S1"),
+    ) == [
         Fault(100.0, 200.0, "S1 isolated"),
         Fault(300.0, inf, "S1 isolated"),
     ]
@@ -137,9 +178,9 @@ def test_a_name_holds_only_while_all_its_links_are_cut(act):
 
 
 def test_a_link_that_is_restored_ends_its_fault():
-    assert faults_of(lambda it: it.set_link("S1", "S2", up=False), lambda it: it.set_link("S1", "S2", up=True)) == [
-        Fault(100.0, 200.0, "S1 → S2 cut")
-    ]
+    assert faults_of(
+        lambda it: it.set_link("S1", "S2", up=False), lambda it: it.set_link("S1", "S2", up=True)
+    ) == [Fault(100.0, 200.0, "S1 → S2 cut")]
 
 
 def test_a_link_with_the_configured_delay_is_no_fault():
@@ -162,7 +203,10 @@ def test_faulty_clocks_and_disks_are_faults_until_they_are_repaired():
 
 def test_a_server_that_is_created_later_has_a_band_from_then_on():
     series = series_of(*election(), Created(300.0, "S4"), RoleChanged(400.0, "S4", F, 1))
-    assert list(series.servers["S4"].bands) == [Band(300.0, 400.0, F, 0, RUNNING), Band(400.0, inf, F, 1, RUNNING)]
+    assert list(series.servers["S4"].bands) == [
+        Band(300.0, 400.0, F, 0, RUNNING),
+        Band(400.0, inf, F, 1, RUNNING),
+    ]
 
 
 def test_a_server_that_halts_by_itself_is_down():
@@ -192,7 +236,11 @@ def test_memory_is_bounded_however_long_the_run():
 
 
 def test_a_busy_commit_line_covers_the_window_and_is_never_early():
-    steps = series_of(*(Committed(float(number), "S1", number) for number in range(75_000))).servers["S1"].commits.steps
+    steps = (
+        series_of(*(Committed(float(number), "S1", number) for number in range(75_000)))
+        .servers["S1"]
+        .commits.steps
+    )
     assert steps[0][0] <= 74_999 - WINDOW_MS < steps[2][0]
     assert steps[-1] == (74_999.0, 74_999)
     assert all(index == at_ms for at_ms, index in steps)
@@ -201,7 +249,11 @@ def test_a_busy_commit_line_covers_the_window_and_is_never_early():
 def test_what_ended_before_the_retained_period_is_dropped():
     later = WINDOW_MS + 1_000
     series = series_of(
-        *election(), *operation(150.0, 1), cut(200.0), LinkChanged(300.0, "S1", "S2", HEALTHY), RoleChanged(later, "S1", F, 2)
+        *election(),
+        *operation(150.0, 1),
+        cut(200.0),
+        LinkChanged(300.0, "S1", "S2", HEALTHY),
+        RoleChanged(later, "S1", F, 2),
     )
     series.absorb(cut(later))
     for event in operation(later, 2):

@@ -48,8 +48,17 @@ def test_a_window_in_the_past_shows_what_the_live_timeline_showed(cluster: Clust
     """Except for what had ended before the window begins."""
     window = window_at(cluster, at_ms)
     before = whole(cluster, window.begin_ms + WINDOW_MS)
-    for ours, theirs in zip(draw(window.series).bars, (bar for bar in draw(before).bars if is_in(bar, window)), strict=True):
-        assert (ours.look, ours.end_ms, ours.labels, ours.term) == (theirs.look, theirs.end_ms, theirs.labels, theirs.term)
+    for ours, theirs in zip(
+        draw(window.series).bars,
+        (bar for bar in draw(before).bars if is_in(bar, window)),
+        strict=True,
+    ):
+        assert (ours.look, ours.end_ms, ours.labels, ours.term) == (
+            theirs.look,
+            theirs.end_ms,
+            theirs.labels,
+            theirs.term,
+        )
         assert ours.begin_ms == max(theirs.begin_ms, window.begin_ms) or ours.look == "operation"
 
 
@@ -59,7 +68,11 @@ def is_in(bar: Bar, window: Window) -> bool:
 
 def test_a_window_covers_a_minute_of_one_run(cluster: Cluster):
     window = window_at(cluster, 50_000)
-    held = [at_ms for at_ms in (25_000, 27_000, 73_000, 75_000) if window.covers(cluster.trace, at_ms, cluster.now_ms)]
+    held = [
+        at_ms
+        for at_ms in (25_000, 27_000, 73_000, 75_000)
+        if window.covers(cluster.trace, at_ms, cluster.now_ms)
+    ]
     assert held == [27_000, 73_000], "a margin of six seconds at both ends"
     assert not window.covers(Cluster().trace, 50_000, cluster.now_ms)
 
@@ -80,13 +93,19 @@ def test_a_window_in_which_no_server_runs_can_be_drawn():
     for name in cluster.server_ids:
         cluster.crash(name)
     cluster.run_for(2 * WINDOW_MS)
-    assert [bar.look for bar in draw(window_at(cluster, cluster.now_ms).series).bars] == ["crashed"] * 3
+    assert [bar.look for bar in draw(window_at(cluster, cluster.now_ms).series).bars] == [
+        "crashed"
+    ] * 3
 
 
 def test_a_window_reads_only_its_own_events(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
     read = []
     absorb = TimelineSeries.absorb
-    monkeypatch.setattr(TimelineSeries, "absorb", lambda series, *events: (read.extend(events), absorb(series, *events)))
+    monkeypatch.setattr(
+        TimelineSeries,
+        "absorb",
+        lambda series, *events: (read.extend(events), absorb(series, *events)),
+    )
     window_at(cluster, 50_000)
     assert min(event.at_ms for event in read) >= 20_000
     assert max(event.at_ms for event in read) <= 80_000

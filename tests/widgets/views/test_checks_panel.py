@@ -31,7 +31,12 @@ def grant_always(me, request) -> RequestVoteReply:
 
 def about_to_vote_twice() -> Cluster:
     """S1 and S2 are candidates of one term, in a cluster with the planted bug."""
-    cluster = Cluster(size=3, seed=3, config=Config(pre_vote=False, leader_guard=False), rules=Rules(answer_request_vote=grant_always))
+    cluster = Cluster(
+        size=3,
+        seed=3,
+        config=Config(pre_vote=False, leader_guard=False),
+        rules=Rules(answer_request_vote=grant_always),
+    )
     cluster.run_for(140)
     for server in ("S1", "S2"):
         cluster.time_out(server)
@@ -48,7 +53,12 @@ def two_votes() -> Cluster:
 
 def rows_to_frame(cluster: Cluster) -> Frame:
     checked = RunChecker(cluster).report_at(len(cluster.trace), paused=True)
-    return Frame(view=cluster.view, events=tuple(cluster.trace), position=len(cluster.trace), check_report=checked)
+    return Frame(
+        view=cluster.view,
+        events=tuple(cluster.trace),
+        position=len(cluster.trace),
+        check_report=checked,
+    )
 
 
 def drawn(cluster: Cluster) -> dict:
@@ -62,14 +72,18 @@ def test_state_invariants_are_listed_after_the_invariants():
     cluster = Cluster(3, checks="full")
     cluster.run_for(500)
     invariants = drawn(cluster)["invariants"]
-    assert [invariant["name"] for invariant in invariants] == [one.name for one in (*INVARIANTS, *STATE_INVARIANTS)]
+    assert [invariant["name"] for invariant in invariants] == [
+        one.name for one in (*INVARIANTS, *STATE_INVARIANTS)
+    ]
     assert {invariant["state"] for invariant in invariants} == {"holds", "idle"}
     assert len(drawn(Cluster(3))["invariants"]) == len(INVARIANTS)
 
 
 def test_every_invariant_has_a_name_a_description_and_a_verdict():
     invariants = drawn(Cluster(size=3))["invariants"]
-    assert [invariant["name"] for invariant in invariants] == [invariant.name for invariant in INVARIANTS]
+    assert [invariant["name"] for invariant in invariants] == [
+        invariant.name for invariant in INVARIANTS
+    ]
     assert all(
         f". {one.section} Not exercised so far: this needs “" in invariant["about"]
         for invariant, one in zip(invariants, INVARIANTS, strict=True)
@@ -85,7 +99,9 @@ def test_an_invariant_is_not_exercised_before_its_premise_occurs():
 
     def standing(run: Cluster, position: int) -> dict[str, str]:
         checked = RunChecker(run).report_at(position, paused=False)
-        invariants = ChecksPanel().view_state(Frame(view=run.trace.view_after(position), check_report=checked))["invariants"]
+        invariants = ChecksPanel().view_state(
+            Frame(view=run.trace.view_after(position), check_report=checked)
+        )["invariants"]
         return {invariant["name"]: invariant["state"] for invariant in invariants}
 
     now = len(cluster.trace)
@@ -95,9 +111,14 @@ def test_an_invariant_is_not_exercised_before_its_premise_occurs():
     idle = {"Leader Completeness", "Joint Quorum", "Client Integrity", "Configuration Follows Log"}
     assert {name for name, state in standing(cluster, now).items() if state == "idle"} >= idle
     assert standing(cluster.recording, now) == standing(cluster, now)
-    joint = next(invariant for invariant in drawn(cluster)["invariants"] if invariant["name"] == "Joint Quorum")
+    joint = next(
+        invariant
+        for invariant in drawn(cluster)["invariants"]
+        if invariant["name"] == "Joint Quorum"
+    )
     assert joint["about"].endswith(
-        "§6 Not exercised so far: this needs “joint decision”. A leader is elected or commits an entry "
+        "§6 Not exercised so far: this needs “joint decision”. "
+        "A leader is elected or commits an entry "
         "with the two majorities of a joint configuration (§6)."
     )
 
@@ -114,22 +135,30 @@ def test_linearizability_is_not_exercised_without_reads():
     cluster = Cluster(size=3, seed=2)
     assert drawn(cluster)["history"]["state"] == "idle"
     cluster.client("C1").set("x", "1")
-    assert (drawn(cluster)["history"]["name"], drawn(cluster)["history"]["state"]) == ("Linearizable (1 operation)", "idle")
+    assert (drawn(cluster)["history"]["name"], drawn(cluster)["history"]["state"]) == (
+        "Linearizable (1 operation)",
+        "idle",
+    )
     cluster.client("C1").get("x")
-    assert (drawn(cluster)["history"]["name"], drawn(cluster)["history"]["state"]) == ("Linearizable (2 operations)", "holds")
+    assert (drawn(cluster)["history"]["name"], drawn(cluster)["history"]["state"]) == (
+        "Linearizable (2 operations)",
+        "holds",
+    )
 
 
 def test_a_violation_is_shown_with_its_evidence():
     cluster = two_votes()
     picture = drawn(cluster)
     first = cluster.violations[0]
-    assert {invariant["name"] for invariant in picture["invariants"] if invariant["state"] == "broken"} == {
-        one.property for one in cluster.violations
-    }
+    assert {
+        invariant["name"] for invariant in picture["invariants"] if invariant["state"] == "broken"
+    } == {one.property for one in cluster.violations}
     shown = picture["broken"][0]
     assert (shown["property"], shown["sentence"]) == (first.property, first.sentence)
     assert [it["position"] for it in shown["events"]] == list(first.evidence)
-    assert all(it["at_ms"] == cluster.trace[it["position"]].at_ms and it["text"] for it in shown["events"])
+    assert all(
+        it["at_ms"] == cluster.trace[it["position"]].at_ms and it["text"] for it in shown["events"]
+    )
 
 
 def test_the_servers_of_a_violation_are_marked_in_ring_and_logs():
@@ -148,7 +177,9 @@ def test_nothing_is_violated_before_the_violation():
 
 def picture_after(cluster: Cluster, position: int, still: bool = True) -> dict:
     checked = RunChecker(cluster).report_at(position, still)
-    return ChecksPanel().view_state(Frame(view=cluster.trace.view_after(position), check_report=checked))
+    return ChecksPanel().view_state(
+        Frame(view=cluster.trace.view_after(position), check_report=checked)
+    )
 
 
 def test_all_evidence_is_shown_at_the_first_event_of_a_violation():
@@ -158,7 +189,10 @@ def test_all_evidence_is_shown_at_the_first_event_of_a_violation():
     assert begins < first.evidence[-1]
     looking_back = picture_after(cluster, begins + 1)
     shown = looking_back["broken"][0]
-    assert (shown["sentence"], [it["position"] for it in shown["events"]]) == (first.sentence, list(first.evidence))
+    assert (shown["sentence"], [it["position"] for it in shown["events"]]) == (
+        first.sentence,
+        list(first.evidence),
+    )
     assert set(first.servers) <= RunChecker(cluster).report_at(begins + 1, paused=True).servers
     before = RunChecker(cluster).report_at(begins, paused=True)
     assert first not in [it.violation for it in before.visible_violations]
@@ -169,13 +203,23 @@ def test_an_invariant_that_is_violated_later_shows_when():
     first = cluster.violations[0]
 
     def standing(position: int) -> tuple[str, float | None]:
-        invariant = next(it for it in picture_after(cluster, position)["invariants"] if it["name"] == first.property)
+        invariant = next(
+            it
+            for it in picture_after(cluster, position)["invariants"]
+            if it["name"] == first.property
+        )
         return invariant["state"], invariant.get("at_ms")
 
     assert standing(0) == standing(first.evidence[-1]) == ("ahead", first.at_ms)
     assert standing(first.evidence[-1] + 1) == ("broken", None)
-    idle = [invariant["name"] for invariant in picture_after(cluster, 0)["invariants"] if invariant["state"] == "idle"]
-    assert set(idle) == {one.name for one in INVARIANTS} - {one.property for one in cluster.violations}
+    idle = [
+        invariant["name"]
+        for invariant in picture_after(cluster, 0)["invariants"]
+        if invariant["state"] == "idle"
+    ]
+    assert set(idle) == {one.name for one in INVARIANTS} - {
+        one.property for one in cluster.violations
+    }
 
 
 def test_a_recording_is_checked_too():
@@ -206,7 +250,10 @@ def test_the_history_is_checked_at_a_pause_up_to_the_moment_shown():
     cluster = asked_by_clients()
     checking, end = RunChecker(cluster), len(cluster.trace)
     assert checking.report_at(end, paused=False).result is None
-    assert (checking.report_at(end, paused=True).operation_count, checking.report_at(end, paused=True).result.verdict) == (
+    assert (
+        checking.report_at(end, paused=True).operation_count,
+        checking.report_at(end, paused=True).result.verdict,
+    ) == (
         3,
         Verdict.LINEARIZABLE,
     )
@@ -256,14 +303,18 @@ def test_a_contradicting_answer_is_explained_at_its_call_too():
     cluster = applied_twice()
     checking = RunChecker(cluster)
     [contradiction] = [
-        it for it in checking.report_at(len(cluster.trace), paused=True).violations if it.violation.property == "Linearizable"
+        it
+        for it in checking.report_at(len(cluster.trace), paused=True).violations
+        if it.violation.property == "Linearizable"
     ]
     called = contradiction.violation.evidence[0] + 1
     checked = checking.report_at(called, paused=True)
     assert contradiction in checked.visible_violations
     history = ChecksPanel().view_state(Frame(view=cluster.view, check_report=checked))["history"]
     assert (history["state"], history["at_ms"]) == ("ahead", contradiction.violation.at_ms)
-    assert contradiction not in checking.report_at(called, paused=False).first_violations, "time that passes knows of invariants only"
+    assert contradiction not in checking.report_at(called, paused=False).first_violations, (
+        "time that passes knows of invariants only"
+    )
 
 
 def test_a_check_that_exceeds_its_budget_is_undecided():
@@ -272,7 +323,12 @@ def test_a_check_that_exceeds_its_budget_is_undecided():
     unknown = type(result)(Verdict.UNKNOWN, (), None, BUDGET)
     assert linearizability_name(3, unknown) == "Linearizable: unknown within 100,000 steps"
     assert linearizability_name(1, result) == "Linearizable (1 operation)"
-    assert ChecksPanel().view_state(Frame(view=cluster.view, check_report=CheckReport()))["history"]["state"] == "waits"
+    assert (
+        ChecksPanel().view_state(Frame(view=cluster.view, check_report=CheckReport()))["history"][
+            "state"
+        ]
+        == "waits"
+    )
 
 
 def test_too_many_operations_are_not_checked_at_a_pause(monkeypatch):
@@ -299,7 +355,9 @@ def test_a_violation_pauses_the_run_once_and_is_shown_in_the_status_line():
         assert cluster.now_ms == stopped_ms
 
         player = Player.of(cluster)
-        handle_command(player, {"type": "GoToEvent", "position": cluster.violations[0].evidence[-1]})
+        handle_command(
+            player, {"type": "GoToEvent", "position": cluster.violations[0].evidence[-1]}
+        )
         assert player.playhead.shown_ms == cluster.violations[0].at_ms
         handle_command(player, {"type": "GoToEnd"})
         lab.play()

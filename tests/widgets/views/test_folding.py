@@ -8,13 +8,23 @@ from raftcore import Cluster
 from raftcore.course.recipes import by_hand
 from raftcore.vocabulary.messages import PreVoteReply, RequestVoteReply
 from widgets.play.frame import Frame
-from widgets.views.messages.folding import ELECTION_OVER, LINK_CUT, OLDER_TERM, RECEIVER_DOWN, REPEAT, fold_reasons
+from widgets.views.messages.folding import (
+    ELECTION_OVER,
+    LINK_CUT,
+    OLDER_TERM,
+    RECEIVER_DOWN,
+    REPEAT,
+    fold_reasons,
+)
 from widgets.views.messages.messages_panel import MessagesPanel
 
 
 def rows(cluster: Cluster) -> list[tuple[str, int, str]]:
     """The receiver, the term and the reason for folding of each row."""
-    return [(one["target"], one["term"], one["folded"]) for one in MessagesPanel().view_state(Frame(view=cluster.view))["messages"]]
+    return [
+        (one["target"], one["term"], one["folded"])
+        for one in MessagesPanel().view_state(Frame(view=cluster.view))["messages"]
+    ]
 
 
 def time_out(cluster: Cluster, name: str) -> None:
@@ -32,9 +42,20 @@ def cluster() -> Cluster:
 
 def test_the_requests_of_an_earlier_election_are_folded_and_come_last(cluster: Cluster):
     time_out(cluster, "S1")
-    assert rows(cluster) == [("S2", 3, ""), ("S3", 3, ""), ("S2", 2, ELECTION_OVER), ("S3", 2, ELECTION_OVER)]
+    assert rows(cluster) == [
+        ("S2", 3, ""),
+        ("S3", 3, ""),
+        ("S2", 2, ELECTION_OVER),
+        ("S3", 2, ELECTION_OVER),
+    ]
 
-    cluster.release_message(next(one.id for one in cluster.view.messages.values() if (one.target, one.message.term) == ("S2", 3)))
+    cluster.release_message(
+        next(
+            one.id
+            for one in cluster.view.messages.values()
+            if (one.target, one.message.term) == ("S2", 3)
+        )
+    )
     assert ("S2", 2, OLDER_TERM) in rows(cluster)
 
 

@@ -59,7 +59,10 @@ def test_the_first_difference_is_an_event_and_not_the_end_of_the_shorter_run(clu
     head.go_to(1_000)
     fork = forked(head)
     assert head.first_difference(head.moments) is None
-    assert drawn(head)["first_difference"]["text"] == "The two runs do not differ up to the end of the shorter one."
+    assert (
+        drawn(head)["first_difference"]["text"]
+        == "The two runs do not differ up to the end of the shorter one."
+    )
     fork.run_for(100)
     assert head.first_difference(head.moments) is None
     fork.crash("S1")
@@ -78,7 +81,10 @@ def test_only_new_events_are_compared(cluster: Cluster, monkeypatch):
     one = Branch(1, cluster)
     parting = Divergence(one, Branch(2, fork, one, 2_000.0))
     compared = []
-    monkeypatch.setattr("widgets.play.branch.diff", lambda a, b, since: (compared.append(since), diff(a, b, since))[1])
+    monkeypatch.setattr(
+        "widgets.play.branch.diff",
+        lambda a, b, since: (compared.append(since), diff(a, b, since))[1],
+    )
     for _ in range(3):
         assert parting.first_difference() is None
         cluster.run_for(100)
@@ -103,7 +109,11 @@ def test_a_fork_made_in_code_is_shown_beside_its_parent(cluster: Cluster):
     with Lab(cluster, playing=False) as lab:
         lab.compare(fork)
         head = lab._player.playhead
-        assert (head.main.branch.run, head.compared.branch.run, head.is_comparing) == (cluster, fork, True)
+        assert (head.main.branch.run, head.compared.branch.run, head.is_comparing) == (
+            cluster,
+            fork,
+            True,
+        )
         assert head.branches[1].info.parent == 1
         lab.compare(fork)
         assert len(head.branches) == 2
@@ -137,7 +147,10 @@ def test_the_second_column_is_created_once_and_on_demand(cluster: Cluster):
 
 
 def test_a_title_has_the_run_and_whether_its_end_is_shown():
-    lines = (BranchInfo(1, "run 1", None, 0.0, 900.0), BranchInfo(2, "S1 crashed at 400 ms", 1, 400.0, 500.0))
+    lines = (
+        BranchInfo(1, "run 1", None, 0.0, 900.0),
+        BranchInfo(2, "S1 crashed at 400 ms", 1, 400.0, 500.0),
+    )
     view = Cluster(size=1).view
     lab = LabState(branches=lines, selected_run=2, compared_run=1)
     alone = RunTitle().view_state(Frame(view=view, lab=LabState(branches=lines[:1])))
@@ -145,6 +158,10 @@ def test_a_title_has_the_run_and_whether_its_end_is_shown():
     past = RunTitle().view_state(Frame(view=view, lab=lab, run=1, past=True))
     recording = RunTitle().view_state(Frame(view=view, lab=lab, run=1, can_continue=False))
     assert not alone["shown"]
-    assert (end["name"], end["at"], end["selected"]) == ("S1 crashed at 400 ms", "0 ms, its end so far", True)
+    assert (end["name"], end["at"], end["selected"]) == (
+        "S1 crashed at 400 ms",
+        "0 ms, its end so far",
+        True,
+    )
     assert (past["name"], past["at"], past["selected"]) == ("run 1", "0 ms", False)
     assert recording["at"] == "0 ms, the recording's end"

@@ -43,26 +43,44 @@ def test_rows_are_sorted_bounded_and_filtered():
     store = Map({f"key{n:04}": "v" * 1_000 for n in range(2_000)})
     table = KvTable()
     table.show(Frame(view=cluster_view(server("S1", kv_store=store))))
-    assert [row["key"] for row in table.state["keys"]] == [f"key{n:04}" for n in range(kv_table.MAX_KEYS)]
+    assert [row["key"] for row in table.state["keys"]] == [
+        f"key{n:04}" for n in range(kv_table.MAX_KEYS)
+    ]
     assert table.state["more"] == 2_000 - kv_table.MAX_KEYS
     assert len(str(table.state)) < 20_000
 
     table._handle_custom_msg({"type": "FilterKeys", "text": "199"}, [])
-    assert [row["key"] for row in table.state["keys"]] == ["key0199", "key1199", *(f"key199{n}" for n in range(10))]
+    assert [row["key"] for row in table.state["keys"]] == [
+        "key0199",
+        "key1199",
+        *(f"key199{n}" for n in range(10)),
+    ]
 
 
 def test_a_changed_key_does_not_cost_a_pass_over_the_store(monkeypatch):
     monkeypatch.setattr(Counted, "walks", 0)
     table = KvTable()
-    table.show(Frame(view=cluster_view(server("S1", kv_store=Counted({"b": "1"})), server("S2", kv_store=Counted())), number=1))
+    table.show(
+        Frame(
+            view=cluster_view(
+                server("S1", kv_store=Counted({"b": "1"})), server("S2", kv_store=Counted())
+            ),
+            number=1,
+        )
+    )
     assert Counted.walks > 0
 
     monkeypatch.setattr(Counted, "walks", 0)
-    changed = cluster_view(server("S1", kv_store=Counted({"a": "1", "b": "2"})), server("S2", kv_store=Counted({"c": "1"})))
+    changed = cluster_view(
+        server("S1", kv_store=Counted({"a": "1", "b": "2"})),
+        server("S2", kv_store=Counted({"c": "1"})),
+    )
     table.show(Frame(view=changed, number=2, changed_keys=frozenset({"a", "b", "c"})))
     assert keys_of(table) == ["a", "b", "c"]
 
-    emptier = cluster_view(server("S1", kv_store=Counted({"b": "2"})), server("S2", kv_store=Counted({"c": "1"})))
+    emptier = cluster_view(
+        server("S1", kv_store=Counted({"b": "2"})), server("S2", kv_store=Counted({"c": "1"}))
+    )
     table.show(Frame(view=emptier, number=3, changed_keys=frozenset({"a"})))
     assert keys_of(table) == ["b", "c"]
     assert Counted.walks == 0
@@ -77,7 +95,8 @@ def test_unchanged_rows_are_kept():
 def test_a_key_that_appears_a_frame_before_its_event_is_shown():
     table, later = KvTable(), cluster_view(server("S1", kv_store=Map({"x": "1"})))
     table.show(Frame(view=cluster_view(server("S1")), number=1))
-    table.show(Frame(view=later, number=2, changed_keys=NOTHING))  # the view was taken a moment after the events
+    # the view was taken a moment after the events
+    table.show(Frame(view=later, number=2, changed_keys=NOTHING))
     table.show(Frame(view=later, number=3, changed_keys=frozenset({"x"})))
 
     assert keys_of(table) == ["x"]
@@ -101,9 +120,17 @@ def test_keys_are_read_again_after_a_missed_frame_a_lost_store_and_a_new_filter(
 
 
 def test_events_show_that_a_store_was_replaced():
-    applied = [Applied(1.0, "S1", 1, None, None), Applied(1.0, "S1", 2, "x", "1"), Applied(2.0, "S2", 3, "y", None)]
+    applied = [
+        Applied(1.0, "S1", 1, None, None),
+        Applied(1.0, "S1", 2, "x", "1"),
+        Applied(2.0, "S2", 3, "y", None),
+    ]
     assert changed_keys(applied) == {"x", "y"}
-    for event in (Crashed(3.0, "S1"), Restarted(3.0, "S1", 1, None, 0, ()), SnapshotInstalled(3.0, "S1", 5, 1, True, b"")):
+    for event in (
+        Crashed(3.0, "S1"),
+        Restarted(3.0, "S1", 1, None, 0, ()),
+        SnapshotInstalled(3.0, "S1", 5, 1, True, b""),
+    ):
         assert changed_keys([*applied, event]) is None
 
 
@@ -118,7 +145,10 @@ def test_frames_name_every_changed_key():
         cluster.client("C1").delete("k07")
         cluster.run_for(500)
         player.publish()
-        assert keys_of(table) == [f"k{number:02}" for number in range(60) if number != 7][: kv_table.MAX_KEYS]
+        assert (
+            keys_of(table)
+            == [f"k{number:02}" for number in range(60) if number != 7][: kv_table.MAX_KEYS]
+        )
         assert table.state["more"] == 59 - kv_table.MAX_KEYS
     finally:
         player.close()

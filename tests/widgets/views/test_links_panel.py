@@ -16,12 +16,18 @@ def test_the_state_has_the_latest_leader_and_the_links_that_are_not_healthy():
     state = LinksPanel().view_state(Frame(view=split_brain()))
 
     assert (state["servers"], state["leader"]) == (["S1", "S2", "S3", "S4", "S5"], "S4")
-    assert [(link["source"], link["target"], link["up"]) for link in state["links"]] == [("S1", "S3", CUT.up)]
+    assert [(link["source"], link["target"], link["up"]) for link in state["links"]] == [
+        ("S1", "S3", CUT.up)
+    ]
 
 
 @pytest.mark.parametrize(
     "delay_ms, said, alarming",
-    [((10, 20), "as §5.6 requires", False), ((10, 40), "Expect unnecessary elections", True), ((80, 90), "Elections may fail", True)],
+    [
+        ((10, 20), "as §5.6 requires", False),
+        ((10, 40), "Expect unnecessary elections", True),
+        ((80, 90), "Elections may fail", True),
+    ],
 )
 def test_a_round_trip_must_be_much_shorter_than_the_election_timeout(delay_ms, said, alarming):
     text, warns = timing_requirement_text(Config(delay_ms=delay_ms))
@@ -36,7 +42,11 @@ def test_several_actions_are_taken_together_and_later_ones_at_their_time():
     ends = {"source": "S1", "target": "S2"}
     later = {"type": "SetLink", **ends, "at_ms": 50, "up": True}
     command = parse_command(
-        {"type": "TakeActions", "what": "flap", "actions": [{"type": "Heal"}, {"type": "SetLink", **ends, "up": False}, later]}
+        {
+            "type": "TakeActions",
+            "what": "flap",
+            "actions": [{"type": "Heal"}, {"type": "SetLink", **ends, "up": False}, later],
+        }
     )
     execute_command(cluster, command)
 

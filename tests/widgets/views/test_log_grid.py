@@ -23,7 +23,13 @@ from widgets.views.log.log_svg import log_svg
 def compacted(one: ServerView, index: int, term: int = 1) -> ServerView:
     """The server after it took a snapshot of 12 kB that holds two keys and a session."""
     snapshot = SnapshotView(index, term, 12_345, Map({"x": "1", "y": "2"}), Map({3: "C1"}))
-    return replace(one, log=one.log.compact(index, term), snapshots=(snapshot,), last_applied=index, commit_index=index)
+    return replace(
+        one,
+        log=one.log.compact(index, term),
+        snapshots=(snapshot,),
+        last_applied=index,
+        commit_index=index,
+    )
 
 
 def drawn(view: ClusterView) -> dict:
@@ -35,7 +41,10 @@ def terms(*numbers: int) -> tuple[Entry, ...]:
 
 
 def test_a_snapshot_is_a_block_with_its_index_term_and_size():
-    view = cluster_view(compacted(server("S1", 4, Role.LEADER, terms(1, 1, 4)), 2), server("S2", 4, entries=terms(1, 1, 4)))
+    view = cluster_view(
+        compacted(server("S1", 4, Role.LEADER, terms(1, 1, 4)), 2),
+        server("S2", 4, entries=terms(1, 1, 4)),
+    )
     [first, second] = drawn(view)["servers"]
 
     block = first["snapshot"]
@@ -46,10 +55,16 @@ def test_a_snapshot_is_a_block_with_its_index_term_and_size():
 
 
 def test_logs_that_begin_at_different_indexes_line_up_by_index():
-    view = cluster_view(compacted(server("S1", entries=terms(1, 2, 3, 4)), 3, 3), server("S2", entries=terms(1, 2, 3, 4)))
+    view = cluster_view(
+        compacted(server("S1", entries=terms(1, 2, 3, 4)), 3, 3),
+        server("S2", entries=terms(1, 2, 3, 4)),
+    )
     picture = drawn(view)
     held = {
-        row["id"]: {index: picture["entries"][number][0] for index, number in enumerate(row["cells"], row["first"])}
+        row["id"]: {
+            index: picture["entries"][number][0]
+            for index, number in enumerate(row["cells"], row["first"])
+        }
         for row in picture["servers"]
     }
     assert (picture["begin"], picture["first"]) == (1, 1)
@@ -58,7 +73,12 @@ def test_logs_that_begin_at_different_indexes_line_up_by_index():
 
 def test_the_window_begins_at_the_first_entry_of_any_server():
     view = long_view(400)
-    short_logs = cluster_view(*(compacted(one, index) for one, index in zip(view.servers.values(), (390, 380), strict=True)))
+    short_logs = cluster_view(
+        *(
+            compacted(one, index)
+            for one, index in zip(view.servers.values(), (390, 380), strict=True)
+        )
+    )
     grid = LogGrid()
     grid.show(Frame(view=short_logs))
     grid._handle_custom_msg({"type": "ScrollLog", "from": 5}, [])
@@ -68,33 +88,50 @@ def test_the_window_begins_at_the_first_entry_of_any_server():
 
 
 def test_the_next_index_is_visible_when_all_entries_are_compacted():
-    picture = drawn(cluster_view(*(compacted(server(name, entries=terms(1, 1, 1)), 3) for name in ("S1", "S2"))))
+    picture = drawn(
+        cluster_view(*(compacted(server(name, entries=terms(1, 1, 1)), 3) for name in ("S1", "S2")))
+    )
     assert (picture["first"], picture["last"], picture["end"]) == (4, 4, 3)
     assert [row["cells"] for row in picture["servers"]] == [[], []]
 
 
 def test_a_new_server_does_not_move_the_window():
-    picture = drawn(cluster_view(compacted(server("S1", entries=terms(*[1] * 100)), 90), server("S2")))
+    picture = drawn(
+        cluster_view(compacted(server("S1", entries=terms(*[1] * 100)), 90), server("S2"))
+    )
     assert (picture["begin"], picture["last"]) == (91, 101)
     assert picture["servers"][1]["cells"] == []
 
 
 def test_configurations_and_sessions_are_marked_and_explained():
-    entries = (Entry(1), Entry(1, Configuration(("S1",), ("S1", "S2"))), Entry(1, OpenSession(), "C1", 0), Entry(1, Set("x", "1")))
+    entries = (
+        Entry(1),
+        Entry(1, Configuration(("S1",), ("S1", "S2"))),
+        Entry(1, OpenSession(), "C1", 0),
+        Entry(1, Set("x", "1")),
+    )
     picture = drawn(cluster_view(server("S1", entries=entries)))
 
     assert [entry[3] for entry in picture["entries"]] == ["", "configuration", "session", ""]
-    assert [("§6" in entry[2], "thesis 6.3" in entry[2]) for entry in picture["entries"]][1:3] == [(True, False), (False, True)]
+    assert [("§6" in entry[2], "thesis 6.3" in entry[2]) for entry in picture["entries"]][1:3] == [
+        (True, False),
+        (False, True),
+    ]
 
 
 def test_the_progress_of_each_follower_is_explained():
-    progress = Map({f"S{place}": ProgressView(5, 1, state) for place, state in enumerate(FollowerState, 2)})
+    progress = Map(
+        {f"S{place}": ProgressView(5, 1, state) for place, state in enumerate(FollowerState, 2)}
+    )
     leader = server("S1", 2, Role.LEADER, leader="S1", progress=progress)
     rows = drawn(cluster_view(leader, *(server(f"S{place}", 2) for place in (2, 3, 4))))["servers"]
 
     assert [row["sending"] for row in rows] == ["", "probe", "replicate", "snapshot"]
     assert [(row["match"], row["next"]) for row in rows] == [(None, None), (1, 5), (1, 5), (1, 5)]
-    assert all("next entry to send: 5. S1 sends " in row["sent"] and row["sent"].endswith(").") for row in rows[1:])
+    assert all(
+        "next entry to send: 5. S1 sends " in row["sent"] and row["sent"].endswith(").")
+        for row in rows[1:]
+    )
 
 
 def test_entries_that_show_a_violation_are_marked():
@@ -102,12 +139,18 @@ def test_entries_that_show_a_violation_are_marked():
     trace, checking = cluster.trace, RunChecker(cluster)
 
     def marked(position: int) -> dict:
-        return LogGrid().view_state(Frame(view=trace.view_after(position), check_report=checking.report_at(position, paused=True)))[
-            "evidence"
-        ]
+        return LogGrid().view_state(
+            Frame(
+                view=trace.view_after(position),
+                check_report=checking.report_at(position, paused=True),
+            )
+        )["evidence"]
 
     first = cluster.violations[0]
-    assert (first.property, type(trace[first.evidence[0]])) == ("Commit Only Own Term", EntriesAppended)
+    assert (first.property, type(trace[first.evidence[0]])) == (
+        "Commit Only Own Term",
+        EntriesAppended,
+    )
     everything = {
         "S1": {"2": ["Commit Only Own Term", "Leader Completeness", "State Machine Safety"]},
         "S5": {"2": ["State Machine Safety"]},
@@ -119,11 +162,23 @@ def test_entries_that_show_a_violation_are_marked():
 
 def test_marks_of_violations_are_limited_to_the_window_and_unique():
     long = EntriesAppended(1.0, "S1", 1, terms(*[1] * 500))
-    events = (long, Synced(2.0, "S2", 1, "S2", 100), Committed(3.0, "S1", 101), Committed(3.0, "S3", 99))
-    violation = Violation("Log Matching", 3.0, "S1 and S3 differ", ("S1", "S3"), tuple(range(len(events))))
-    checked = CheckReport(position=len(events), first_violations=(ViolationReport(violation, tuple(enumerate(events))),))
+    events = (
+        long,
+        Synced(2.0, "S2", 1, "S2", 100),
+        Committed(3.0, "S1", 101),
+        Committed(3.0, "S3", 99),
+    )
+    violation = Violation(
+        "Log Matching", 3.0, "S1 and S3 differ", ("S1", "S3"), tuple(range(len(events)))
+    )
+    checked = CheckReport(
+        position=len(events),
+        first_violations=(ViolationReport(violation, tuple(enumerate(events))),),
+    )
 
-    assert evidence(checked, 100, 102) == {"S1": {str(index): ["Log Matching"] for index in (100, 101, 102)}}
+    assert evidence(checked, 100, 102) == {
+        "S1": {str(index): ["Log Matching"] for index in (100, 101, 102)}
+    }
 
 
 def test_a_run_with_many_snapshots_is_drawn_at_every_moment():
@@ -134,7 +189,12 @@ def test_a_run_with_many_snapshots_is_drawn_at_every_moment():
         if number % 7 == 6:
             cluster.take_snapshot(f"S{number % 3 + 1}")
         picture = drawn(cluster.view)
-        assert picture["begin"] <= picture["first"] <= picture["last"] <= picture["first"] + COLUMNS - 1
+        assert (
+            picture["begin"]
+            <= picture["first"]
+            <= picture["last"]
+            <= picture["first"] + COLUMNS - 1
+        )
         for row in picture["servers"]:
             log = cluster.view.servers[row["id"]].log
             assert len(row["cells"]) == log.last_index - row["first"] + 1
@@ -156,7 +216,10 @@ def test_a_crash_does_not_make_committed_entries_look_uncommitted_but_a_restart_
     cluster.client("C1").set("x", "1")
     cluster.run_for(200)
     cluster.crash("S1")
-    assert (drawn(cluster.view)["servers"][0]["commit"], cluster.view.servers["S1"].commit_index) == (3, 0)
+    assert (
+        drawn(cluster.view)["servers"][0]["commit"],
+        cluster.view.servers["S1"].commit_index,
+    ) == (3, 0)
     assert "stroke-dasharray" not in log_svg(cluster.view)
     cluster.restart("S1")
     assert drawn(cluster.view)["servers"][0]["commit"] == 0
@@ -164,13 +227,19 @@ def test_a_crash_does_not_make_committed_entries_look_uncommitted_but_a_restart_
 
 def test_each_uncommitted_index_says_how_many_servers_have_its_entry():
     def copies(view: ClusterView) -> list[tuple[int, ...]]:
-        return [(it["index"], it["term"], it["count"], it["voters"]) for it in drawn(view)["copies"]]
+        return [
+            (it["index"], it["term"], it["count"], it["voters"]) for it in drawn(view)["copies"]
+        ]
 
     cluster = by_hand(FIGURE_8)
-    assert copies(cluster.view) == [(1, 1, 5, 5), (2, 2, 2, 5)], "without a leader, the most frequent entry"
+    assert copies(cluster.view) == [(1, 1, 5, 5), (2, 2, 2, 5)], (
+        "without a leader, the most frequent entry"
+    )
     assert [it["contested"] for it in drawn(cluster.view)["copies"]] == [False, True]
     leader = replace(cluster.view.servers["S5"], role=Role.LEADER, commit_index=1)
-    assert copies(replace(cluster.view, servers={**cluster.view.servers, "S5": leader})) == [(2, 3, 1, 5)]
+    assert copies(replace(cluster.view, servers={**cluster.view.servers, "S5": leader})) == [
+        (2, 3, 1, 5)
+    ]
 
 
 def test_an_entry_that_a_crash_may_have_lost_is_not_counted():

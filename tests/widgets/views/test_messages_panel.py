@@ -30,7 +30,9 @@ class Held:
 @pytest.fixture
 def held() -> Held:
     cluster = Cluster(size=3, seed=1)
-    cluster.run_until(lambda view: any(isinstance(sent.message, RequestVote) for sent in view.messages.values()))
+    cluster.run_until(
+        lambda view: any(isinstance(sent.message, RequestVote) for sent in view.messages.values())
+    )
     last = max(cluster.view.messages)
     cluster.hold_message(last)
     return Held(cluster, last)
@@ -66,7 +68,9 @@ def test_all_messages_are_held_and_delivered_also_those_without_a_row(held: Held
     begin = len(held.cluster.trace)
     execute_command(held.cluster, parse_command({"type": "ReleaseMessages"}))
     assert not held.cluster.view.held_ms
-    assert [it.id for it in held.cluster.trace[begin:] if isinstance(it, MessageDelivered)] == sorted(messages)
+    assert [
+        it.id for it in held.cluster.trace[begin:] if isinstance(it, MessageDelivered)
+    ] == sorted(messages)
 
 
 def test_all_messages_can_be_held_between_two_that_arrive_at_one_moment():
@@ -94,7 +98,9 @@ def test_the_space_time_window_does_not_grow_with_the_run():
     sizes = []
     for _ in range(4):
         cluster.run_for(2_000)
-        state = SpaceTimePanel().view_state(Frame(view=cluster.view, trace=cluster.trace, position=len(cluster.trace)))
+        state = SpaceTimePanel().view_state(
+            Frame(view=cluster.view, trace=cluster.trace, position=len(cluster.trace))
+        )
         sizes.append(len(state["messages"]) + len(state["points"]))
 
     assert max(sizes) <= MAX_EVENTS
@@ -104,7 +110,9 @@ def test_the_space_time_window_does_not_grow_with_the_run():
 def test_a_past_moment_shows_what_happened_next():
     cluster = Cluster(size=3, seed=1)
     cluster.run_for(1_000)
-    state = SpaceTimePanel().view_state(Frame(view=cluster.trace.view_at(500), trace=cluster.trace, end_ms=1_000))
+    state = SpaceTimePanel().view_state(
+        Frame(view=cluster.trace.view_at(500), trace=cluster.trace, end_ms=1_000)
+    )
 
     assert state["now_ms"] == 500
     assert any(message["sent_ms"] > 500 and message["ended_at"] for message in state["messages"])

@@ -61,8 +61,13 @@ def test_a_write_is_told_as_asked_copied_committed_and_applied():
     cluster.submit("C1", "SET x 1", through="S2")
     asked, copied, committed, applied = told_while_playing(cluster, 300)
     assert asked == "C1 asks S2 to set x=1. §8"
-    assert copied == "S2 appends C1's “set x=1” as entry 2, and starts to copy it to the others. §5.3"
-    assert committed == "S2 commits entry 2: it knows that 3 of 5 have it. It applies it and answers C1. §5.3"
+    assert (
+        copied == "S2 appends C1's “set x=1” as entry 2, and starts to copy it to the others. §5.3"
+    )
+    assert (
+        committed
+        == "S2 commits entry 2: it knows that 3 of 5 have it. It applies it and answers C1. §5.3"
+    )
     assert applied.endswith("learns from S2 that entry 2 is committed, and applies it. §5.3")
 
 
@@ -73,10 +78,15 @@ def test_figure_8_by_hand_tells_what_each_delivered_message_causes():
     told = []
     for _ in range(4):
         cluster.run_for(5)
-        cluster.release_message(max(number for number, sent in cluster.view.messages.items() if sent.target == "S2"))
+        cluster.release_message(
+            max(number for number, sent in cluster.view.messages.items() if sent.target == "S2")
+        )
         told += told_while_playing(cluster, 50)
     assert told[-4].startswith("S2 appends entry 2")
-    assert told[-3] == "S1 knows that 2 of 3 have entry 2, but can't commit it: its term is too old. §5.4.2"
+    assert (
+        told[-3]
+        == "S1 knows that 2 of 3 have entry 2, but can't commit it: its term is too old. §5.4.2"
+    )
     assert told[-1].startswith("S1 commits entries 1–3")
 
 
@@ -91,7 +101,11 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
         assert f"{led.leader} becomes a candidate" in line.state["text"]
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()
-        assert (line.state["text"], line.state["has_previous"], line.state["has_next"]) == (BEGINNING.text, False, True)
+        assert (line.state["text"], line.state["has_previous"], line.state["has_next"]) == (
+            BEGINNING.text,
+            False,
+            True,
+        )
 
 
 def test_a_violation_is_told_at_its_moment():

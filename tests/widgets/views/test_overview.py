@@ -25,14 +25,22 @@ def test_a_term_begins_with_its_first_server_and_is_led_until_the_leader_stops()
         RoleChanged(600.0, "S1", FOLLOWER, 2),
         Crashed(700.0, "S2"),
     )
-    assert overview.terms == [TermSpan(0.0, 0), TermSpan(100.0, 1, "S1", 110.0, 600.0), TermSpan(500.0, 2, "S2", 510.0, 700.0)]
+    assert overview.terms == [
+        TermSpan(0.0, 0),
+        TermSpan(100.0, 1, "S1", 110.0, 600.0),
+        TermSpan(500.0, 2, "S2", 510.0, 700.0),
+    ]
 
 
 def test_each_event_is_read_once(monkeypatch):
     cluster, overview, read = Cluster(size=3, seed=1), Overview(), []
     cluster.run_for(1_500)
     read_slices = Trace.__getitem__
-    monkeypatch.setattr(Trace, "__getitem__", lambda trace, places: (found := read_slices(trace, places), read.append(len(found)))[0])
+    monkeypatch.setattr(
+        Trace,
+        "__getitem__",
+        lambda trace, places: (found := read_slices(trace, places), read.append(len(found)))[0],
+    )
     for at_ms in (500, 1_000, 1_500):
         overview.follow(cluster.trace, at_ms)
     assert sum(read) == len(cluster.trace)
@@ -42,7 +50,10 @@ def test_what_is_kept_has_a_bound_and_the_longest_terms_stay():
     events: list[Event] = []
     for number in range(10 * MAX_TERMS):
         at_ms = 10.0 * number + 5_000 * (number > 700)  # term 700 lasts longest
-        events += [RoleChanged(at_ms, "S1", CANDIDATE, number), RoleChanged(at_ms + 1, "S1", LEADER, number)]
+        events += [
+            RoleChanged(at_ms, "S1", CANDIDATE, number),
+            RoleChanged(at_ms + 1, "S1", LEADER, number),
+        ]
     overview = overview_of(*events)
     terms = [span.term for span in overview.terms]
     assert MAX_TERMS / 2 <= len(terms) <= MAX_TERMS

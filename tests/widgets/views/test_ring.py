@@ -18,7 +18,13 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageDropped, TransferStarted
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import InstallSnapshot, InstallSnapshotReply, PreVote, PreVoteReply, TimeoutNow
+from raftcore.vocabulary.messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.reasons import Reason
 from widgets import Lab
 from widgets.play.commands import execute_command, parse_command
@@ -34,11 +40,15 @@ JOINT = Configuration(("S1", "S2", "S3"), ("S1", "S4", "S5"), ("S6",))
 
 
 def joint_view():
-    """S1 leads in a joint configuration from S1 S2 S3 to S1 S4 S5; S6 is a learner, S7 no member; S4 and S5 do not follow yet."""
+    """S1 leads in a joint configuration from S1 S2 S3 to S1 S4 S5; S6 is a learner, S7 no member;
+    S4 and S5 do not follow yet.
+    """
     roles = {"S1": Role.LEADER}
     following = {"S1": "S1", "S2": "S1", "S3": "S1"}
     servers = [
-        server(name, 2, roles.get(name, Role.FOLLOWER), leader=following.get(name), configuration=JOINT)
+        server(
+            name, 2, roles.get(name, Role.FOLLOWER), leader=following.get(name), configuration=JOINT
+        )
         for name in ("S1", "S2", "S3", "S4", "S5", "S6", "S7")
     ]
     return cluster_view(*servers)
@@ -57,13 +67,18 @@ def test_a_joint_configuration_has_two_groups_with_their_followers():
 
     assert (old["name"], old["text"]) == ("old", "All 3 servers support S1")
     assert (new["name"], new["text"]) == ("new", "1 of 3 support S1: a majority is 2")
-    assert [(group["tally"], group["is_met"]) for group in (old, new)] == [("3 of 3 support S1", True), ("1 of 3 support S1", False)]
+    assert [(group["tally"], group["is_met"]) for group in (old, new)] == [
+        ("3 of 3 support S1", True),
+        ("1 of 3 support S1", False),
+    ]
     assert [one["id"] for one in new["servers"] if one["counts"]] == ["S1"]
     assert picture["membership"]["changing"]
 
 
 def test_each_server_has_its_place_in_the_configuration():
-    servers = {one["id"]: (one["place"], one["groups"]) for one in draw_ring(joint_view())["servers"]}
+    servers = {
+        one["id"]: (one["place"], one["groups"]) for one in draw_ring(joint_view())["servers"]
+    }
 
     assert servers["S1"] == ("voter", ["old", "new"])
     assert servers["S2"] == ("voter", ["old"])
@@ -85,16 +100,35 @@ def test_one_configuration_has_no_groups():
 def test_a_server_that_collects_pre_votes_is_not_a_candidate():
     asking = server("S1", 3, pre_votes=("S1", "S2"))
     flying = sent(1, "S3", "S1", PreVoteReply(3, 4, "S3", vote_granted=True))
-    picture = draw_ring(cluster_view(asking, server("S2", 3), server("S3", 3), messages=Map({1: flying})))["servers"][0]
+    picture = draw_ring(
+        cluster_view(asking, server("S2", 3), server("S3", 3), messages=Map({1: flying}))
+    )["servers"][0]
 
     assert (picture["asking"], picture["role"]) == (True, "follower")
-    assert {vote["peer"]: vote["state"] for vote in picture["votes"]} == {"S2": "held", "S3": "flying"}
+    assert {vote["peer"]: vote["state"] for vote in picture["votes"]} == {
+        "S2": "held",
+        "S3": "flying",
+    }
 
 
 def test_a_leader_has_its_lease_its_followers_progress_and_its_transfer():
-    progress = Map({"S2": ProgressView(6, 5, REPLICATE), "S3": ProgressView(2, 0, PROBE), "S4": ProgressView(1, 0, SNAPSHOT)})
+    progress = Map(
+        {
+            "S2": ProgressView(6, 5, REPLICATE),
+            "S3": ProgressView(2, 0, PROBE),
+            "S4": ProgressView(1, 0, SNAPSHOT),
+        }
+    )
     transfer = TransferStarted(990.0, "S1", "S2", 1_290.0)
-    leader = server("S1", 2, Role.LEADER, progress=progress, quorum_heard_ms=990.0, lease_until_ms=1_100.0, transfer=transfer)
+    leader = server(
+        "S1",
+        2,
+        Role.LEADER,
+        progress=progress,
+        quorum_heard_ms=990.0,
+        lease_until_ms=1_100.0,
+        transfer=transfer,
+    )
     servers = drawn(leader, server("S2", 2), server("S3", 2), server("S4", 2))
 
     assert servers["S1"]["lease"] == [990.0, 1_100.0]
@@ -125,20 +159,32 @@ def test_a_held_message_says_since_when():
     cluster.hold_message(number)
     cluster.run_for(100)
 
-    assert {one["id"]: one["held_ms"] for one in draw_ring(cluster.view)["flights"] if "held_ms" in one} == {
-        number: cluster.view.held_ms[number]
-    }
+    assert {
+        one["id"]: one["held_ms"] for one in draw_ring(cluster.view)["flights"] if "held_ms" in one
+    } == {number: cluster.view.held_ms[number]}
 
 
 def test_faults_of_clock_and_disk_and_the_reason_of_a_halt_are_named():
     servers = drawn(
-        server("S1", clock_rate=2.0, disk=DiskState(sync_ms=80.0, sync_fails=True, capacity_bytes=0, loses_writes=True)),
+        server(
+            "S1",
+            clock_rate=2.0,
+            disk=DiskState(sync_ms=80.0, sync_fails=True, capacity_bytes=0, loses_writes=True),
+        ),
         server("S2", disk=DiskState()),
         server("S3", alive=False, halted="its log is damaged"),
     )
     assert servers["S1"]["clock_rate"] == 2.0
-    assert servers["S1"]["disk"]["faults"] == ["80 ms a sync", "fails to sync", "full", "loses writes"]
-    assert servers["S2"]["disk"] == {"faults": [], **dict.fromkeys(("slow", "sync_fails", "full", "loses_writes", "reads_fail"), False)}
+    assert servers["S1"]["disk"]["faults"] == [
+        "80 ms a sync",
+        "fails to sync",
+        "full",
+        "loses writes",
+    ]
+    assert servers["S2"]["disk"] == {
+        "faults": [],
+        **dict.fromkeys(("slow", "sync_fails", "full", "loses_writes", "reads_fail"), False),
+    }
     assert servers["S3"]["halted"] == "its log is damaged"
 
 
@@ -146,11 +192,18 @@ def test_pre_votes_snapshots_and_transfers_have_a_kind_and_a_label():
     flying = [
         sent(1, "S4", "S3", PreVote(4, "S4", 5, 3)),
         sent(2, "S3", "S4", PreVoteReply(3, 4, "S3", vote_granted=False)),
-        sent(3, "S4", "S3", InstallSnapshot(3, "S4", 9, 3, Configuration(("S3", "S4")), 0, b"12345", done=True)),
+        sent(
+            3,
+            "S4",
+            "S3",
+            InstallSnapshot(3, "S4", 9, 3, Configuration(("S3", "S4")), 0, b"12345", done=True),
+        ),
         sent(4, "S3", "S4", InstallSnapshotReply(3, "S3", 9, 5, installed=True)),
         sent(5, "S4", "S3", TimeoutNow(3, "S4")),
     ]
-    flights = draw_ring(replace(split_brain(), messages=Map({one.id: one for one in flying})))["flights"]
+    flights = draw_ring(replace(split_brain(), messages=Map({one.id: one for one in flying})))[
+        "flights"
+    ]
 
     assert [(one["kind"], one["reply"], one["ok"], one["term"]) for one in flights] == [
         ("prevote", False, True, 4),
@@ -160,7 +213,10 @@ def test_pre_votes_snapshots_and_transfers_have_a_kind_and_a_label():
         ("timeout", False, True, 3),
     ]
     assert flights[0]["label"] == "S4 → S3: PreVote for term 4, last entry 5 of term 3"
-    assert flights[2]["label"] == "S4 → S3: InstallSnapshot up to entry 9: bytes 0–5, the last piece, term 3"
+    assert (
+        flights[2]["label"]
+        == "S4 → S3: InstallSnapshot up to entry 9: bytes 0–5, the last piece, term 3"
+    )
 
 
 def test_a_created_server_appears_on_the_ring():
@@ -176,7 +232,9 @@ def test_a_created_server_appears_on_the_ring():
 @pytest.fixture
 def led() -> Cluster:
     cluster = Cluster(size=3, seed=5)
-    cluster.run_until(lambda view: view.leader is not None and view.servers[view.leader].commit_index > 0)
+    cluster.run_until(
+        lambda view: view.leader is not None and view.servers[view.leader].commit_index > 0
+    )
     return cluster
 
 
@@ -203,7 +261,9 @@ def test_changing_two_servers_needs_a_joint_configuration(led: Cluster):
     do(led, "SetMembership", servers=["S4", "S5"], become="voter")
 
     led.run_until(lambda view: view.configuration.is_joint)
-    led.run_until(lambda view: len(view.configuration.voters) == 5 and not view.configuration.is_joint)
+    led.run_until(
+        lambda view: len(view.configuration.voters) == 5 and not view.configuration.is_joint
+    )
 
 
 def test_a_voter_that_becomes_a_learner_votes_until_the_joint_configuration_ends(led: Cluster):
@@ -213,8 +273,12 @@ def test_a_voter_that_becomes_a_learner_votes_until_the_joint_configuration_ends
     led.run_until(lambda view: view.configuration.is_joint)
     assert {one["id"]: one["place"] for one in draw_ring(led.view)["servers"]}[others[1]] == "voter"
 
-    led.run_until(lambda view: not view.configuration.is_joint and others[1] not in view.configuration.voters)
-    assert {one["id"]: one["place"] for one in draw_ring(led.view)["servers"]}[others[1]] == "learner"
+    led.run_until(
+        lambda view: not view.configuration.is_joint and others[1] not in view.configuration.voters
+    )
+    assert {one["id"]: one["place"] for one in draw_ring(led.view)["servers"]}[
+        others[1]
+    ] == "learner"
 
 
 def test_a_transfer_can_be_redirected_and_cancelled(led: Cluster):
@@ -243,7 +307,10 @@ def test_leadership_snapshots_clocks_and_disks_are_controlled(led: Cluster):
     do(led, "TakeSnapshot", server=target)
     do(led, "SetClockRate", server="S1", rate=2)
     do(led, "SetDisk", server="S1", sync_ms=80, capacity_bytes=0)
-    assert (led.view.servers["S1"].clock_rate, led.view.servers["S1"].disk) == (2.0, DiskState(sync_ms=80.0, capacity_bytes=0))
+    assert (led.view.servers["S1"].clock_rate, led.view.servers["S1"].disk) == (
+        2.0,
+        DiskState(sync_ms=80.0, capacity_bytes=0),
+    )
 
     do(led, "SetClockRate", server="S1", rate=1)
     do(led, "SetDisk", server="S1", sync_ms=1, capacity_bytes=None)
@@ -256,7 +323,9 @@ def test_election_timers_are_set_together(led: Cluster):
     followers = [name for name in led.server_ids if name != led.leader]
     do(led, "SetTimers", remaining_ms=dict.fromkeys(followers, 150))
 
-    assert [led.view.servers[name].timer_ms[1] for name in followers] == [led.now_ms + 150] * len(followers)
+    assert [led.view.servers[name].timer_ms[1] for name in followers] == [led.now_ms + 150] * len(
+        followers
+    )
 
 
 def test_a_delayed_message_is_drawn_with_its_new_arrival():
@@ -268,7 +337,9 @@ def test_a_delayed_message_is_drawn_with_its_new_arrival():
         lab._player.publish()
         handle_command(lab._player, {"type": "DelayMessage", "message": number, "by_ms": 30.0})
         lab._player.publish()
-        [drawn_ms] = [flight["deliver_ms"] for flight in ring.state["flights"] if flight["id"] == number]
+        [drawn_ms] = [
+            flight["deliver_ms"] for flight in ring.state["flights"] if flight["id"] == number
+        ]
     assert drawn_ms == message.deliver_at_ms + 30
 
 
@@ -280,10 +351,14 @@ def test_unknown_places_and_read_modes_are_refused(led: Cluster):
 
 
 def test_each_control_is_explained_in_one_sentence_with_its_source():
-    sentences = re.findall(r'about:\s+"([^"]+)"', Path("widgets/text/controls.js").read_text(encoding="utf-8"))
+    sentences = re.findall(
+        r'about:\s+"([^"]+)"', Path("widgets/text/controls.js").read_text(encoding="utf-8")
+    )
 
     assert len(sentences) == len(set(sentences)) == 34
-    assert [one for one in sentences if ". " in one or not re.search(r"\((§|.*thesis \d|Figure 2)", one)] == []
+    assert [
+        one for one in sentences if ". " in one or not re.search(r"\((§|.*thesis \d|Figure 2)", one)
+    ] == []
 
 
 # ---- reads
@@ -292,9 +367,18 @@ def test_each_control_is_explained_in_one_sentence_with_its_source():
 def test_each_read_mode_is_explained_and_reaches_the_command():
     offered = CommandBar().view_state(Frame(view=split_brain()))["reads"]
 
-    assert [one["label"] for one in offered] == ["as configured: read index", "read index", "lease", "log", "stale"]
+    assert [one["label"] for one in offered] == [
+        "as configured: read index",
+        "read index",
+        "lease",
+        "log",
+        "stale",
+    ]
     assert all("§" in one["about"] or "thesis" in one["about"] for one in offered)
-    data = [{"type": "Submit", "client": "C1", "command": ["get", "x", one["mode"] or None]} for one in offered]
+    data = [
+        {"type": "Submit", "client": "C1", "command": ["get", "x", one["mode"] or None]}
+        for one in offered
+    ]
     assert [parse_command(one).command.mode for one in data] == [None, *READ_MODES]
 
 
@@ -328,14 +412,20 @@ def test_membership_transfers_and_disk_faults_have_a_text():
 
 def test_a_flipped_bit_is_marked_until_the_disk_is_read_or_rewritten():
     def said(name: str) -> list[str]:
-        return Ring().view_state(Frame(view=cluster.view))["servers"][int(name[1:]) - 1]["disk"]["faults"]
+        return Ring().view_state(Frame(view=cluster.view))["servers"][int(name[1:]) - 1]["disk"][
+            "faults"
+        ]
 
     cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
     cluster.client("C1").set("x", "1")
     cluster.flip_bit("S2")
     cluster.flip_bit("S3")
-    assert (said("S1"), said("S2"), said("S3")) == ([], ["has a flipped bit"], ["has a flipped bit"])
+    assert (said("S1"), said("S2"), said("S3")) == (
+        [],
+        ["has a flipped bit"],
+        ["has a flipped bit"],
+    )
 
     cluster.take_snapshot("S3")
     cluster.crash("S2")
@@ -352,7 +442,9 @@ def test_a_drop_is_not_drawn_before_it_happens():
     lost = MessageDropped(message.at_ms + 5, 1, "S1", "S2", message.message, Reason.LOST)
     ring = Ring()
     ring.view_state(Frame(view=replace(view, at_ms=message.at_ms)))
-    after = ring.view_state(Frame(view=replace(view, at_ms=lost.at_ms, messages=Map()), events=(lost,)))
+    after = ring.view_state(
+        Frame(view=replace(view, at_ms=lost.at_ms, messages=Map()), events=(lost,))
+    )
     assert [drop["at_ms"] for drop in after["dropped"]] == [lost.at_ms]
     before = ring.view_state(Frame(view=replace(view, at_ms=lost.at_ms - 1)))
     assert before["dropped"] == []

@@ -23,7 +23,12 @@ def test_a_candidate_counts_its_votes_and_a_refusal_differs_from_no_answer():
     candidate, follower, *_ = draw_ring(election().view)["servers"]
 
     assert (candidate["tally"], follower["tally"]) == ("2 of 3", "")
-    assert {vote["peer"]: vote["state"] for vote in candidate["votes"]} == {"S2": "held", "S3": "refused", "S4": "none", "S5": "none"}
+    assert {vote["peer"]: vote["state"] for vote in candidate["votes"]} == {
+        "S2": "held",
+        "S3": "refused",
+        "S4": "none",
+        "S5": "none",
+    }
 
 
 def test_the_static_ring_has_an_arrow_for_each_message():

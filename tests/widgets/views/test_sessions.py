@@ -28,7 +28,12 @@ def drawn(*servers, **more: object) -> dict:
 def test_a_session_has_its_client_number_sequence_and_remaining_time():
     down = server("S3", 2, alive=False)
     [row] = drawn(leading(sessions=Map({3: SESSION})), server("S2", 2), down)["sessions"]
-    assert (row["client"], row["number"], row["sequence_num"], row["left_ms"]) == ("C1", 3, 4, 59_900.0)
+    assert (row["client"], row["number"], row["sequence_num"], row["left_ms"]) == (
+        "C1",
+        3,
+        4,
+        59_900.0,
+    )
     assert row["differing"] == ["S2"]
 
 
@@ -44,9 +49,13 @@ def test_reads_say_what_they_wait_for_or_why_they_were_answered():
     served = ReadServed(995.0, "S1", "C2", 1, ReadMode.LEASE, 7)
     first, second = drawn(leading(reads=waiting, last_applied=6), events=(served,))["reads"]
     assert first == (
-        "C1's read 5 waits: 1 of 1 servers have confirmed that S1 still leads, and a majority must; then it must apply index 7 (now 6)."
+        "C1's read 5 waits: 1 of 1 servers have confirmed that S1 still leads, "
+        "and a majority must; then it must apply index 7 (now 6)."
     )
-    assert second == "C2's read 1 (lease) was answered by S1 as of index 7: its lease had not ended (thesis 6.4.1)."
+    assert second == (
+        "C2's read 1 (lease) was answered by S1 as of index 7: "
+        "its lease had not ended (thesis 6.4.1)."
+    )
 
 
 def test_a_pending_read_counts_the_answers_to_its_heartbeat():
@@ -56,7 +65,11 @@ def test_a_pending_read_counts_the_answers_to_its_heartbeat():
     counted = []
     while not cluster.view.completed:
         cluster.step()
-        said = [line for line in Sessions().view_state(Frame(view=cluster.view))["reads"] if "waits" in line]
+        said = [
+            line
+            for line in Sessions().view_state(Frame(view=cluster.view))["reads"]
+            if "waits" in line
+        ]
         counted += [int(re.search(r"(\d) of 5 servers", line)[1]) for line in said]
     assert sorted(set(counted)) == [1, 2]  # with the third answer it has a majority and is served
     assert counted == sorted(counted)
@@ -66,7 +79,9 @@ def test_a_pending_read_counts_the_answers_to_its_heartbeat():
 def test_a_pending_read_counts_both_groups_of_a_joint_configuration():
     waiting = Map({("C1", 5): ReadStarted(990.0, "S1", "C1", 5, 7, 12)})
     joint = Configuration(("S1", "S2", "S3"), next_voters=("S3", "S4"))
-    leader = leading(reads=waiting, answered=Map({"S2": 11, "S3": 12, "S4": 13}), configuration=joint)
+    leader = leading(
+        reads=waiting, answered=Map({"S2": 11, "S3": 12, "S4": 13}), configuration=joint
+    )
     [line] = drawn(leader)["reads"]
     assert "2 of 3 and 2 of 2 servers" in line
 

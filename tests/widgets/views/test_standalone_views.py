@@ -1,4 +1,6 @@
-"""A view alone in a cell follows its run while it is open, and then holds neither thread nor run."""
+"""A view alone in a cell follows its run while it is open, and then holds neither
+thread nor run.
+"""
 
 import gc
 import weakref
@@ -71,12 +73,19 @@ def test_running_a_cell_again_releases_only_its_own_views(executing):
 
 
 @pytest.mark.parametrize("shown_in, stays", [("cell 1", False), ("cell 2", True)])
-def test_running_a_cell_again_ends_the_widgets_of_its_lab_unless_another_cell_shows_them(executing, shown_in: str, stays: bool):
+def test_running_a_cell_again_ends_the_widgets_of_its_lab_unless_another_cell_shows_them(
+    executing, shown_in: str, stays: bool
+):
     executing("cell 1", "execution 1")
     old = Lab(led(1))
     executing(shown_in, "execution 2")
     old._ipython_display_()
-    parts = [old, old.layout, *old.children, *(part for row in old.children for part in row.children)]
+    parts = [
+        old,
+        old.layout,
+        *old.children,
+        *(part for row in old.children for part in row.children),
+    ]
     executing("cell 1", "execution 3")
     with Lab(led(2)):
         assert not old.playing
@@ -146,13 +155,19 @@ def test_a_closed_view_gets_no_frames():
     assert not player.is_running
 
 
-@pytest.mark.parametrize("content", [{"type": "ConfirmFrame", "frame": 1}, {"type": "OpenView"}, {"type": "PauseRun"}])
-def test_a_message_of_the_browser_fires_no_hooks_of_cells(content: dict[str, object], monkeypatch: pytest.MonkeyPatch):
+@pytest.mark.parametrize(
+    "content", [{"type": "ConfirmFrame", "frame": 1}, {"type": "OpenView"}, {"type": "PauseRun"}]
+)
+def test_a_message_of_the_browser_fires_no_hooks_of_cells(
+    content: dict[str, object], monkeypatch: pytest.MonkeyPatch
+):
     """From these hooks, matplotlib shows and closes the figures of the cell that is running."""
     shell, received, bar = Mock(), [], TransportBar()
     monkeypatch.setattr("IPython.get_ipython", lambda: shell)
     bar.on_msg(lambda _bar, message, _buffers: received.append(message))
-    bar.comm.handle_msg({"content": {"data": {"method": "custom", "content": content}}, "buffers": []})
+    bar.comm.handle_msg(
+        {"content": {"data": {"method": "custom", "content": content}}, "buffers": []}
+    )
     assert received == [content]
     shell.events.trigger.assert_not_called()
     bar.close()

@@ -34,7 +34,9 @@ def shown(monkeypatch: pytest.MonkeyPatch) -> Shown:
 
 
 def frame_at(at_ms: float, playing: bool = False, run: int = 1) -> Frame:
-    return Frame(view=replace(Cluster(size=3).view, at_ms=at_ms), lab=LabState(playing=playing), run=run)
+    return Frame(
+        view=replace(Cluster(size=3).view, at_ms=at_ms), lab=LabState(playing=playing), run=run
+    )
 
 
 def static_output() -> StaticOutput:
@@ -80,7 +82,9 @@ def test_the_last_static_picture_is_that_of_the_end(shown: Shown) -> None:
     assert shown.pictures == ["The lab at 0 ms", "The lab at 710 ms"]
 
 
-def test_a_closed_lab_keeps_the_picture_of_the_moment_and_says_that_it_is_closed(shown: Shown, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_closed_lab_keeps_the_picture_of_the_moment_and_says_that_it_is_closed(
+    shown: Shown, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("widgets.lab.display", lambda *_, **__: None)
     cluster = Cluster(size=3, seed=7)
     lab, ring = Lab(cluster), Ring(cluster)
@@ -107,7 +111,9 @@ def test_a_lab_that_a_newer_one_replaces_says_so_and_the_newer_one_does_not() ->
     assert new.ended == CLOSED_TEXT
 
 
-def test_a_widget_without_its_kernel_is_replaced_by_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_widget_without_its_kernel_is_replaced_by_a_sentence(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     laid: list[dict[str, Any]] = []
     for module in ("widgets.views.static_output", "widgets.views.base", "widgets.lab"):
         monkeypatch.setattr(f"{module}.display", lambda data, **_: laid.append(data))

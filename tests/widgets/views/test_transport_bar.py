@@ -49,7 +49,9 @@ def test_time_goes_on_while_the_browser_confirms_frames(shown: Screen):
         assert lab.playing
 
 
-def test_time_goes_on_while_a_cell_keeps_the_kernel_from_reading_messages(shown: Screen, monkeypatch: pytest.MonkeyPatch):
+def test_time_goes_on_while_a_cell_keeps_the_kernel_from_reading_messages(
+    shown: Screen, monkeypatch: pytest.MonkeyPatch
+):
     lab, bar = shown
     with monkeypatch.context() as cell:
         cell.setattr(cell_outputs, "is_cell_running", lambda: True)
@@ -66,7 +68,9 @@ def test_a_lab_that_was_paused_meanwhile_stays_paused(shown: Screen):
     assert not lab.playing
 
 
-def test_frames_wait_for_a_slow_browser_while_time_goes_on(shown: Screen, monkeypatch: pytest.MonkeyPatch):
+def test_frames_wait_for_a_slow_browser_while_time_goes_on(
+    shown: Screen, monkeypatch: pytest.MonkeyPatch
+):
     lab, bar = shown
     monkeypatch.setattr(transport_bar, "MAX_UNCONFIRMED", 2)
     lab.speed = 1

@@ -15,10 +15,25 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import OperationView, ProgressView
 from raftcore.vocabulary.basic_types import FollowerState, Role
 from raftcore.vocabulary.commands import Cas, Set
-from raftcore.vocabulary.events import AnyEvent, Completed, MessageDropped, RoleChanged, Synced, TimerSet, VoteDenied
+from raftcore.vocabulary.events import (
+    AnyEvent,
+    Completed,
+    MessageDropped,
+    RoleChanged,
+    Synced,
+    TimerSet,
+    VoteDenied,
+)
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply, ClientRequest, Entry, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    Entry,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
 from widgets.play.frame import Frame, LabState
 from widgets.text.events import EVENT_TEXTS, event_text
@@ -125,9 +140,14 @@ def test_a_candidate_has_the_status_of_each_vote():
     flying = [
         sent(1, "S3", "S1", RequestVoteReply(4, "S3", vote_granted=True)),
         sent(2, "S4", "S1", RequestVoteReply(4, "S4", vote_granted=False)),
-        sent(3, "S5", "S1", RequestVoteReply(3, "S5", vote_granted=True)),  # of an older term, so it does not count
+        # of an older term, so it does not count
+        sent(3, "S5", "S1", RequestVoteReply(3, "S5", vote_granted=True)),
     ]
-    view = cluster_view(candidate, *(server(f"S{n}", 4) for n in (2, 3, 4, 5)), messages=Map({one.id: one for one in flying}))
+    view = cluster_view(
+        candidate,
+        *(server(f"S{n}", 4) for n in (2, 3, 4, 5)),
+        messages=Map({one.id: one for one in flying}),
+    )
     votes = {vote["peer"]: vote["state"] for vote in draw_ring(view)["servers"][0]["votes"]}
 
     assert votes == {"S2": "held", "S3": "flying", "S4": "none", "S5": "none"}
@@ -139,11 +159,20 @@ def test_a_leader_and_a_crashed_server_show_no_election_timer_and_the_others_hav
         server("S2", 2, timer_ms=(900.0, 1100.0)),
         server("S3", 2, alive=False, timer_ms=(900.0, 1100.0)),
     )
-    assert [one["timer"] for one in draw_ring(view)["servers"]] == [None, [1100.0 - view.config.election_timeout_ms[1], 1100.0], None]
+    assert [one["timer"] for one in draw_ring(view)["servers"]] == [
+        None,
+        [1100.0 - view.config.election_timeout_ms[1], 1100.0],
+        None,
+    ]
 
 
 def test_only_links_that_differ_from_healthy_are_sent():
-    links = {("S1", "S2"): CUT, ("S2", "S1"): Link((10.0, 20.0)), ("S1", "S3"): Link((40.0, 40.0), loss=0.3), ("C1", "S1"): CUT}
+    links = {
+        ("S1", "S2"): CUT,
+        ("S2", "S1"): Link((10.0, 20.0)),
+        ("S1", "S3"): Link((40.0, 40.0), loss=0.3),
+        ("C1", "S1"): CUT,
+    }
     drawn = draw_ring(replace(split_brain(), links=links))["links"]
 
     assert [(link["source"], link["target"], link["up"], link["faults"]) for link in drawn] == [
@@ -155,12 +184,19 @@ def test_only_links_that_differ_from_healthy_are_sent():
 def test_each_message_has_a_kind():
     flying = [
         sent(1, "S4", "S3", HEARTBEAT),
-        sent(2, "S3", "S4", AppendEntriesReply(3, "S3", success=False, reason=Reason.LOG_GAP, prev_log_index=5)),
+        sent(
+            2,
+            "S3",
+            "S4",
+            AppendEntriesReply(3, "S3", success=False, reason=Reason.LOG_GAP, prev_log_index=5),
+        ),
         sent(3, "C1", "S4", ClientRequest("C1", 1, Set("x", "1"))),
         sent(4, "S1", "C1", ClientReply("C1", 1, "S1", ok=False, reason=Reason.NOT_LEADER)),
         sent(5, "C1", "C2", ClientRequest("C1", 1, Set("x", "1"))),  # not on the ring
     ]
-    drawn = draw_ring(replace(split_brain(), messages=Map({one.id: one for one in flying})))["flights"]
+    drawn = draw_ring(replace(split_brain(), messages=Map({one.id: one for one in flying})))[
+        "flights"
+    ]
 
     assert [(one["kind"], one["reply"], one["ok"], one["hollow"]) for one in drawn] == [
         ("append", False, True, True),
@@ -181,7 +217,9 @@ def test_of_too_many_flights_the_latest_are_sent():
 @pytest.mark.parametrize("playing", [True, False])
 def test_a_message_that_arrived_between_two_frames_is_sent_while_the_lab_plays(playing):
     events = (sent(7, "S4", "S3", HEARTBEAT, at_ms=970.0),)
-    state = Ring().view_state(Frame(view=split_brain(), events=events, lab=LabState(playing=playing)))
+    state = Ring().view_state(
+        Frame(view=split_brain(), events=events, lab=LabState(playing=playing))
+    )
 
     assert [one["id"] for one in state["flights"]] == ([7] if playing else [])
 
@@ -191,10 +229,14 @@ def test_a_drop_has_its_flight_and_is_sent_for_a_limited_time():
     view = replace(split_brain(), messages=Map({9: flying}))
     ring.view_state(Frame(view=view))
     drop = MessageDropped(1_005.0, 9, "S4", "S3", HEARTBEAT, Reason.LOST)
-    after = ring.view_state(Frame(view=replace(view, at_ms=1_006.0, messages=Map()), events=(drop,)))
+    after = ring.view_state(
+        Frame(view=replace(view, at_ms=1_006.0, messages=Map()), events=(drop,))
+    )
     later = ring.view_state(Frame(view=replace(view, at_ms=1_500.0, messages=Map())))
 
-    assert [(one["id"], one["sent_ms"], one["deliver_ms"], one["at_ms"]) for one in after["dropped"]] == [(9, 990.0, 1_010.0, 1_005.0)]
+    assert [
+        (one["id"], one["sent_ms"], one["deliver_ms"], one["at_ms"]) for one in after["dropped"]
+    ] == [(9, 990.0, 1_010.0, 1_005.0)]
     assert later["dropped"] == []
 
 
@@ -209,7 +251,11 @@ def test_the_window_follows_the_commit_index_until_the_person_scrolls():
 
     behind = {name: replace(one, commit_index=200) for name, one in view.servers.items()}
     grid.show(Frame(view=replace(view, servers=behind), discontinuity=1))
-    assert (grid.state["first"], grid.state["commit"], grid.state["end"]) == (200 - COLUMNS * 2 // 3, 200, 400)
+    assert (grid.state["first"], grid.state["commit"], grid.state["end"]) == (
+        200 - COLUMNS * 2 // 3,
+        200,
+        400,
+    )
 
     grid._handle_custom_msg({"type": "ScrollLog", "from": 100}, [])
     assert (grid.state["first"], grid.state["last"]) == (100, 100 + COLUMNS - 1)
@@ -228,7 +274,9 @@ def test_the_window_stays_within_the_log(start):
 
 
 def test_the_state_does_not_grow_with_the_log():
-    short, long = (LogGrid().view_state(Frame(view=long_view(entries))) for entries in (COLUMNS, 20_000))
+    short, long = (
+        LogGrid().view_state(Frame(view=long_view(entries))) for entries in (COLUMNS, 20_000)
+    )
 
     assert len(str(long)) < len(str(short)) * 1.1
     assert all(len(row["cells"]) <= COLUMNS for row in long["servers"])
@@ -236,21 +284,33 @@ def test_the_state_does_not_grow_with_the_log():
 
 def test_equal_entries_are_sent_once():
     base = (Entry(1), Entry(1, Set("x", "1")))
-    view = cluster_view(server("S1", 2, entries=(*base, Entry(2))), server("S2", 2, entries=(*base, Entry(1, Cas("x", "1", "2")))))
+    view = cluster_view(
+        server("S1", 2, entries=(*base, Entry(2))),
+        server("S2", 2, entries=(*base, Entry(1, Cas("x", "1", "2")))),
+    )
     drawn = LogGrid().view_state(Frame(view=view))
 
     assert [row["cells"] for row in drawn["servers"]] == [[0, 1, 2], [0, 1, 3]]
-    assert [entry[:2] for entry in drawn["entries"]] == [(1, "no-op"), (1, "x=1"), (2, "no-op"), (1, "x:1→2")]
+    assert [entry[:2] for entry in drawn["entries"]] == [
+        (1, "no-op"),
+        (1, "x=1"),
+        (2, "no-op"),
+        (1, "x:1→2"),
+    ]
 
 
 def test_progress_is_that_of_the_latest_leader():
     view = split_brain()
     old = replace(view.servers["S1"], progress=Map({"S3": ProgressView(2, 1, FollowerState.PROBE)}))
     new = replace(view.servers["S4"], progress=Map({"S3": ProgressView(6, 5, FollowerState.PROBE)}))
-    rows = LogGrid().view_state(Frame(view=replace(view, servers={**view.servers, "S1": old, "S4": new})))["servers"]
+    rows = LogGrid().view_state(
+        Frame(view=replace(view, servers={**view.servers, "S1": old, "S4": new}))
+    )["servers"]
 
     assert [row["next"] for row in rows] == [None, None, 6, None, None]
-    assert rows[2]["sent"].startswith("S3's log matches S4's up to 5; next entry to send: 6. S4 sends one message at a time")
+    assert rows[2]["sent"].startswith(
+        "S3's log matches S4's up to 5; next entry to send: 6. S4 sends one message at a time"
+    )
 
 
 # ---- commands and texts
@@ -258,8 +318,14 @@ def test_progress_is_that_of_the_latest_leader():
 
 def test_an_outcome_has_its_command():
     pending = {"C2": OperationView("C2", 3, Set("y", "7"), 10_240.0)}
-    done = (Completed(32.0, "C1", 2, Set("y", "2"), ok=True, value=None, index=5, attempts=1, latency_ms=31.0),)
-    drawn = CommandBar().view_state(Frame(view=replace(split_brain(), at_ms=12_340.0, pending=pending, completed=done)))
+    done = (
+        Completed(
+            32.0, "C1", 2, Set("y", "2"), ok=True, value=None, index=5, attempts=1, latency_ms=31.0
+        ),
+    )
+    drawn = CommandBar().view_state(
+        Frame(view=replace(split_brain(), at_ms=12_340.0, pending=pending, completed=done))
+    )
 
     assert drawn["outcomes"] == [{"text": "C1 set y=2 → ok, index 5, 31 ms", "ok": True}]
     assert drawn["pending"] == [{"client": "C2", "text": "C2 set y=7 → waiting, 2.1 s"}]
@@ -286,32 +352,60 @@ def test_a_run_with_faults_has_texts():
 
 
 def test_a_refused_vote_has_its_reason():
-    assert event_text(VoteDenied(1.0, "S2", "S3", 3, Reason.LOG_BEHIND)) == "S2 refuses S3 its vote: older log"
+    assert (
+        event_text(VoteDenied(1.0, "S2", "S3", 3, Reason.LOG_BEHIND))
+        == "S2 refuses S3 its vote: older log"
+    )
 
 
 def test_a_sync_names_the_vote_that_it_saved():
-    assert event_text(Synced(1.0, "S1", 1, "S2", 0)) == "S1 stored its vote for S2 in term 1 on disk"
+    assert (
+        event_text(Synced(1.0, "S1", 1, "S2", 0)) == "S1 stored its vote for S2 in term 1 on disk"
+    )
     assert event_text(Synced(1.0, "S1", 1, None, 4)) == "S1 stored its log up to entry 4 on disk"
 
 
 def test_the_feed_keeps_the_latest_events_of_each_kind_newest_first():
     feed = EventFeed()
-    feed.show(Frame(view=split_brain(), events=(RoleChanged(1.0, "S4", Role.LEADER, 3), TimerSet(1.0, "S4", 50.0)), position=2))
+    feed.show(
+        Frame(
+            view=split_brain(),
+            events=(RoleChanged(1.0, "S4", Role.LEADER, 3), TimerSet(1.0, "S4", 50.0)),
+            position=2,
+        )
+    )
     beats = tuple(sent(number, "S4", "S3", HEARTBEAT) for number in range(500))
     feed.show(Frame(view=split_brain(), events=beats, position=502))
     lines = feed.state["lines"]
 
     assert len(lines) == MAX_LINES_PER_KIND + 1
     assert lines[-1]["text"] == "S4 is leader of term 3"
-    assert [one["position"] for one in lines] == sorted((one["position"] for one in lines), reverse=True)
+    assert [one["position"] for one in lines] == sorted(
+        (one["position"] for one in lines), reverse=True
+    )
     assert lines[0]["who"] == ["S4", "S3"]
-    assert (lines[0]["position"], lines[-1]["position"]) == (501, 0)  # each event's position in the trace
+    # each event's position in the trace
+    assert (lines[0]["position"], lines[-1]["position"]) == (501, 0)
 
 
 def test_after_a_jump_in_time_the_feed_has_only_events_before_that_moment():
     feed = EventFeed()
-    feed.show(Frame(view=split_brain(), events=(sent(1, "S4", "S3", HEARTBEAT),), position=900, discontinuity=1))
-    feed.show(Frame(view=split_brain(), events=(RoleChanged(1.0, "S4", Role.LEADER, 3),), position=5, discontinuity=2))
+    feed.show(
+        Frame(
+            view=split_brain(),
+            events=(sent(1, "S4", "S3", HEARTBEAT),),
+            position=900,
+            discontinuity=1,
+        )
+    )
+    feed.show(
+        Frame(
+            view=split_brain(),
+            events=(RoleChanged(1.0, "S4", Role.LEADER, 3),),
+            position=5,
+            discontinuity=2,
+        )
+    )
 
     assert [one["position"] for one in feed.state["lines"]] == [4]
 
@@ -322,7 +416,15 @@ def test_while_the_run_plays_the_feed_is_sent_every_few_frames_and_misses_nothin
     for number in range(1, 2 * FRAMES_PER_UPDATE + 2):
         events = (sent(number, "S4", "S3", HEARTBEAT),)
         playing = number <= 2 * FRAMES_PER_UPDATE
-        feed.show(Frame(view=split_brain(), events=events, position=number, number=number, lab=LabState(playing=playing)))
+        feed.show(
+            Frame(
+                view=split_brain(),
+                events=events,
+                position=number,
+                number=number,
+                lab=LabState(playing=playing),
+            )
+        )
         sizes.append(len(feed.state["lines"]))
 
     assert sizes == [
@@ -340,7 +442,9 @@ def test_after_a_jump_in_time_only_messages_in_flight_are_sent():
     drop = MessageDropped(1_000.0, 9, "S4", "S3", HEARTBEAT, Reason.LOST)
     ring.view_state(Frame(view=replace(split_brain(), messages=Map({9: flying})), discontinuity=1))
     ring.view_state(Frame(view=split_brain(), events=(drop,), discontinuity=1))
-    leapt = ring.view_state(Frame(view=split_brain(), events=(sent(3, "S4", "S3", HEARTBEAT), drop), discontinuity=2))
+    leapt = ring.view_state(
+        Frame(view=split_brain(), events=(sent(3, "S4", "S3", HEARTBEAT), drop), discontinuity=2)
+    )
 
     assert (leapt["flights"], leapt["dropped"]) == ([], [])
 
@@ -361,31 +465,54 @@ def test_the_latest_leader_needs_no_majority():
 
 
 def test_a_crashed_server_shows_its_log_as_it_was_and_no_store():
-    down = server("S2", 1, entries=(Entry(1), Entry(1), Entry(1)), alive=False, synced_index=2, lost_commit_index=1)
+    down = server(
+        "S2",
+        1,
+        entries=(Entry(1), Entry(1), Entry(1)),
+        alive=False,
+        synced_index=2,
+        lost_commit_index=1,
+    )
     view = cluster_view(server("S1", 1, Role.LEADER, leader="S1", kv_store=Map({"x": "1"})), down)
 
     assert LogGrid().view_state(Frame(view=view))["servers"][1]["synced"] == 2
-    assert log_svg(view).count("stroke-dasharray") == 2  # an entry on its disk need not be committed
+    # an entry on its disk need not be committed
+    assert log_svg(view).count("stroke-dasharray") == 2
     assert "stroke-dasharray" not in stores_svg(view)
 
 
 def test_the_static_ring_shows_learners_and_both_majorities_of_a_joint_configuration():
     joint = Configuration(("S1", "S2"), next_voters=("S2", "S3"), learners=("S4",))
     leader = server("S1", 2, Role.LEADER, leader="S1", configuration=joint)
-    followers = [server(name, 2, leader="S1", configuration=joint) for name in ("S2", "S3", "S4", "S5")]
+    followers = [
+        server(name, 2, leader="S1", configuration=joint) for name in ("S2", "S3", "S4", "S5")
+    ]
     drawn = ET.fromstring(ring_svg(cluster_view(leader, *followers)))
     said = [node.text for node in drawn.iter("{http://www.w3.org/2000/svg}text")]
 
-    assert {"Old configuration: All 2 servers support S1", "New configuration: All 2 servers support S1"} <= set(said)
-    assert [word for word in said if word in ("old", "new", "old, new", "learner", "not a member")] == [
-        "old", "old, new", "new", "learner", "not a member",
-    ]  # fmt: skip
+    assert {
+        "Old configuration: All 2 servers support S1",
+        "New configuration: All 2 servers support S1",
+    } <= set(said)
+    assert [
+        word for word in said if word in ("old", "new", "old, new", "learner", "not a member")
+    ] == [
+        "old",
+        "old, new",
+        "new",
+        "learner",
+        "not a member",
+    ]
 
 
 @pytest.mark.parametrize("draw", [ring_svg, log_svg, stores_svg])
 def test_a_static_picture_is_well_formed_and_text_is_escaped(draw):
     view = split_brain()
-    hostile = replace(view.servers["S4"], kv_store=Map({SCRIPT: SCRIPT}), log=LogView().append((Entry(1, Set(SCRIPT, '"&<'), "C1", 1),)))
+    hostile = replace(
+        view.servers["S4"],
+        kv_store=Map({SCRIPT: SCRIPT}),
+        log=LogView().append((Entry(1, Set(SCRIPT, '"&<'), "C1", 1),)),
+    )
     svg = draw(replace(view, servers={**view.servers, "S4": hostile}))
 
     assert ET.fromstring(svg).tag.endswith("svg")

@@ -1,6 +1,9 @@
-"""What has just happened, in a sentence or two with the section of the rule. It is computed from the events and the views around them.
+"""What has just happened, in a sentence or two with the section of the rule.
 
-Consequences that belong together are told together: the vote that arrives, the majority, and the new leader.
+It is computed from the events and the views around them.
+
+Consequences that belong together are told together: the vote that arrives, the majority, and the
+new leader.
 """
 
 from collections.abc import Callable
@@ -18,7 +21,9 @@ from widgets.text.narration.moment import EventContext, Moment, Narration
 
 __all__ = ["BEGINNING", "Narration", "narrate"]
 
-BEGINNING = Narration("All servers start as followers. The first whose timer runs out asks for votes. §5.2")
+BEGINNING = Narration(
+    "All servers start as followers. The first whose timer runs out asks for votes. §5.2"
+)
 
 MAX_MOMENTS = 50
 """Moments before the one asked about that may have nothing worth telling, such as a new timer."""
@@ -67,7 +72,10 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
 
 
 def narrate(trace: Trace, position: int) -> Narration:
-    """The latest thing worth telling among the first `position` events. The cost does not depend on the length of the run."""
+    """The latest thing worth telling among the first `position` events.
+
+    The cost does not depend on the length of the run.
+    """
     end = position
     for _ in range(MAX_MOMENTS):
         if end <= 0:
@@ -83,7 +91,8 @@ def narrate(trace: Trace, position: int) -> Narration:
 def _other_actions_text(moment: Moment) -> str:
     """The other actions at the same time, so that no fault is overlooked."""
     latest = moment.events[0]
-    is_link = isinstance(latest, events.Acted) and isinstance(latest.action, SetLink)  # links are told together
+    # links are told together
+    is_link = isinstance(latest, events.Acted) and isinstance(latest.action, SetLink)
     done = [
         _done_text(action)
         for action in moment.other_actions
@@ -91,12 +100,20 @@ def _other_actions_text(moment: Moment) -> str:
     ]
     if not done:
         return ""
-    more = f", and {counted(len(done) - MAX_ACTIONS, 'more action')}" if len(done) > MAX_ACTIONS else ""
+    more = (
+        f", and {counted(len(done) - MAX_ACTIONS, 'more action')}"
+        if len(done) > MAX_ACTIONS
+        else ""
+    )
     return f" (At the same time: {', '.join(done[-MAX_ACTIONS:])}{more}.)"
 
 
 def _done_text(action: Action) -> str:
-    return f"{action.client} asks to {command_text(action.command)}" if isinstance(action, Submit) else done_text(action)
+    return (
+        f"{action.client} asks to {command_text(action.command)}"
+        if isinstance(action, Submit)
+        else done_text(action)
+    )
 
 
 def _narrate_moment(moment: Moment) -> Narration | None:
@@ -105,6 +122,9 @@ def _narrate_moment(moment: Moment) -> Narration | None:
         if kind in kinds:
             for place in range(len(moment.events) - 1, -1, -1):
                 event = moment.events[place]
-                if type(event) is kind and (narration := sentence_of(event, EventContext(moment, place))) is not None:
+                if (
+                    type(event) is kind
+                    and (narration := sentence_of(event, EventContext(moment, place))) is not None
+                ):
                     return narration
     return None

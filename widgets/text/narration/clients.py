@@ -17,7 +17,10 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
     """A client knows the outcome of its command, or has given up."""
     what = clip(command_text(event.command), 40)
     if event.ok is None:
-        text = f"{event.client} gives up after {event.latency_ms:,.0f} ms: nobody told it whether “{what}” was carried out. §8"
+        text = (
+            f"{event.client} gives up after {event.latency_ms:,.0f} ms: "
+            f"nobody told it whether “{what}” was carried out. §8"
+        )
     elif isinstance(event.command, Get):
         value = "has no value" if event.value is None else f"is {clip(event.value, 30)}"
         text = f"{event.client} is told that {clip(event.command.key, 30)} {value}. §8"
@@ -33,22 +36,32 @@ def invoked(event: events.Invoked, context: EventContext) -> Narration:
     what = clip(command_text(event.command), 40)
     if sent is None:
         return Narration(f"{event.client} wants to {what}. §8", (event.client,))
-    return Narration(f"{event.client} asks {sent.target} to {what}. §8", (event.client, sent.target), sent.id)
+    return Narration(
+        f"{event.client} asks {sent.target} to {what}. §8", (event.client, sent.target), sent.id
+    )
 
 
 def read_started(event: events.ReadStarted, context: EventContext) -> Narration:
     """A leader has to confirm its leadership before it answers a read."""
-    text = f"Before {event.server} answers {event.client}'s read, a majority must confirm that it still leads. Thesis 6.4"
+    text = (
+        f"Before {event.server} answers {event.client}'s read, "
+        "a majority must confirm that it still leads. Thesis 6.4"
+    )
     return Narration(text, (event.server, event.client))
 
 
 def read_served(event: events.ReadServed, context: EventContext) -> Narration:
     """A server has answered a read from its store."""
     how = READS.get(event.mode, "after a majority has confirmed that it still leads. Thesis 6.4")
-    return Narration(f"{event.server} answers {event.client}'s read {how}", (event.server, event.client))
+    return Narration(
+        f"{event.server} answers {event.client}'s read {how}", (event.server, event.client)
+    )
 
 
 def session_expired(event: events.SessionExpired, context: EventContext) -> Narration:
     """A server has forgotten a client."""
-    text = f"{event.server} forgets the session of {event.client}, which was inactive for too long. Thesis 6.3"
+    text = (
+        f"{event.server} forgets the session of {event.client}, which was inactive for too long. "
+        "Thesis 6.3"
+    )
     return Narration(text, (event.server, event.client))

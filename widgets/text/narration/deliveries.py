@@ -1,4 +1,6 @@
-"""Messages in sentences: those that arrive and change nothing else worth telling, and those that are lost."""
+"""Messages in sentences: those that arrive and change nothing else worth telling, and those that
+are lost.
+"""
 
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
@@ -46,7 +48,11 @@ SECTIONS: dict[type[Message], str] = {
 
 def section(message: Message) -> str:
     """The section that describes this message; heartbeats belong to elections."""
-    return "§5.2" if isinstance(message, AppendEntries) and not message.entries else SECTIONS[type(message)]
+    return (
+        "§5.2"
+        if isinstance(message, AppendEntries) and not message.entries
+        else SECTIONS[type(message)]
+    )
 
 
 def delivered(event: events.MessageDelivered, context: EventContext) -> Narration:
@@ -86,12 +92,18 @@ def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
 def _follower_reply(event: events.MessageDelivered, context: EventContext) -> str:
     """A follower's reply to its leader."""
     follower, leader, reply = event.source, event.target, event.message
-    progress = next((it for it in context.later(events.ProgressChanged, leader) if it.follower == follower), None)
+    progress = next(
+        (it for it in context.later(events.ProgressChanged, leader) if it.follower == follower),
+        None,
+    )
     match reply:
         case AppendEntriesReply(success=True, match_index=match) if progress:
             return f"{leader} learns that {follower}'s log equals its own up to entry {match}."
         case AppendEntriesReply(success=False) if progress:
-            return f"{leader} learns that {follower} refused its entries, and sends entry {progress.next_index} next."
+            return (
+                f"{leader} learns that {follower} refused its entries, "
+                f"and sends entry {progress.next_index} next."
+            )
         case AppendEntriesReply(success=False):
             return f"{leader} learns that {follower} refused its entries."
         case InstallSnapshotReply(installed=True):
@@ -110,9 +122,15 @@ def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted
     source, target = event.source, event.target
     what = "pre-vote" if isinstance(event.message, PreVoteReply) else "vote"
     if not granted:
-        return f"{target} learns that {source} {'would not vote' if what == 'pre-vote' else 'has not voted'} for it."
+        return (
+            f"{target} learns that {source} "
+            f"{'would not vote' if what == 'pre-vote' else 'has not voted'} for it."
+        )
     leads = target in context.before.servers and context.server(target).role is Role.LEADER
-    return f"{source}'s {what} reaches {target}, which {'leads already' if leads else 'no longer counts it'}."
+    return (
+        f"{source}'s {what} reaches {target}, which "
+        f"{'leads already' if leads else 'no longer counts it'}."
+    )
 
 
 def _grants_pre_vote(context: EventContext, voter: str) -> bool:
@@ -125,8 +143,15 @@ def _request_arrival(event: events.MessageDelivered, context: EventContext) -> s
     client, server = event.source, event.target
     for sent in context.later(events.MessageSent, server):
         reply = sent.message
-        if sent.target == client and isinstance(reply, ClientReply) and reply.reason is Reason.NOT_LEADER:
-            return f"{server} does not lead, and tells {client} {f'to ask {reply.leader_id}' if reply.leader_id else 'to try again'}."
+        if (
+            sent.target == client
+            and isinstance(reply, ClientReply)
+            and reply.reason is Reason.NOT_LEADER
+        ):
+            return (
+                f"{server} does not lead, and tells {client} "
+                f"{f'to ask {reply.leader_id}' if reply.leader_id else 'to try again'}."
+            )
     return f"{client}'s request reaches {server}."
 
 
@@ -143,12 +168,16 @@ def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
         return f"{client} learns from {server} that {reply.leader_id} leads."
     if reply.reason is Reason.NOT_LEADER:
         return f"{client} learns that {server} does not lead."
-    return f"{server} gives {client} no result: {reply.reason.value if reply.reason else 'no reason'}."
+    return (
+        f"{server} gives {client} no result: {reply.reason.value if reply.reason else 'no reason'}."
+    )
 
 
 def dropped(event: events.MessageDropped, context: EventContext) -> Narration:
     """A message is lost, with the reason."""
-    link = context.before.links.get((event.source, event.target), context.before.config.healthy_link)
+    link = context.before.links.get(
+        (event.source, event.target), context.before.config.healthy_link
+    )
     if event.reason is Reason.LOST:
         why = ": the link loses some messages" if link.loss else ""
     elif event.reason is Reason.LINK_CUT and link.up:
@@ -162,9 +191,19 @@ def dropped(event: events.MessageDropped, context: EventContext) -> Narration:
 def sent(event: events.MessageSent, context: EventContext) -> Narration:
     """A server or client sends something of its own accord, such as a leader its heartbeats."""
     if isinstance(event.message, AppendEntries) and not event.message.entries:
-        return Narration(f"{event.source} sends heartbeats, so that no other server starts an election. §5.2", (event.source,))
+        return Narration(
+            f"{event.source} sends heartbeats, so that no other server starts an election. §5.2",
+            (event.source,),
+        )
     if isinstance(event.message, ClientRequest):
         what = clip(command_text(event.message.command), 40)
-        return Narration(f"{event.source} asks {event.target} to {what}. §8", (event.source, event.target), event.id)
-    text = f"{event.source} sends {event.target} its {message_name(event.message)}. {section(event.message)}"
+        return Narration(
+            f"{event.source} asks {event.target} to {what}. §8",
+            (event.source, event.target),
+            event.id,
+        )
+    text = (
+        f"{event.source} sends {event.target} its {message_name(event.message)}. "
+        f"{section(event.message)}"
+    )
     return Narration(text, (event.source, event.target), event.id)

@@ -17,9 +17,16 @@ def leader_elected(event: events.RoleChanged, context: EventContext) -> Narratio
     leads = f"{event.server} leads term {event.term}. §5.2"
     if vote is None or vote.pre_vote or vote.voter == event.server:
         is_alone = winner.configuration.all_voters == (event.server,)
-        return Narration(f"{event.server} is the only voter and needs no other vote. {leads}" if is_alone else leads, (event.server,))
+        return Narration(
+            f"{event.server} is the only voter and needs no other vote. {leads}"
+            if is_alone
+            else leads,
+            (event.server,),
+        )
     votes = count_text(winner.configuration, winner.votes)
-    return Narration(f"{vote.voter}'s vote reaches {event.server}: {votes}. {leads}", (event.server, vote.voter))
+    return Narration(
+        f"{vote.voter}'s vote reaches {event.server}: {votes}. {leads}", (event.server, vote.voter)
+    )
 
 
 def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narration | None:
@@ -33,54 +40,96 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
     if name not in leader.configuration.all_voters:
         return Narration(f"{name} is no longer a voter and steps down. §6", (name,))
     if cause is None:
-        return Narration(f"No majority has answered {name} for an election timeout: it steps down. Thesis 6.2", (name,))
+        return Narration(
+            f"No majority has answered {name} for an election timeout: it steps down. Thesis 6.2",
+            (name,),
+        )
     return Narration(f"{name} steps down. §5.2", (name,))
 
 
-def _later_term(event: events.RoleChanged, cause: events.MessageDelivered | None) -> tuple[tuple[Address, ...], str]:
-    """From whom a server has learned of a later term, and the beginning of a sentence. The message may have waited, as for a disk."""
+def _later_term(
+    event: events.RoleChanged, cause: events.MessageDelivered | None
+) -> tuple[tuple[Address, ...], str]:
+    """From whom a server has learned of a later term, and the beginning of a sentence.
+
+    The message may have waited, as for a disk.
+    """
     if cause is None:
         return (), f"{event.server} learns of the later term {event.term}"
-    return (cause.source,), f"{event.server} learns from {cause.source} of the later term {event.term}"
+    return (
+        cause.source,
+    ), f"{event.server} learns from {cause.source} of the later term {event.term}"
 
 
 def election_started(event: events.RoleChanged, context: EventContext) -> Narration | None:
     """A server has become a candidate, with the reason."""
     if event.role is not Role.CANDIDATE:
         return None
-    name, vote, cause = event.server, context.earlier(events.VoteCounted, event.server), context.delivery(event.server)
+    name, vote, cause = (
+        event.server,
+        context.earlier(events.VoteCounted, event.server),
+        context.delivery(event.server),
+    )
     becomes = f"becomes a candidate in term {event.term}. §5.2"
-    giver = cause.source if cause and isinstance(cause.message, TimeoutNow) else _waiting_transfer(name, context)
+    giver = (
+        cause.source
+        if cause and isinstance(cause.message, TimeoutNow)
+        else _waiting_transfer(name, context)
+    )
     if giver:
-        return Narration(f"{giver} transfers its leadership: {name} {becomes}", (name, giver), cause.id if cause else 0)
+        return Narration(
+            f"{giver} transfers its leadership: {name} {becomes}",
+            (name, giver),
+            cause.id if cause else 0,
+        )
     if vote is not None and vote.pre_vote and vote.voter != name:
         server = context.server(name)
         count = count_text(server.configuration, server.pre_votes)
-        return Narration(f"{vote.voter}'s pre-vote reaches {name}: {count}. {name} {becomes}", (name, vote.voter))
+        return Narration(
+            f"{vote.voter}'s pre-vote reaches {name}: {count}. {name} {becomes}", (name, vote.voter)
+        )
     rivals = context.same_kind(lambda it: it.role is Role.CANDIDATE and it.term == event.term)
     if len(rivals) > 1:
-        text = f"{timeouts_over(rivals)} become candidates in term {event.term}, and may split the vote. §5.2"
+        text = (
+            f"{timeouts_over(rivals)} become candidates in term {event.term}, "
+            "and may split the vote. §5.2"
+        )
         return Narration(text, rivals)
     return Narration(f"{name}'s election timeout is over: it {becomes}", (name,))
 
 
 def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
-    """Whose TimeoutNow has waited at this server, as for its disk; "" if its own timer has run out."""
+    """Whose TimeoutNow has waited at this server, as for its disk; "" if its own
+    timer has run out.
+    """
     timer_ms, now_ms = context.server(name).timer_ms, context.after.at_ms
     is_early = timer_ms is not None and timer_ms[1] > now_ms
-    return next((it.id for it in context.before.leaders if is_early and it.transfer and it.transfer.target == name), "")
+    return next(
+        (
+            it.id
+            for it in context.before.leaders
+            if is_early and it.transfer and it.transfer.target == name
+        ),
+        "",
+    )
 
 
 def timeouts_over(names: tuple[ServerId, ...]) -> str:
     """The beginning of a sentence about servers whose timeouts end together."""
-    return f"The election timeouts of {join_with_and(names)} are over: {'both' if len(names) == 2 else 'all'}"
+    return (
+        f"The election timeouts of {join_with_and(names)} are over: "
+        f"{'both' if len(names) == 2 else 'all'}"
+    )
 
 
 def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | None:
     """A server has voted for another one."""
     if event.candidate == event.server:
         return None
-    return Narration(f"{event.server} votes for {event.candidate} in term {event.term}. §5.2", (event.server, event.candidate))
+    return Narration(
+        f"{event.server} votes for {event.candidate} in term {event.term}. §5.2",
+        (event.server, event.candidate),
+    )
 
 
 def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration | None:
@@ -89,21 +138,33 @@ def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration 
     held = candidate.pre_votes if event.pre_vote else candidate.votes
     count = count_text(candidate.configuration, {*held, event.voter})
     what, section = ("pre-vote", "Thesis 9.6") if event.pre_vote else ("vote", "§5.2")
-    return Narration(f"{event.voter}'s {what} reaches {event.server}: {count}. {section}", (event.server, event.voter))
+    return Narration(
+        f"{event.voter}'s {what} reaches {event.server}: {count}. {section}",
+        (event.server, event.voter),
+    )
 
 
 def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Narration:
     """A server asks the others whether it would win."""
     rivals = context.same_kind(lambda it: it.term == event.term)
     if len(rivals) > 1:
-        return Narration(f"{timeouts_over(rivals)} ask who would vote for them in term {event.term}. Thesis 9.6", rivals)
-    text = f"{event.server}'s election timeout is over: it asks who would vote for it in term {event.term}. Thesis 9.6"
+        return Narration(
+            f"{timeouts_over(rivals)} ask who would vote for them in term {event.term}. Thesis 9.6",
+            rivals,
+        )
+    text = (
+        f"{event.server}'s election timeout is over: it asks who would vote for it in term "
+        f"{event.term}. Thesis 9.6"
+    )
     return Narration(text, (event.server,))
 
 
 def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narration:
     """A server lets another one stand for election."""
-    text = f"{event.candidate} asks for pre-votes too, so {event.server} withdraws: two candidates might split the vote. §5.2"
+    text = (
+        f"{event.candidate} asks for pre-votes too, so {event.server} withdraws: "
+        "two candidates might split the vote. §5.2"
+    )
     return Narration(text, (event.server, event.candidate))
 
 
@@ -140,8 +201,14 @@ def _compare_logs(event: events.VoteDenied, voter: ServerView, context: EventCon
     if not asked_index:
         return f"{event.candidate}'s log is empty, and {voter.id}'s is not. §5.4.1"
     if asked_term != own_term:
-        return f"{event.candidate}'s last entry is of term {asked_term}, and {voter.id}'s of term {own_term}. §5.4.1"
-    return f"{event.candidate}'s log ends at entry {asked_index}, and {voter.id}'s at entry {own_index}. §5.4.1"
+        return (
+            f"{event.candidate}'s last entry is of term {asked_term}, "
+            f"and {voter.id}'s of term {own_term}. §5.4.1"
+        )
+    return (
+        f"{event.candidate}'s log ends at entry {asked_index}, "
+        f"and {voter.id}'s at entry {own_index}. §5.4.1"
+    )
 
 
 def _leader_activity(voter: ServerView) -> str:
@@ -154,21 +221,33 @@ def _leader_activity(voter: ServerView) -> str:
 
 def transfer_started(event: events.TransferStarted, context: EventContext) -> Narration:
     """A leader gives its leadership to another server."""
-    text = f"{event.server} transfers its leadership to {event.target}, and accepts no commands meanwhile. Thesis 3.10"
+    text = (
+        f"{event.server} transfers its leadership to {event.target}, "
+        "and accepts no commands meanwhile. Thesis 3.10"
+    )
     return Narration(text, (event.server, event.target))
 
 
 def transfer_ended(event: events.TransferEnded, context: EventContext) -> Narration:
     """It has done so, or not."""
-    how = f"is complete: {event.target} leads now" if event.done else f"has failed: {event.target} did not become leader"
-    return Narration(f"{event.server}'s transfer of leadership {how}. Thesis 3.10", (event.server, event.target))
+    how = (
+        f"is complete: {event.target} leads now"
+        if event.done
+        else f"has failed: {event.target} did not become leader"
+    )
+    return Narration(
+        f"{event.server}'s transfer of leadership {how}. Thesis 3.10", (event.server, event.target)
+    )
 
 
 def leader_recognized(event: events.LeaderRecognized, context: EventContext) -> Narration | None:
     """A follower has learned who leads."""
     if event.leader == event.server:
         return None
-    return Narration(f"{event.server} learns that {event.leader} leads term {event.term}. §5.2", (event.server, event.leader))
+    return Narration(
+        f"{event.server} learns that {event.leader} leads term {event.term}. §5.2",
+        (event.server, event.leader),
+    )
 
 
 def term_entered(event: events.RoleChanged, context: EventContext) -> Narration:

@@ -16,7 +16,11 @@ from widgets.text.narration.moment import EventContext, Narration, entries_text
 def crashed(event: events.Crashed, context: EventContext) -> Narration:
     """A server has crashed, and what it keeps."""
     server = context.server(event.server)
-    who = f"{event.server}, the leader of term {server.current_term}," if server.role is Role.LEADER else event.server
+    who = (
+        f"{event.server}, the leader of term {server.current_term},"
+        if server.role is Role.LEADER
+        else event.server
+    )
     if not event.power_loss:
         kept = "keeps all that was written"
     elif server.disk and server.disk.loses_writes:
@@ -40,13 +44,19 @@ def restarted(event: events.Restarted, context: EventContext) -> Narration:
         were = "was" if last + 1 == before.log.last_index else "were"
         synced = f", which {were} synced," if last < before.synced_index else ""
         log += f"; {entries_text(last + 1, before.log.last_index)}{synced} {were} lost"
-    text = f"{event.server} restarts as a follower. Its disk kept term {event.current_term} and {log}. Figure 2"
+    text = (
+        f"{event.server} restarts as a follower. Its disk kept term {event.current_term} and "
+        f"{log}. Figure 2"
+    )
     return Narration(text, (event.server,))
 
 
 def created(event: events.Created, context: EventContext) -> Narration:
     """A server has been added to the run, but not to the cluster."""
-    return Narration(f"{event.server} is new. It has an empty disk and belongs to no cluster yet. §6", (event.server,))
+    return Narration(
+        f"{event.server} is new. It has an empty disk and belongs to no cluster yet. §6",
+        (event.server,),
+    )
 
 
 # ---- actions
@@ -61,7 +71,9 @@ def acted(event: events.Acted, context: EventContext) -> Narration | None:
     if isinstance(action, actions.MessageAction):
         return _message_changed(action, context)
     names = (getattr(action, field, None) for field in ("server", "source", "target", "client"))
-    return Narration(f"Action: {action_text(action)}.", tuple(name for name in names if isinstance(name, str)))
+    return Narration(
+        f"Action: {action_text(action)}.", tuple(name for name in names if isinstance(name, str))
+    )
 
 
 def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
@@ -70,11 +82,19 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     sides = [" ".join(group) for group in (*action.groups, rest) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
-    return Narration(f"The network is split: {' | '.join(sides)}. Only a majority can elect a leader. §5.2")
+    return Narration(
+        f"The network is split: {' | '.join(sides)}. Only a majority can elect a leader. §5.2"
+    )
 
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
-    return Narration(f"{action.server} is cut off from all other servers. Only a majority can elect and commit. §5.2", (action.server,))
+    return Narration(
+        (
+            f"{action.server} is cut off from all other servers. "
+            "Only a majority can elect and commit. §5.2"
+        ),
+        (action.server,),
+    )
 
 
 def _healed(action: actions.Heal, context: EventContext) -> Narration:
@@ -87,26 +107,50 @@ def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
         return _links_changed(action, others, context)
     changed = context.later(events.LinkChanged, action.source)
     if not changed:
-        return Narration(f"The link from {action.source} to {action.target} stays as it is. §5.5", (action.source, action.target))
+        return Narration(
+            f"The link from {action.source} to {action.target} stays as it is. §5.5",
+            (action.source, action.target),
+        )
     faults = ", ".join(link_fault_texts(changed[-1].link, context.after.config.healthy_link))
-    state = "is cut" if faults == CUT else f"has changed: {faults}" if faults else "works like the others again"
-    return Narration(f"The link from {action.source} to {action.target} {state}. §5.5", (action.source, action.target))
+    state = (
+        "is cut"
+        if faults == CUT
+        else f"has changed: {faults}"
+        if faults
+        else "works like the others again"
+    )
+    return Narration(
+        f"The link from {action.source} to {action.target} {state}. §5.5",
+        (action.source, action.target),
+    )
 
 
-def _links_changed(action: actions.SetLink, others: list[actions.SetLink], context: EventContext) -> Narration:
+def _links_changed(
+    action: actions.SetLink, others: list[actions.SetLink], context: EventContext
+) -> Narration:
     """Several directions at once: both of one link, or a shape of the network."""
     ends = (action.source, action.target)
     changed = {ends, *((other.source, other.target) for other in others)}
     cut = sum(pair in context.after.links and not context.after.links[pair].up for pair in changed)
     if changed == {ends, ends[::-1]} and cut != 1:
         links, healthy = context.after.links, context.after.config.healthy_link
-        is_faulty = any(pair in links and link_fault_texts(links[pair], healthy) for pair in changed)
+        is_faulty = any(
+            pair in links and link_fault_texts(links[pair], healthy) for pair in changed
+        )
         state = "is cut" if cut else "has changed" if is_faulty else "works again"
-        return Narration(f"The link between {min(ends)} and {max(ends)} {state} in both directions. §5.5", ends)
-    if all(pair in context.after.links and context.after.links[pair].delay_ms == WAIT_MS for pair in changed):
+        return Narration(
+            f"The link between {min(ends)} and {max(ends)} {state} in both directions. §5.5", ends
+        )
+    if all(
+        pair in context.after.links and context.after.links[pair].delay_ms == WAIT_MS
+        for pair in changed
+    ):
         senders = " and ".join(sorted({source for source, _ in changed}))
         return Narration(f"From now on, messages from {senders} wait until you deliver them.")
-    return Narration(f"{len(changed)} links have changed: {cut or 'none'} {'are' if cut > 1 else 'is'} cut now. §5.5")
+    return Narration(
+        f"{len(changed)} links have changed: {cut or 'none'} {'are' if cut > 1 else 'is'} cut now. "
+        "§5.5"
+    )
 
 
 def _submitted(action: actions.Submit, context: EventContext) -> Narration:
@@ -130,15 +174,27 @@ def _timed_out(action: actions.TimeOut, context: EventContext) -> Narration:
 
 
 def _paused(action: actions.Pause, context: EventContext) -> Narration:
-    return Narration(f"{action.server} is paused. The others can't tell that from a crash. §5.5", (action.server,))
+    return Narration(
+        f"{action.server} is paused. The others can't tell that from a crash. §5.5",
+        (action.server,),
+    )
 
 
 def _resumed(action: actions.Resume, context: EventContext) -> Narration:
-    return Narration(f"{action.server} continues with the messages that have waited. Others may lead by now. §5.1", (action.server,))
+    return Narration(
+        (
+            f"{action.server} continues with the messages that have waited. "
+            "Others may lead by now. §5.1"
+        ),
+        (action.server,),
+    )
 
 
 def _clock_changed(action: actions.SetClockRate, context: EventContext) -> Narration:
-    text = f"{action.server}'s clock runs at {action.rate:g}× from now on. Leases need nearly equal clocks. Thesis 6.4.1"
+    text = (
+        f"{action.server}'s clock runs at {action.rate:g}× from now on. "
+        "Leases need nearly equal clocks. Thesis 6.4.1"
+    )
     return Narration(text, (action.server,))
 
 
@@ -154,16 +210,24 @@ def _disk_changed(action: actions.SetDisk, context: EventContext) -> Narration:
 
 def _bit_flipped(action: actions.FlipBit, context: EventContext) -> Narration:
     return Narration(
-        f"A bit on {action.server}'s disk is damaged. A checksum reveals it when {action.server} restarts. Figure 2", (action.server,)
+        (
+            f"A bit on {action.server}'s disk is damaged. A checksum reveals it when "
+            f"{action.server} restarts. Figure 2"
+        ),
+        (action.server,),
     )
 
 
 def _membership_requested(action: actions.ChangeMembership, context: EventContext) -> Narration:
-    return Narration(f"The leader is asked to change the voters to {' '.join(action.voters)}. §6", action.voters)
+    return Narration(
+        f"The leader is asked to change the voters to {' '.join(action.voters)}. §6", action.voters
+    )
 
 
 def _reseeded(action: actions.Reseed, context: EventContext) -> Narration:
-    return Narration("From now on, timeouts and delays are drawn from other random numbers. §9.3", ())
+    return Narration(
+        "From now on, timeouts and delays are drawn from other random numbers. §9.3", ()
+    )
 
 
 MESSAGE_ACTIONS = {
@@ -177,12 +241,18 @@ MESSAGE_ACTIONS = {
 
 def _message_changed(action: actions.MessageAction, context: EventContext) -> Narration | None:
     """None for a message that has been delivered: what it causes matters more."""
-    if any(isinstance(event, events.MessageDelivered) and event.id == action.message for event in context.moment.events):
+    if any(
+        isinstance(event, events.MessageDelivered) and event.id == action.message
+        for event in context.moment.events
+    ):
         return None
     sent = context.before.messages.get(action.message)
     if sent is None:
         return Narration(f"A message {MESSAGE_ACTIONS[type(action)]}", (), action.message)
-    text = f"{sent.source}'s {message_name(sent.message)} to {sent.target} {MESSAGE_ACTIONS[type(action)]}"
+    text = (
+        f"{sent.source}'s {message_name(sent.message)} to {sent.target} "
+        f"{MESSAGE_ACTIONS[type(action)]}"
+    )
     return Narration(text, (sent.source, sent.target), action.message)
 
 
@@ -203,4 +273,7 @@ ACTIONS: dict[type, Callable[[Any, EventContext], Narration]] = {
     actions.ChangeMembership: _membership_requested,
     actions.Reseed: _reseeded,
 }
-"""Sentences about actions without other notable consequences. The others are told in the words of their button."""
+"""Sentences about actions without other notable consequences.
+
+The others are told in the words of their button.
+"""

@@ -1,4 +1,6 @@
-"""What a sentence of the narration is made from: the events of one simulated time, and the views around them."""
+"""What a sentence of the narration is made from: the events of one simulated time, and the views
+around them.
+"""
 
 from collections.abc import Callable, Container
 from functools import cached_property
@@ -23,7 +25,8 @@ MAX_EVENTS = 1_000
 class Narration(Struct, frozen=True):
     """A sentence or two, with the section of the rule, and what they are about.
 
-    servers: servers and clients. message: its id, 0 if there is none. entry: the index of a log entry at `servers[0]`, 0 if there is none.
+    servers: servers and clients. message: its id, 0 if there is none. entry: the index of a log
+    entry at `servers[0]`, 0 if there is none.
     """
 
     text: str
@@ -35,7 +38,8 @@ class Narration(Struct, frozen=True):
 class Moment:
     """The events of one simulated time: what happens at once, mostly from one cause.
 
-    If there were actions, these are the events of the latest one, or of the latest that is more than a client's command.
+    If there were actions, these are the events of the latest one, or of the latest that is more
+    than a client's command.
     other_actions: the others at the same time.
     """
 
@@ -43,8 +47,15 @@ class Moment:
         """end: the position after its last event."""
         self.trace, self.end = trace, end
         begin = max(trace.position_before(trace[end - 1].at_ms), end - MAX_EVENTS)
-        acted = {place: event.action for place, event in enumerate(trace[begin:end], begin) if isinstance(event, Acted)}
-        self.first = next((place for place in reversed(acted) if not isinstance(acted[place], Submit)), max(acted, default=begin))
+        acted = {
+            place: event.action
+            for place, event in enumerate(trace[begin:end], begin)
+            if isinstance(event, Acted)
+        }
+        self.first = next(
+            (place for place in reversed(acted) if not isinstance(acted[place], Submit)),
+            max(acted, default=begin),
+        )
         stop = next((place for place in acted if place > self.first), end)
         self.events = cast("tuple[AnyEvent, ...]", tuple(trace[self.first : stop]))
         self.other_actions = [action for place, action in acted.items() if place != self.first]
@@ -78,21 +89,41 @@ class EventContext:
     def same_kind(self, applies: Callable[[Any], bool]) -> tuple[ServerId, ...]:
         """The servers with an event of this kind in the moment to which the condition applies."""
         kind = type(self.moment.events[self.place])
-        return tuple(dict.fromkeys(getattr(event, "server", "") for event in self.moment.events if type(event) is kind and applies(event)))
+        return tuple(
+            dict.fromkeys(
+                getattr(event, "server", "")
+                for event in self.moment.events
+                if type(event) is kind and applies(event)
+            )
+        )
 
     def earlier(self, kind: type[E], server: ServerId) -> E | None:
         """The latest event of this kind at this server before the event, within the moment."""
-        found = (event for event in reversed(self.moment.events[: self.place]) if isinstance(event, kind))
+        found = (
+            event for event in reversed(self.moment.events[: self.place]) if isinstance(event, kind)
+        )
         return next((event for event in found if getattr(event, "server", None) == server), None)
 
     def later(self, kind: type[E], server: Address) -> list[E]:
-        """The events of this kind at this server after the event, or the messages that it sends, within the moment."""
+        """The events of this kind at this server after the event, or the messages that it sends,
+        within the moment.
+        """
         found = (event for event in self.moment.events[self.place + 1 :] if isinstance(event, kind))
-        return [event for event in found if server in (getattr(event, "server", None), getattr(event, "source", None))]
+        return [
+            event
+            for event in found
+            if server in (getattr(event, "server", None), getattr(event, "source", None))
+        ]
 
     def delivery(self, receiver: Address) -> MessageDelivered | None:
-        """The message that this server or client processes: the latest that arrived before the event, within the moment."""
-        found = (event for event in reversed(self.moment.events[: self.place + 1]) if isinstance(event, MessageDelivered))
+        """The message that this server or client processes: the latest that arrived before the
+        event, within the moment.
+        """
+        found = (
+            event
+            for event in reversed(self.moment.events[: self.place + 1])
+            if isinstance(event, MessageDelivered)
+        )
         return next((event for event in found if event.target == receiver), None)
 
 

@@ -6,7 +6,14 @@ from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply, Entry, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    Entry,
+    RequestVote,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
 from widgets.text.commands import command_text
 from widgets.text.format import clip
@@ -19,25 +26,36 @@ def committed(event: events.Committed, context: EventContext) -> Narration:
     name, server = event.server, context.server(event.server)
     what = entries_text(server.commit_index + 1, event.index)
     if server.role is Role.LEADER:
-        return Narration(_counted(event, server, context), (name, *_answered(name, context)), entry=event.index)
+        return Narration(
+            _counted(event, server, context), (name, *_answered(name, context)), entry=event.index
+        )
     cause, new = context.delivery(name), context.earlier(events.EntriesAppended, name)
     source = f" from {cause.source}" if cause else ""
     learns = f"appends {_appended_text(new)}{source}, and learns" if new else f"learns{source}"
     verb, pronoun = ("is", "it") if event.index == server.commit_index + 1 else ("are", "them")
     applies = f", and applies {pronoun}" if _applies(event, context) else ""
     others = (cause.source,) if cause else ()
-    return Narration(f"{name} {learns} that {what} {verb} committed{applies}. §5.3", (name, *others), entry=event.index)
+    return Narration(
+        f"{name} {learns} that {what} {verb} committed{applies}. §5.3",
+        (name, *others),
+        entry=event.index,
+    )
 
 
 def _counted(event: events.Committed, leader: ServerView, context: EventContext) -> str:
-    """The leader's count, and what follows from it: "S2 commits entry 4: it knows that 3 of 5 have it. It applies it. §5.3"."""
+    """The leader's count, and what follows from it: "S2 commits entry 4: it knows that 3 of 5 have
+    it. It applies it. §5.3".
+    """
     first, last = leader.commit_index + 1, event.index
     count = count_text(leader.configuration, _known_holders(leader, last))
     answered = _answered(leader.id, context)
     answers = f" and answers {join_with_and(answered)}" if answered else ""
     if leader.configuration.all_voters == (leader.id,):
         return f"{leader.id}, the only voter, commits {entries_text(first, last)}{answers}. §5.3"
-    commits, pronoun = f"{leader.id} commits {entries_text(first, last)}: it knows that {count} have", "it" if first == last else "them"
+    commits, pronoun = (
+        f"{leader.id} commits {entries_text(first, last)}: it knows that {count} have",
+        "it" if first == last else "them",
+    )
     if leader.log.term_at(first) < leader.current_term == leader.log.term_at(last):
         return f"{commits} entry {last}, of its own term. §5.4.2"
     applies = f" It applies {pronoun}{answers}." if _applies(event, context) else ""
@@ -51,28 +69,42 @@ def _applies(event: events.Committed, context: EventContext) -> bool:
 
 def _known_holders(leader: ServerView, index: Index) -> set[ServerId]:
     """The servers of which the leader knows that they have stored this entry."""
-    followers = {name for name, progress in leader.progress.items() if progress.match_index >= index}
+    followers = {
+        name for name, progress in leader.progress.items() if progress.match_index >= index
+    }
     return followers | ({leader.id} if leader.synced_index >= index else set())
 
 
 def not_committed(event: events.ProgressChanged, context: EventContext) -> Narration | None:
-    """A leader has learned that a majority has an entry of an earlier term. That is not enough to commit it (Figure 8)."""
+    """A leader has learned that a majority has an entry of an earlier term.
+
+    That is not enough to commit it (Figure 8).
+    """
     leader, index = context.after.servers[event.server], event.match_index
-    is_earlier = leader.commit_index < index <= leader.log.last_index and leader.log.term_at(index) < leader.current_term
-    is_committed = any(server.known_committed >= index for server in context.after.servers.values())  # by an earlier leader
+    is_earlier = (
+        leader.commit_index < index <= leader.log.last_index
+        and leader.log.term_at(index) < leader.current_term
+    )
+    # by an earlier leader
+    is_committed = any(server.known_committed >= index for server in context.after.servers.values())
     if not is_earlier or is_committed or context.delivery(leader.id) is None:
         return None
     groups = quorums(leader.configuration, _known_holders(leader, index))
     if not all(group.is_met for group in groups):
         return None
-    text = f"{leader.id} knows that {tally(groups)} have entry {index}, but can't commit it: its term is too old. §5.4.2"
+    text = (
+        f"{leader.id} knows that {tally(groups)} have entry {index}, but can't commit it: "
+        "its term is too old. §5.4.2"
+    )
     return Narration(text, (leader.id, event.follower), entry=index)
 
 
 def _answered(leader: ServerId, context: EventContext) -> tuple[str, ...]:
     """The clients that get their result at once."""
     replies = [
-        sent for sent in context.later(events.MessageSent, leader) if isinstance(sent.message, ClientReply) and sent.message.is_answer
+        sent
+        for sent in context.later(events.MessageSent, leader)
+        if isinstance(sent.message, ClientReply) and sent.message.is_answer
     ]
     return tuple(dict.fromkeys(sent.target for sent in replies))
 
@@ -91,13 +123,22 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
     """A server has refused an AppendEntries, with the reason."""
     name, prev = event.server, event.prev_log_index
     reasons = {
-        Reason.STALE_TERM: f"{event.leader} sent it in term {event.term}, and {name} is in term {context.server(name).current_term}. §5.1",
+        Reason.STALE_TERM: (
+            f"{event.leader} sent it in term {event.term}, and {name} is in term "
+            f"{context.server(name).current_term}. §5.1"
+        ),
         Reason.LOG_GAP: f"it continues after entry {prev}, which {name} lacks. §5.3",
-        Reason.LOG_CONFLICT: f"it continues after entry {prev}, which has another term in {name}'s log. §5.3",
+        Reason.LOG_CONFLICT: (
+            f"it continues after entry {prev}, which has another term in {name}'s log. §5.3"
+        ),
     }
     why = reasons.get(event.reason, f"{event.reason.value}.")
     cause = context.delivery(name)
-    return Narration(f"{name} refuses {event.leader}'s AppendEntries: {why}", (name, event.leader), cause.id if cause else 0)
+    return Narration(
+        f"{name} refuses {event.leader}'s AppendEntries: {why}",
+        (name, event.leader),
+        cause.id if cause else 0,
+    )
 
 
 def appended(event: events.EntriesAppended, context: EventContext) -> Narration:
@@ -105,11 +146,21 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration:
     name, entries, cause = event.server, event.entries, context.delivery(event.server)
     last, what = event.first_index + len(entries) - 1, _appended_text(event)
     if context.server(name).role is Role.LEADER:
-        copies = ", and starts to copy it to the others" if len(context.server(name).configuration.members) > 1 else ""
-        return Narration(f"{name} appends {_command(entries[0])} as {what}{copies}. §5.3", (name,), entry=last)
+        copies = (
+            ", and starts to copy it to the others"
+            if len(context.server(name).configuration.members) > 1
+            else ""
+        )
+        return Narration(
+            f"{name} appends {_command(entries[0])} as {what}{copies}. §5.3", (name,), entry=last
+        )
     source = f" from {cause.source}" if cause else ""
     label = f" ({_command(entries[0])})" if len(entries) == 1 else ""
-    return Narration(f"{name} appends {what}{label}{source}. §5.3", (name, *([cause.source] if cause else [])), entry=last)
+    return Narration(
+        f"{name} appends {what}{label}{source}. §5.3",
+        (name, *([cause.source] if cause else [])),
+        entry=last,
+    )
 
 
 def _appended_text(event: events.EntriesAppended) -> str:
@@ -128,17 +179,33 @@ def _command(entry: Entry) -> str:
 
 
 def synced(event: events.Synced, context: EventContext) -> Narration:
-    """A disk has stored something, which allows the server to send what depends on it (Figure 2: persistent state)."""
+    """A disk has stored something, which allows the server to send what depends on it (Figure 2:
+    persistent state).
+    """
     name, last = event.server, event.last_index
     sent = next(iter(context.later(events.MessageSent, name)), None)
     match sent.message if sent else None:
         case RequestVote(term=term):
-            return Narration(f"{name} has stored its vote for itself, and asks the others for theirs in term {term}. §5.2", (name,))
+            return Narration(
+                (
+                    f"{name} has stored its vote for itself, and asks the others for theirs in "
+                    f"term {term}. §5.2"
+                ),
+                (name,),
+            )
         case RequestVoteReply(vote_granted=True):
             assert sent is not None
-            return Narration(f"{name} has stored its vote, and sends it to {sent.target}. §5.2", (name, sent.target), sent.id)
+            return Narration(
+                f"{name} has stored its vote, and sends it to {sent.target}. §5.2",
+                (name, sent.target),
+                sent.id,
+            )
         case AppendEntries(entries=entries) if entries:
-            return Narration(f"{name} has stored entry {last}, and sends it to its followers. §5.3", (name,), entry=last)
+            return Narration(
+                f"{name} has stored entry {last}, and sends it to its followers. §5.3",
+                (name,),
+                entry=last,
+            )
         case AppendEntriesReply(success=True, match_index=match):
             assert sent is not None
             text = f"{name} has stored entry {match}, and tells {sent.target}. §5.3"
@@ -149,25 +216,38 @@ def synced(event: events.Synced, context: EventContext) -> Narration:
 
 def snapshot_taken(event: events.SnapshotTaken, context: EventContext) -> Narration:
     """A server has compacted its log."""
-    return Narration(f"{event.server} replaces its log up to entry {event.last_included_index} with a snapshot. §7", (event.server,))
+    return Narration(
+        (
+            f"{event.server} replaces its log up to entry {event.last_included_index} "
+            "with a snapshot. §7"
+        ),
+        (event.server,),
+    )
 
 
 def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -> Narration:
     """A follower has replaced its state by the leader's snapshot."""
     name, cause = event.server, context.delivery(event.server)
     whose = f"{cause.source}'s snapshot" if cause else "a snapshot"
-    text = f"{name} installs {whose}: the store as it was after entry {event.last_included_index}. §7"
+    text = (
+        f"{name} installs {whose}: the store as it was after entry {event.last_included_index}. §7"
+    )
     return Narration(text, (name, *([cause.source] if cause else [])))
 
 
-def configuration_used(event: events.ConfigurationChanged, context: EventContext) -> Narration | None:
+def configuration_used(
+    event: events.ConfigurationChanged, context: EventContext
+) -> Narration | None:
     """A server uses another configuration, from the moment when it is in its log."""
     if not event.index:
         return None
     now = event.configuration
     if now.is_joint:
         groups = " and ".join(f"of {' '.join(voters)}" for voters in now.voter_groups)
-        text = f"{event.server} now needs two majorities: one {groups.replace(' and of ', ' and one of ')}. §6"
+        text = (
+            f"{event.server} now needs two majorities: one "
+            f"{groups.replace(' and of ', ' and one of ')}. §6"
+        )
     else:
         are = "is a learner" if len(now.learners) == 1 else "are learners"
         learners = f"; {join_with_and(now.learners)} {are}" if now.learners else ""
@@ -175,9 +255,16 @@ def configuration_used(event: events.ConfigurationChanged, context: EventContext
     return Narration(text, (event.server,), entry=event.index)
 
 
-def membership_change_ended(event: events.MembershipChangeEnded, context: EventContext) -> Narration:
+def membership_change_ended(
+    event: events.MembershipChangeEnded, context: EventContext
+) -> Narration:
     """The change that a leader was asked for is complete, or has failed."""
     if event.why:
-        return Narration(f"{event.server} does not complete the change of membership: {event.why}. §6", (event.server,))
+        return Narration(
+            f"{event.server} does not complete the change of membership: {event.why}. §6",
+            (event.server,),
+        )
     voters = join_with_and(context.server(event.server).configuration.voters)
-    return Narration(f"The change of membership is complete: the voters are {voters}. §6", (event.server,))
+    return Narration(
+        f"The change of membership is complete: the voters are {voters}. §6", (event.server,)
+    )

@@ -45,8 +45,18 @@ function startChallengePanel(root, send) {
   const hints = makeHints();
   const start = { name: "", seed: "" };
   const restart = () => send({ type: "OpenChallenge", ...start });
-  const again = button(CHALLENGE.again, { "data-do": "start-again", title: CHALLENGE.againAbout, onclick: restart });
-  const task = html("div", { class: "rl-task" }, html("p", {}, name, " ", goal, " ", allowed), hints.more, again);
+  const again = button(CHALLENGE.again, {
+    "data-do": "start-again",
+    title: CHALLENGE.againAbout,
+    onclick: restart,
+  });
+  const task = html(
+    "div",
+    { class: "rl-task" },
+    html("p", {}, name, " ", goal, " ", allowed),
+    hints.more,
+    again,
+  );
   const progress = html("div", { class: "rl-row" }, status, points, actions);
   const lesson = html("p", { class: "rl-lesson" });
   root.append(task, progress, lesson, hints.list);
@@ -58,7 +68,9 @@ function startChallengePanel(root, send) {
     setAttributes(name, { text: state.name });
     setAttributes(goal, { text: state.goal });
     setAttributes(allowed, { text: state.allowed });
-    setAttributes(status, { text: state.verdict === "solved" ? `${CHALLENGE.solved} ${state.status}.` : state.status });
+    setAttributes(status, {
+      text: state.verdict === "solved" ? `${CHALLENGE.solved} ${state.status}.` : state.status,
+    });
     setAttributes(points, { text: state.points });
     setAttributes(actions, { text: state.actions });
     setAttributes(lesson, { text: state.lesson });

@@ -10,7 +10,10 @@ from widgets.views.challenge.state import ChallengeState
 
 
 class ChallengePanel(View):
-    """Sends OpenChallenge (play/commands.py). Each run of the lab is an attempt of its own, and counts up to the moment shown."""
+    """Sends OpenChallenge (play/commands.py).
+
+    Each run of the lab is an attempt of its own, and counts up to the moment shown.
+    """
 
     _esm = read_assets("js/dist/challenge_panel.js")
     _css = read_assets("views/challenge/challenge_panel.css")
@@ -33,15 +36,25 @@ class ChallengePanel(View):
             "allowed": "" if judged.solved else f"You may: {challenge.allowed_text}.",
             "hints": [start.text(hint) for hint in challenge.hints],
             "status": judged.text,
-            "actions": f"{judged.actions} of {challenge.budget} action{'s' * (challenge.budget != 1)}",
+            "actions": (
+                f"{judged.actions} of {challenge.budget} action{'s' * (challenge.budget != 1)}"
+            ),
             "points": f"{judged.points} of {MAX_POINTS} points" if judged.solved else "",
-            "lesson": f"{challenge.teaches.removesuffix('.')} ({challenge.section})." if judged.solved else "",
+            "lesson": f"{challenge.teaches.removesuffix('.')} ({challenge.section})."
+            if judged.solved
+            else "",
             "verdict": "solved" if judged.solved else "over" if judged.over else "open",
         }
 
     def _judgement(self, frame: Frame) -> Judgement:
-        runs = {branch.number: branch.run for branch in self._player.playhead.branches} if self._player else {}
-        self._attempts = {number: attempt for number, attempt in self._attempts.items() if number in runs}
+        runs = (
+            {branch.number: branch.run for branch in self._player.playhead.branches}
+            if self._player
+            else {}
+        )
+        self._attempts = {
+            number: attempt for number, attempt in self._attempts.items() if number in runs
+        }
         if frame.run not in self._attempts:
             self._attempts[frame.run] = Attempt(self._start, runs[frame.run])
         return self._attempts[frame.run].judgement_at(frame.position)

@@ -1,4 +1,5 @@
-// The checks: violations with their evidence, what is overdue, and all properties with their verdicts. One that is pointed at is explained.
+// The checks: violations with their evidence, what is overdue, and all properties with their
+// verdicts. One that is pointed at is explained.
 
 import { button, clockText, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -27,8 +28,10 @@ class ChecksPanel {
     this.properties = html("ul", { "aria-label": "properties" });
     root.append(this.broken, this.overdue, this.unchecked, this.about, this.properties);
     this.refreshTabStop = shareTabStop(this.properties, "button");
-    for (const name of ["pointerover", "focusin"]) this.properties.addEventListener(name, ({ target }) => this.explain(target));
-    for (const name of ["pointerleave", "focusout"]) this.properties.addEventListener(name, () => this.explain(null));
+    for (const name of ["pointerover", "focusin"])
+      this.properties.addEventListener(name, ({ target }) => this.explain(target));
+    for (const name of ["pointerleave", "focusout"])
+      this.properties.addEventListener(name, () => this.explain(null));
   }
 
   /** Shows what a property means in place of the hint. @param {EventTarget | null} target */
@@ -45,7 +48,8 @@ class ChecksPanel {
       [...kept, { invariant: history, key: "history" }],
       ({ key }) => key,
       () => html("li", {}, button("", {}, html("i", { "aria-hidden": "true" }), html("span"))),
-      (item, { invariant }) => updateInvariant(/** @type {Element} */ (item.firstElementChild), invariant),
+      (item, { invariant }) =>
+        updateInvariant(/** @type {Element} */ (item.firstElementChild), invariant),
     );
     this.refreshTabStop();
     reconcile(
@@ -60,7 +64,12 @@ class ChecksPanel {
 
   /** @param {ViolationState} violation */
   makeViolation(violation) {
-    const text = html("p", {}, html("b", {}, `${violation.property}, at ${clockText(violation.at_ms)}:`), ` ${violation.sentence}`);
+    const text = html(
+      "p",
+      {},
+      html("b", {}, `${violation.property}, at ${clockText(violation.at_ms)}:`),
+      ` ${violation.sentence}`,
+    );
     const attributes = { class: "rl-violation", "data-property": violation.property };
     return html("div", attributes, icon("warn"), text, this.makeEvidence(violation.events));
   }
@@ -73,7 +82,12 @@ class ChecksPanel {
       ({ title, sentence }) => `${title} ${sentence}`,
       ({ title, sentence, events }) => {
         const evidence = events.length ? [this.makeEvidence(events)] : [];
-        return html("div", { class: className }, html("p", {}, html("b", {}, `${title}:`), ` ${sentence}`), ...evidence);
+        return html(
+          "div",
+          { class: className },
+          html("p", {}, html("b", {}, `${title}:`), ` ${sentence}`),
+          ...evidence,
+        );
       },
     );
   }
@@ -82,9 +96,18 @@ class ChecksPanel {
   makeEvidence(events) {
     const buttons = events.map(({ position, at_ms, text }) => {
       const go = () => this.send({ type: "GoToEvent", position });
-      return button(clockText(at_ms), { "data-position": position, title: `Go there: ${text}`, onclick: go });
+      return button(clockText(at_ms), {
+        "data-position": position,
+        title: `Go there: ${text}`,
+        onclick: go,
+      });
     });
-    return html("span", { class: "rl-row rl-evidence" }, html("span", { class: "rl-soft" }, "see"), ...buttons);
+    return html(
+      "span",
+      { class: "rl-row rl-evidence" },
+      html("span", { class: "rl-soft" }, "see"),
+      ...buttons,
+    );
   }
 }
 
@@ -92,7 +115,12 @@ class ChecksPanel {
 function updateInvariant(node, { name, about, state, at_ms = 0 }) {
   const verdict = state === "ahead" ? `is violated at ${clockText(at_ms)}` : VERDICTS[state];
   const label = `${name} ${verdict}`;
-  setAttributes(node, { "data-invariant": name, "data-about": about, class: `rl-invariant rl-${state}`, "aria-label": label });
+  setAttributes(node, {
+    "data-invariant": name,
+    "data-about": about,
+    class: `rl-invariant rl-${state}`,
+    "aria-label": label,
+  });
   const [sign, text] = node.children;
   setAttributes(sign, { text: SIGNS[state] });
   setAttributes(text, { text: state === "ahead" ? label : name });

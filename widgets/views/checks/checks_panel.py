@@ -1,4 +1,6 @@
-"""The checks panel: verdicts of all invariants, violations with their evidence, and overdue progress."""
+"""The checks panel: verdicts of all invariants, violations with their evidence, and overdue
+progress.
+"""
 
 from raftcore.checks.coverage import Situation
 from raftcore.checks.invariants import INVARIANTS
@@ -15,7 +17,14 @@ from widgets.text.events import event_text
 from widgets.text.format import clip, counted
 from widgets.text.tooltips import LINEARIZABILITY
 from widgets.views.base import View
-from widgets.views.checks.state import ChecksState, EvidenceState, FindingState, InvariantState, VerdictName, ViolationState
+from widgets.views.checks.state import (
+    ChecksState,
+    EvidenceState,
+    FindingState,
+    InvariantState,
+    VerdictName,
+    ViolationState,
+)
 
 MAX_SHOWN = 3
 
@@ -35,12 +44,15 @@ class ChecksPanel(View):
         ahead = checked.later_violations
         return {
             "invariants": [
-                with_later_violation(invariant_row(one, broken, checked), ahead.get(one.name)) for one in checked_properties(checked)
+                with_later_violation(invariant_row(one, broken, checked), ahead.get(one.name))
+                for one in checked_properties(checked)
             ],
             "history": with_later_violation(linearizability_row(checked), ahead.get(LINEARIZABLE)),
             "broken": [violation_state(it) for it in checked.visible_violations[:MAX_SHOWN]],
             "overdue": overdue_state(checked.overdue) if checked.overdue else None,
-            "unchecked": unchecked_reads_state(checked.unchecked_lease_reads) if checked.unchecked_lease_reads else None,
+            "unchecked": unchecked_reads_state(checked.unchecked_lease_reads)
+            if checked.unchecked_lease_reads
+            else None,
         }
 
     def static_svg(self, view: ClusterView) -> str:
@@ -54,19 +66,29 @@ def checked_properties(checked: CheckReport) -> tuple[type[Invariant | StateInva
     return (*INVARIANTS, *STATE_INVARIANTS) if checked.has_state_invariants else INVARIANTS
 
 
-def invariant_row(invariant: type[Invariant | StateInvariant], broken: set[str], checked: CheckReport) -> InvariantState:
+def invariant_row(
+    invariant: type[Invariant | StateInvariant], broken: set[str], checked: CheckReport
+) -> InvariantState:
     """An invariant with its verdict."""
     about = f"{' '.join((invariant.__doc__ or '').split())} {invariant.section}"
     if invariant.name in broken:
         return {"name": invariant.name, "about": about, "state": "broken"}
-    return with_premise({"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked)
+    return with_premise(
+        {"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked
+    )
 
 
 def with_premise(row: InvariantState, premise: Situation, checked: CheckReport) -> InvariantState:
     """An invariant that holds counts as not exercised while its premise has not occurred."""
     if row["state"] != "holds" or premise.name in checked.situations:
         return row
-    return {**row, "about": f"{row['about']} Not exercised so far: this needs “{premise.name}”. {premise.about}", "state": "idle"}
+    return {
+        **row,
+        "about": (
+            f"{row['about']} Not exercised so far: this needs “{premise.name}”. {premise.about}"
+        ),
+        "state": "idle",
+    }
 
 
 def with_later_violation(row: InvariantState, at_ms: float | None) -> InvariantState:
@@ -76,7 +98,11 @@ def with_later_violation(row: InvariantState, at_ms: float | None) -> InvariantS
 
 def linearizability_row(checked: CheckReport) -> InvariantState:
     """The verdict on the clients' history."""
-    verdicts: dict[Verdict, VerdictName] = {Verdict.LINEARIZABLE: "holds", Verdict.NOT_LINEARIZABLE: "broken", Verdict.UNKNOWN: "unknown"}
+    verdicts: dict[Verdict, VerdictName] = {
+        Verdict.LINEARIZABLE: "holds",
+        Verdict.NOT_LINEARIZABLE: "broken",
+        Verdict.UNKNOWN: "unknown",
+    }
     result = checked.result
     if result is not None:
         about = f"{LINEARIZABILITY} Now {result.sentence}."
@@ -106,25 +132,45 @@ def linearizability_name(operations: int, result: Result) -> str:
 
 def violation_state(broken: ViolationReport) -> ViolationState:
     it = broken.violation
-    return {"property": it.property, "at_ms": it.at_ms, "sentence": clip(it.sentence, 400), "events": evidence_events(broken)}
+    return {
+        "property": it.property,
+        "at_ms": it.at_ms,
+        "sentence": clip(it.sentence, 400),
+        "events": evidence_events(broken),
+    }
 
 
 def evidence_events(broken: ViolationReport) -> list[EvidenceState]:
     """The events that show a violation."""
-    return [{"position": position, "at_ms": event.at_ms, "text": clip(event_text(event), 100)} for position, event in broken.events]  # type: ignore[arg-type]  # every event is one of AnyEvent
+    # every event is one of AnyEvent
+    return [
+        {"position": position, "at_ms": event.at_ms, "text": clip(event_text(event), 100)}
+        for position, event in broken.events
+    ]  # type: ignore[arg-type]
 
 
 def overdue_state(it: NotConverged) -> FindingState:
     """A liveness property whose time has run out."""
-    title = "The run has not converged" if it.property == CONVERGENCE else "A client is not answered"
+    title = (
+        "The run has not converged" if it.property == CONVERGENCE else "A client is not answered"
+    )
     return {"title": title, "sentence": clip(it.sentence, 400) + ".", "events": []}
 
 
 def unchecked_reads_state(it: UncheckedLeaseReads) -> FindingState:
-    """Lease reads that are not checked, with the reason, and a contradiction among them if there is one."""
+    """Lease reads that are not checked, with the reason, and a contradiction among them if there is
+    one.
+    """
     title = f"{it.reads:,} lease read{' is' if it.reads == 1 else 's are'} not checked"
     sentence = f"{it.why} (thesis 6.4.1)."
     if it.contradiction is None:
         return {"title": title, "sentence": sentence, "events": []}
-    shown = f"{sentence} {'It' if it.reads == 1 else 'They'} would violate {LINEARIZABLE}: {it.contradiction.violation.sentence}."
-    return {"title": title, "sentence": clip(shown, 500), "events": evidence_events(it.contradiction)}
+    shown = (
+        f"{sentence} {'It' if it.reads == 1 else 'They'} would violate {LINEARIZABLE}: "
+        f"{it.contradiction.violation.sentence}."
+    )
+    return {
+        "title": title,
+        "sentence": clip(shown, 500),
+        "events": evidence_events(it.contradiction),
+    }

@@ -9,15 +9,37 @@ class Choices {
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
-    this.back = button("", { onclick: () => send({ type: "StepBack" }) }, icon("back"), "Take back");
+    this.back = button(
+      "",
+      { onclick: () => send({ type: "StepBack" }) },
+      icon("back"),
+      "Take back",
+    );
     this.violation = html("p", { class: "rl-violation", role: "alert" });
     this.notice = html("p", { class: "rl-soft", role: "status" });
     this.list = html("ul", { "aria-label": "what can happen next" });
     this.taken = html("ol", { "aria-label": "what was chosen" });
     this.path = html("code");
-    const title = html("div", { class: "rl-row" }, html("h4", {}, "What happens next?"), html("span", { class: "rl-grow" }), this.back);
-    const past = html("div", {}, html("h4", {}, "So far"), this.taken, html("p", { class: "rl-soft" }, "path ", this.path));
-    root.append(title, this.violation, this.notice, html("div", { class: "rl-both" }, this.list, past));
+    const title = html(
+      "div",
+      { class: "rl-row" },
+      html("h4", {}, "What happens next?"),
+      html("span", { class: "rl-grow" }),
+      this.back,
+    );
+    const past = html(
+      "div",
+      {},
+      html("h4", {}, "So far"),
+      this.taken,
+      html("p", { class: "rl-soft" }, "path ", this.path),
+    );
+    root.append(
+      title,
+      this.violation,
+      this.notice,
+      html("div", { class: "rl-both" }, this.list, past),
+    );
   }
 
   /** @param {ChoicesState} state */
@@ -30,7 +52,15 @@ class Choices {
       this.list,
       state.choices.map((text, index) => ({ text, index })),
       (choice) => choice.index,
-      ({ index }) => html("li", {}, html("button", { type: "button", onclick: () => this.send({ type: "ChooseNext", index }) })),
+      ({ index }) =>
+        html(
+          "li",
+          {},
+          html("button", {
+            type: "button",
+            onclick: () => this.send({ type: "ChooseNext", index }),
+          }),
+        ),
       (node, { text }) => setAttributes(node.children[0], { text }),
     );
     reconcile(

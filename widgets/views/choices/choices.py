@@ -43,8 +43,13 @@ class Choices(View):
                 self.model_path.back()
             case {"type": kind, "server": server} if kind in SERVER_CHOICES:
                 self._choose(f"{server} {SERVER_CHOICES[kind]}")
-            case {"type": kind, "message": int(message)} if kind in MESSAGE_CHOICES and message in self.model_path.view.messages:
-                self._choose(f"{MESSAGE_CHOICES[kind]} {describe_packet(self.model_path.view.messages[message])}")
+            case {"type": kind, "message": int(message)} if (
+                kind in MESSAGE_CHOICES and message in self.model_path.view.messages
+            ):
+                self._choose(
+                    f"{MESSAGE_CHOICES[kind]} "
+                    f"{describe_packet(self.model_path.view.messages[message])}"
+                )
             case _:
                 self.notice = "this is not possible in a model; choose a step from the list"
 

@@ -1,4 +1,5 @@
-// The commands of clients: entered in fields, or typed as "SET x 1"; beside them the latest outcomes.
+// The commands of clients: entered in fields, or typed as "SET x 1"; beside them the latest
+// outcomes.
 
 import { addOptions, button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -12,7 +13,14 @@ const WITH_VALUE = new Set(["set", "append", "cas"]);
 
 /** @param {string} name @param {string} placeholder @param {object} [attributes] */
 function textInput(name, placeholder, attributes) {
-  const common = { type: "text", placeholder, "aria-label": name, "data-field": name, spellcheck: "false", autocomplete: "off" };
+  const common = {
+    type: "text",
+    placeholder,
+    "aria-label": name,
+    "data-field": name,
+    spellcheck: "false",
+    autocomplete: "off",
+  };
   return html("input", { ...common, ...attributes });
 }
 
@@ -20,7 +28,11 @@ class CommandBar {
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
-    this.client = html("select", { "aria-label": "client", title: COMMANDS.client, "data-field": "client" });
+    this.client = html("select", {
+      "aria-label": "client",
+      title: COMMANDS.client,
+      "data-field": "client",
+    });
     this.operation = html("select", {
       "aria-label": "operation",
       title: COMMANDS.operation,
@@ -28,7 +40,8 @@ class CommandBar {
       onchange: () => this.showFields(),
     });
     addOptions(this.operation, OPERATIONS);
-    this.keyInput = textInput("key", COMMANDS.key, { value: "x" }); // so that a person without a keyboard can send a command
+    // so that a person without a keyboard can send a command
+    this.keyInput = textInput("key", COMMANDS.key, { value: "x" });
     this.mode = html("select", {
       "aria-label": "read mode",
       title: COMMANDS.mode,
@@ -37,13 +50,37 @@ class CommandBar {
     });
     this.expected = textInput("expected", COMMANDS.expected);
     this.value = textInput("value", COMMANDS.value, { value: "1" });
-    this.typed = textInput("text", COMMANDS.typed, { "aria-label": "command", class: "rl-mono rl-typed", hidden: true });
+    this.typed = textInput("text", COMMANDS.typed, {
+      "aria-label": "command",
+      class: "rl-mono rl-typed",
+      hidden: true,
+    });
     const title = COMMANDS.type;
-    this.toggle = button("", { "data-do": "type", "aria-pressed": "false", title, onclick: () => this.toggleTyping() }, icon("keyboard"));
+    this.toggle = button(
+      "",
+      { "data-do": "type", "aria-pressed": "false", title, onclick: () => this.toggleTyping() },
+      icon("keyboard"),
+    );
     const anyServer = html("option", { value: "" }, COMMANDS.leader);
-    this.through = html("select", { "aria-label": "through", title: COMMANDS.through, "data-field": "through" }, anyServer);
-    const submit = html("button", { type: "submit", class: "rl-main", "data-do": "submit", title: COMMANDS.submit }, "Submit");
-    const fields = [this.operation, this.keyInput, this.mode, this.expected, this.value, this.typed, this.toggle];
+    this.through = html(
+      "select",
+      { "aria-label": "through", title: COMMANDS.through, "data-field": "through" },
+      anyServer,
+    );
+    const submit = html(
+      "button",
+      { type: "submit", class: "rl-main", "data-do": "submit", title: COMMANDS.submit },
+      "Submit",
+    );
+    const fields = [
+      this.operation,
+      this.keyInput,
+      this.mode,
+      this.expected,
+      this.value,
+      this.typed,
+      this.toggle,
+    ];
     const form = html("form", { class: "rl-row" }, this.client, ...fields, this.through, submit);
     this.hint = html("p", { class: "rl-about", role: "status", hidden: true });
     this.outcomes = html("div", { class: "rl-outcomes", role: "log", "aria-label": "outcomes" });
@@ -68,14 +105,23 @@ class CommandBar {
     form.addEventListener("input", () => this.say("", false));
   }
 
-  /** Shows this instead of the outcomes, until something is entered. @param {string} text @param {boolean} isError */
+  /**
+   * Shows this instead of the outcomes, until something is entered.
+   * @param {string} text @param {boolean} isError
+   */
   say(text, isError) {
-    setAttributes(this.hint, { text, hidden: text === "", class: isError ? "rl-about rl-not-ok" : "rl-about" });
+    setAttributes(this.hint, {
+      text,
+      hidden: text === "",
+      class: isError ? "rl-about rl-not-ok" : "rl-about",
+    });
   }
 
   /** Says what is missing, and goes there. */
   isComplete() {
-    const [field, advice] = this.typed.hidden ? [this.keyInput, COMMANDS.noKey] : [this.typed, COMMANDS.noCommand];
+    const [field, advice] = this.typed.hidden
+      ? [this.keyInput, COMMANDS.noKey]
+      : [this.typed, COMMANDS.noCommand];
     const isGiven = field.value !== "";
     this.say(isGiven ? "" : advice, true);
     if (!isGiven) field.focus();
@@ -108,8 +154,16 @@ class CommandBar {
     const common = { client: this.client.value, through: this.through.value || null };
     if (!this.typed.hidden) return { type: "SubmitText", ...common, text: this.typed.value };
     const operation = this.operation.value;
-    const values = { get: [this.mode.value || null], delete: [], cas: [this.expected.value, this.value.value] }[operation];
-    return { type: "Submit", ...common, command: [operation, this.keyInput.value, ...(values ?? [this.value.value])] };
+    const values = {
+      get: [this.mode.value || null],
+      delete: [],
+      cas: [this.expected.value, this.value.value],
+    }[operation];
+    return {
+      type: "Submit",
+      ...common,
+      command: [operation, this.keyInput.value, ...(values ?? [this.value.value])],
+    };
   }
 
   /** @param {CommandBarState} state */
@@ -119,7 +173,11 @@ class CommandBar {
     const added = state.servers.filter((id) => !known.has(id));
     this.through.append(...added.map((id) => html("option", { value: id }, `to ${id}`)));
     if (!this.mode.options.length) {
-      this.mode.append(...state.reads.map(({ mode, label, about }) => html("option", { value: mode, title: about }, label)));
+      this.mode.append(
+        ...state.reads.map(({ mode, label, about }) =>
+          html("option", { value: mode, title: about }, label),
+        ),
+      );
     }
     const pending = state.pending.map((line) => ({ ...line, ok: null }));
     const lines = [...pending, ...state.outcomes.map((line) => ({ ...line, client: "" }))];
@@ -129,7 +187,10 @@ class CommandBar {
       (line) => `${line.client} ${lines.indexOf(line)}`,
       ({ client }) => this.makeLine(client),
       (node, { client, text, ok }) => {
-        setAttributes(node, { title: text, class: client ? "rl-pending" : ok ? "rl-ok" : "rl-not-ok" });
+        setAttributes(node, {
+          title: text,
+          class: client ? "rl-pending" : ok ? "rl-ok" : "rl-not-ok",
+        });
         setAttributes(node.children[0], { text });
       },
     );
@@ -141,7 +202,12 @@ class CommandBar {
     if (!client) return html("span", {}, html("span"));
     const ask = () => this.send({ type: "AskAboutClient", client });
     const label = { "aria-label": `Why does ${client} wait?`, title: COMMANDS.whyWaiting };
-    return html("span", {}, html("span"), button("Why?", { class: "rl-ask", "data-do": "why-operation", ...label, onclick: ask }));
+    return html(
+      "span",
+      {},
+      html("span"),
+      button("Why?", { class: "rl-ask", "data-do": "why-operation", ...label, onclick: ask }),
+    );
   }
 }
 

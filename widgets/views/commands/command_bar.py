@@ -14,7 +14,9 @@ OUTCOMES = 4
 
 
 class CommandBar(View):
-    """Sends Submit and SubmitText, and AskAboutClient for a client that waits (play/commands.py)."""
+    """Sends Submit and SubmitText, and AskAboutClient for a client that waits
+    (play/commands.py).
+    """
 
     _esm = read_assets("js/dist/command_bar.js")
     _css = read_assets("views/commands/command_bar.css")
@@ -26,7 +28,9 @@ class CommandBar(View):
             "servers": list(view.servers),
             "clients": sorted({*CLIENTS, *view.pending}),
             "reads": read_mode_options(frame.view.config.reads),
-            "pending": [{"client": it.client, "text": pending_text(it, view.at_ms)} for it in view.waiting],
+            "pending": [
+                {"client": it.client, "text": pending_text(it, view.at_ms)} for it in view.waiting
+            ],
             "outcomes": [{"text": outcome_text(done), "ok": done.ok} for done in reversed(latest)],
         }
 
@@ -36,8 +40,14 @@ class CommandBar(View):
 
 def read_mode_options(usual: ReadMode) -> list[ReadModeState]:
     """The read modes; first the configured one, whose mode is ""."""
-    chosen: list[ReadModeState] = [{"mode": mode.value, "label": mode.value, "about": about} for mode, about in READ_MODES.items()]
-    return [{"mode": "", "label": f"as configured: {usual.value}", "about": READ_MODES[usual]}, *chosen]
+    chosen: list[ReadModeState] = [
+        {"mode": mode.value, "label": mode.value, "about": about}
+        for mode, about in READ_MODES.items()
+    ]
+    return [
+        {"mode": "", "label": f"as configured: {usual.value}", "about": READ_MODES[usual]},
+        *chosen,
+    ]
 
 
 def pending_text(operation: OperationView, now_ms: float) -> str:

@@ -1,4 +1,5 @@
-// The tabs of the drawer. It shows the panel of the open tab, which follows the tabs in the same order, and hides the others.
+// The tabs of the drawer. It shows the panel of the open tab, which follows the tabs in the same
+// order, and hides the others.
 
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -17,7 +18,8 @@ class Drawer {
       onkeydown: (/** @type {any} */ event) => this.onArrow(event),
     });
     root.append(this.list);
-    this.resizes = new ResizeObserver(() => this.show()); // the first time when the tabs are in the page, beside their panels
+    // the first time when the tabs are in the page, beside their panels
+    this.resizes = new ResizeObserver(() => this.show());
     this.resizes.observe(root);
   }
 
@@ -41,14 +43,22 @@ class Drawer {
   makeTab(title) {
     const place = this.tabs.findIndex((tab) => tab.title === title);
     const onclick = () => this.choose(this.open === place ? -1 : place);
-    return html("button", { type: "button", role: "tab", "data-tab": title, onclick }, html("span", {}, title), html("small"));
+    return html(
+      "button",
+      { type: "button", role: "tab", "data-tab": title, onclick },
+      html("span", {}, title),
+      html("small"),
+    );
   }
 
   /** @param {number} place */
   choose(place) {
     this.open = place;
     this.show();
-    this.root.closest(".jupyterlab-sidecar .rl-drawer")?.querySelectorAll(".rl-panel")[place]?.scrollIntoView({ block: "nearest" });
+    this.root
+      .closest(".jupyterlab-sidecar .rl-drawer")
+      ?.querySelectorAll(".rl-panel")
+      [place]?.scrollIntoView({ block: "nearest" });
   }
 
   show() {
@@ -59,7 +69,10 @@ class Drawer {
     });
     [...this.list.children].forEach((tab, place) => {
       const isOpen = place === this.open;
-      setAttributes(tab, { "aria-selected": String(isOpen), tabindex: isOpen || (this.open < 0 && place === 0) ? "0" : "-1" });
+      setAttributes(tab, {
+        "aria-selected": String(isOpen),
+        tabindex: isOpen || (this.open < 0 && place === 0) ? "0" : "-1",
+      });
     });
   }
 

@@ -1,4 +1,7 @@
-"""The drawer at the foot of the lab: panels behind tabs, of which one is open. The tabs show how much is behind them."""
+"""The drawer at the foot of the lab: panels behind tabs, of which one is open.
+
+The tabs show how much is behind them.
+"""
 
 from collections.abc import Callable, Mapping
 
@@ -26,7 +29,9 @@ def events_note(frame: Frame) -> tuple[str, bool]:
 
 
 def checks_note(frame: Frame) -> tuple[str, bool]:
-    """How many properties are violated; if none is, how many hold although the run could have violated them."""
+    """How many properties are violated; if none is, how many hold although the run could have
+    violated them.
+    """
     violated = len({it.violation.property for it in frame.check_report.visible_violations})
     if violated:
         return f"{violated} violated", True
@@ -46,12 +51,20 @@ def messages_note(frame: Frame) -> tuple[str, bool]:
     return f"{len(frame.view.held_ms)} held" if frame.view.held_ms else "", False
 
 
-TAB_NOTES: Mapping[str, TabNote] = {"Events": events_note, "Checks": checks_note, "Links": links_note, "Messages": messages_note}
+TAB_NOTES: Mapping[str, TabNote] = {
+    "Events": events_note,
+    "Checks": checks_note,
+    "Links": links_note,
+    "Messages": messages_note,
+}
 TALL_PANELS = ("Checks", "Links", "Space-time")
 
 
 class Drawer(View):
-    """The tabs. The browser opens and closes the panels itself, so that this works while the kernel computes."""
+    """The tabs.
+
+    The browser opens and closes the panels itself, so that this works while the kernel computes.
+    """
 
     _esm = read_assets("js/dist/drawer.js")
     _css = read_assets("views/drawer/drawer.css")

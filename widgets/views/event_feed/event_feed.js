@@ -1,4 +1,5 @@
-// The latest events, newest first, filtered by kind and by server. The kernel sends the text; the filter stays here.
+// The latest events, newest first, filtered by kind and by server. The kernel sends the text; the
+// filter stays here.
 
 import { addOptions, button, clockText, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -7,7 +8,8 @@ import { EVENTS } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-const PLAYING_LINES = 12; // while lines come quickly, those out of sight would take a fifth of the browser's time
+// while lines come quickly, those out of sight would take a fifth of the browser's time
+const PLAYING_LINES = 12;
 const MAX_LINES = 120;
 
 class EventFeed {
@@ -20,12 +22,21 @@ class EventFeed {
     this.isScrolled = false;
     /** @type {Set<string>} */
     this.hiddenKinds = new Set();
-    this.kinds = html("div", { class: "rl-row rl-kinds", role: "group", "aria-label": "kinds of events" });
+    this.kinds = html("div", {
+      class: "rl-row rl-kinds",
+      role: "group",
+      "aria-label": "kinds of events",
+    });
     this.refreshTabStop = shareTabStop(this.kinds, "button");
     const all = html("option", { value: "" }, "all servers");
     this.servers = html(
       "select",
-      { "aria-label": "server", title: EVENTS.server, "data-field": "server", onchange: () => this.show() },
+      {
+        "aria-label": "server",
+        title: EVENTS.server,
+        "data-field": "server",
+        onchange: () => this.show(),
+      },
       all,
     );
     this.list = html("ol", {
@@ -38,14 +49,25 @@ class EventFeed {
       onkeydown: (/** @type {KeyboardEvent} */ event) => this.moveFocus(event),
     });
     root.append(
-      html("div", { class: "rl-row rl-title" }, html("span", { class: "rl-soft" }, EVENTS.show), this.kinds, this.servers),
+      html(
+        "div",
+        { class: "rl-row rl-title" },
+        html("span", { class: "rl-soft" }, EVENTS.show),
+        this.kinds,
+        this.servers,
+      ),
       this.list,
     );
   }
 
   /** @param {string} kind */
   makeKind(kind) {
-    const node = button(kind, { "data-kind": kind, "aria-pressed": "true", title: EVENTS.kind, onclick: () => this.toggle(kind, node) });
+    const node = button(kind, {
+      "data-kind": kind,
+      "aria-pressed": "true",
+      title: EVENTS.kind,
+      onclick: () => this.toggle(kind, node),
+    });
     return node;
   }
 
@@ -58,7 +80,9 @@ class EventFeed {
 
   show() {
     const server = this.servers.value;
-    const lines = this.state.lines.filter((line) => !this.hiddenKinds.has(line.kind) && (server === "" || line.who.includes(server)));
+    const lines = this.state.lines.filter(
+      (line) => !this.hiddenKinds.has(line.kind) && (server === "" || line.who.includes(server)),
+    );
     reconcile(
       this.list,
       lines.slice(0, this.state.playing && !this.isScrolled ? PLAYING_LINES : MAX_LINES),
@@ -75,7 +99,12 @@ class EventFeed {
     const line = html(
       "li",
       { "data-kind": kind, class: refused ? "rl-refused" : null },
-      button("", { tabindex: "-1", "aria-label": name, title: `Go to this moment: ${text}`, onclick: go }, time, text),
+      button(
+        "",
+        { tabindex: "-1", "aria-label": name, title: `Go to this moment: ${text}`, onclick: go },
+        time,
+        text,
+      ),
     );
     const ask = () => this.send({ type: "AskAboutEvent", position });
     const attributes = {

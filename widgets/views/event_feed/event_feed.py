@@ -43,7 +43,9 @@ class EventFeed(View):
     _css = read_assets("views/event_feed/event_feed.css")
 
     def __init__(self, run: Run | None = None) -> None:
-        self._lines: dict[str, deque[EventLine]] = {name: deque(maxlen=MAX_LINES_PER_KIND) for name in KINDS}
+        self._lines: dict[str, deque[EventLine]] = {
+            name: deque(maxlen=MAX_LINES_PER_KIND) for name in KINDS
+        }
         self._discontinuity = 0
         super().__init__(run)
 
@@ -62,13 +64,23 @@ class EventFeed(View):
             self._lines[event_kind(event)].append(event_line(number, event))
 
     def view_state(self, frame: Frame) -> EventFeedState:
-        return {"kinds": list(KINDS), "servers": list(frame.view.servers), "lines": self._newest_first(), "playing": frame.lab.playing}
+        return {
+            "kinds": list(KINDS),
+            "servers": list(frame.view.servers),
+            "lines": self._newest_first(),
+            "playing": frame.lab.playing,
+        }
 
     def _newest_first(self) -> list[EventLine]:
-        return sorted((one for lines in self._lines.values() for one in lines), key=lambda one: -one["position"])
+        return sorted(
+            (one for lines in self._lines.values() for one in lines),
+            key=lambda one: -one["position"],
+        )
 
     def _events_to_show(self, frame: Frame) -> Iterator[tuple[int, AnyEvent]]:
-        """The events that get a line, with their positions: of a frame with thousands of events, only the latest."""
+        """The events that get a line, with their positions: of a frame with thousands of events,
+        only the latest.
+        """
         room = dict.fromkeys(KINDS, MAX_LINES_PER_KIND)
         found = []
         for back, event in enumerate(reversed(frame.events), start=1):
@@ -80,7 +92,12 @@ class EventFeed(View):
     def static_svg(self, view: ClusterView) -> str:
         """The latest lines of the last frame."""
         latest = self._newest_first()[:STATIC_LINES]
-        return text_svg([f"Events up to {view.at_ms:,.0f} ms", *(f"{one['at_ms']:,.1f} ms  {one['text']}" for one in latest)])
+        return text_svg(
+            [
+                f"Events up to {view.at_ms:,.0f} ms",
+                *(f"{one['at_ms']:,.1f} ms  {one['text']}" for one in latest),
+            ]
+        )
 
 
 def event_line(number: int, event: AnyEvent) -> EventLine:

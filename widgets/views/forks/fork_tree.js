@@ -1,6 +1,15 @@
-// The tree of runs on one time axis: each fork begins at its parent's row. A click on a name shows that run. Of two, the older is on the left; in a narrow lab, the selected one is above the other.
+// The tree of runs on one time axis: each fork begins at its parent's row. A click on a name shows
+// that run. Of two, the older is on the left; in a narrow lab, the selected one is above the other.
 
-import { button, clockText, html, icon, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
+import {
+  button,
+  clockText,
+  html,
+  icon,
+  reconcile,
+  setAttributes,
+  setHidden,
+} from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { FORKS } from "../../text/views.js";
@@ -19,8 +28,18 @@ class ForkTree {
     this.events = html("div", { class: "rl-mono rl-soft rl-fork-events" });
     const goThere = () => send({ type: "GoToTime", at_ms: this.difference?.at_ms ?? 0 });
     this.there = button("Go there", { "data-do": "go-parted", onclick: goThere });
-    const alone = button("Show one run", { "data-do": "alone", onclick: () => send({ type: "StopComparing" }) });
-    const line = html("div", { class: "rl-row", role: "status" }, this.text, this.there, html("span", { class: "rl-grow" }), alone);
+    const alone = button("Show one run", {
+      "data-do": "alone",
+      onclick: () => send({ type: "StopComparing" }),
+    });
+    const line = html(
+      "div",
+      { class: "rl-row", role: "status" },
+      this.text,
+      this.there,
+      html("span", { class: "rl-grow" }),
+      alone,
+    );
     this.comparison = html("div", { class: "rl-fork-said" }, line, this.events);
     root.append(this.rows, this.comparison);
     this.refreshTabStop = shareTabStop(root, "[data-run], [data-do]");
@@ -52,7 +71,10 @@ class ForkTree {
 
   /** @param {BranchState} branch */
   makeRow({ number }) {
-    const select = button("", { "data-run": number, onclick: () => this.send({ type: "SelectRun", run: number }) });
+    const select = button("", {
+      "data-run": number,
+      onclick: () => this.send({ type: "SelectRun", run: number }),
+    });
     const side = html("span", { class: "rl-soft rl-fork-place" }, html("span"), html("span"));
     const mark = html("span", { class: "rl-fork-mark", title: FORKS.difference });
     const lines = ["stem", "line", "now"].map((part) => html("i", { class: `rl-fork-${part}` }));
@@ -60,7 +82,11 @@ class ForkTree {
     const title = FORKS.remove;
     const remove = button(
       "",
-      { "data-do": "delete-run", title, onclick: () => this.send({ type: "DeleteRun", run: number }) },
+      {
+        "data-do": "delete-run",
+        title,
+        onclick: () => this.send({ type: "DeleteRun", run: number }),
+      },
       icon("close"),
     );
     return html("div", {}, select, side, track, remove);
@@ -76,15 +102,24 @@ function updateRow(row, branch, { branches, selected, compared, first_difference
   const isOlder = branch.number === Math.min(selected, compared ?? selected);
   const places = [isOlder ? "left" : "right", branch.number === selected ? "above" : "below"];
   const order = branches.map((one) => one.number);
-  const up = branch.parent === null ? 0 : order.indexOf(branch.number) - order.indexOf(branch.parent);
+  const up =
+    branch.parent === null ? 0 : order.indexOf(branch.number) - order.indexOf(branch.parent);
   const differs_ms = isShown ? (first_difference?.at_ms ?? null) : null;
   const now = share(Math.min(now_ms, branch.end_ms));
   setAttributes(row, {
-    class: `rl-fork-row ${isShown ? "rl-fork-shown" : ""} ${branch.number === selected ? "rl-fork-selected" : ""}`,
-    style: `--begin: ${share(branch.at_ms)}; --end: ${share(branch.end_ms)}; --now: ${now}; --up: ${up}; --parted: ${share(differs_ms ?? 0)}`,
+    class:
+      `rl-fork-row ${isShown ? "rl-fork-shown" : ""} ` +
+      `${branch.number === selected ? "rl-fork-selected" : ""}`,
+    style:
+      `--begin: ${share(branch.at_ms)}; --end: ${share(branch.end_ms)}; --now: ${now}; --up: ` +
+      `${up}; --parted: ${share(differs_ms ?? 0)}`,
   });
   setAttributes(remove, { hidden: branch.number === 1, "aria-label": `Delete ${branch.name}` });
-  setAttributes(select, { text: branch.name, "aria-pressed": String(branch.number === selected), title: branchText(branch, isShown) });
+  setAttributes(select, {
+    text: branch.name,
+    "aria-pressed": String(branch.number === selected),
+    title: branchText(branch, isShown),
+  });
   places.forEach((text, number) => {
     setAttributes(side.children[number], { text: isShown && compared !== null ? text : "" });
   });
@@ -94,7 +129,10 @@ function updateRow(row, branch, { branches, selected, compared, first_difference
 /** @param {BranchState} branch @param {boolean} shown */
 function branchText({ name, parent, at_ms, end_ms }, shown) {
   const from = parent === null ? "from the beginning" : `forked at ${clockText(at_ms)}`;
-  return `${name}: ${from}, reaches ${clockText(end_ms)}${shown ? "; it is shown" : "; click to show it"}`;
+  return (
+    `${name}: ${from}, reaches ` +
+    `${clockText(end_ms)}${shown ? "; it is shown" : "; click to show it"}`
+  );
 }
 
 export default defineView("forks", (root, send) => new ForkTree(root, send));

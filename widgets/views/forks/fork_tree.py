@@ -1,4 +1,6 @@
-"""The tree of runs, if the lab has several, and the first difference between the two that are shown."""
+"""The tree of runs, if the lab has several, and the first difference between the two that are
+shown.
+"""
 
 from collections.abc import Iterator
 from typing import cast
@@ -25,13 +27,23 @@ class ForkTree(View):
     def view_state(self, frame: Frame) -> ForkTreeState:
         lab = frame.lab
         if len(lab.branches) == 1:  # constant, so that nothing is sent
-            return {"now_ms": 0.0, "selected": lab.selected_run, "compared": None, "branches": [], "first_difference": None}
+            return {
+                "now_ms": 0.0,
+                "selected": lab.selected_run,
+                "compared": None,
+                "branches": [],
+                "first_difference": None,
+            }
         return {
             "now_ms": frame.view.at_ms,
             "selected": lab.selected_run,
             "compared": lab.compared_run,
             "branches": [branch_state(one) for one in tree_order(lab.branches, None)],
-            "first_difference": difference_state(lab.first_difference, lab.selected_run < lab.compared_run) if lab.compared_run else None,
+            "first_difference": difference_state(
+                lab.first_difference, lab.selected_run < lab.compared_run
+            )
+            if lab.compared_run
+            else None,
         }
 
     def static_svg(self, view: ClusterView) -> str:
@@ -47,14 +59,31 @@ def tree_order(lines: tuple[BranchInfo, ...], parent: int | None) -> Iterator[Br
 
 
 def branch_state(one: BranchInfo) -> BranchState:
-    return {"number": one.number, "name": one.name, "parent": one.parent, "at_ms": one.at_ms, "end_ms": one.end_ms}
+    return {
+        "number": one.number,
+        "name": one.name,
+        "parent": one.parent,
+        "at_ms": one.at_ms,
+        "end_ms": one.end_ms,
+    }
 
 
 def difference_state(difference: Difference | None, is_selected_left: bool) -> DifferenceState:
     """Where the two runs that are shown first differ."""
     if difference is None:
-        return {"at_ms": None, "text": "The two runs do not differ up to the end of the shorter one.", "events": []}
+        return {
+            "at_ms": None,
+            "text": "The two runs do not differ up to the end of the shorter one.",
+            "events": [],
+        }
     events = [cast("AnyEvent", difference.event_a), cast("AnyEvent", difference.event_b)]
     sides = zip(("Left", "Right"), events if is_selected_left else reversed(events), strict=True)
-    texts = [f"{side}, {event.at_ms:,.0f} ms: {clip(event_text(event), MAX_EVENT_LENGTH)}" for side, event in sides]
-    return {"at_ms": difference.at_ms, "text": f"The two runs first differ at {difference.at_ms:,.0f} ms.", "events": texts}
+    texts = [
+        f"{side}, {event.at_ms:,.0f} ms: {clip(event_text(event), MAX_EVENT_LENGTH)}"
+        for side, event in sides
+    ]
+    return {
+        "at_ms": difference.at_ms,
+        "text": f"The two runs first differ at {difference.at_ms:,.0f} ms.",
+        "events": texts,
+    }

@@ -5,9 +5,11 @@ import { DIALS } from "../../text/links.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /**
- * `read`: its value. `change`: the fields of the configuration that a new value gives; both ends of a range move together.
+ * `read`: its value. `change`: the fields of the configuration that a new value gives; both ends of
+ * a range move together.
  * @typedef {{
- *   unit: string, max: number, step: number, read(timing: TimingState): number, change(value: number, timing: TimingState): object
+ *   unit: string, max: number, step: number, read(timing: TimingState): number, change(value:
+ *   number, timing: TimingState): object
  * }} Dial
  */
 
@@ -45,16 +47,26 @@ export const DIAL_FIELDS = {
     max: 1000,
     step: 10,
     read: ({ election_timeout_ms }) => width(election_timeout_ms),
-    change: (value, { election_timeout_ms: [least] }) => ({ election_timeout_ms: [least, least + value] }),
+    change: (value, { election_timeout_ms: [least] }) => ({
+      election_timeout_ms: [least, least + value],
+    }),
   },
   heartbeat: {
     unit: "ms",
     max: 500,
     step: 5,
     read: ({ heartbeat_ms }) => heartbeat_ms,
-    change: (value, { election_timeout_ms }) => ({ heartbeat_ms: Math.max(1, Math.min(value, election_timeout_ms[0] - 1)) }),
+    change: (value, { election_timeout_ms }) => ({
+      heartbeat_ms: Math.max(1, Math.min(value, election_timeout_ms[0] - 1)),
+    }),
   },
-  loss: { unit: "%", max: 50, step: 1, read: ({ loss }) => Math.round(loss * 1000) / 10, change: (value) => ({ loss: value / 100 }) },
+  loss: {
+    unit: "%",
+    max: 50,
+    step: 1,
+    read: ({ loss }) => Math.round(loss * 1000) / 10,
+    change: (value) => ({ loss: value / 100 }),
+  },
 };
 
 /** @param {Send} send */
@@ -64,8 +76,16 @@ export function makeDials(send) {
   const dials = Object.entries(DIAL_FIELDS).map(([name, dial]) => {
     const { label, about } = DIALS[/** @type {keyof typeof DIAL_FIELDS} */ (name)];
     const output = html("output");
-    const input = html("input", { type: "range", min: 0, max: dial.max, step: dial.step, "data-dial": name, "aria-label": label });
-    const show = (/** @type {number} */ value) => setAttributes(output, { text: `${Math.round(value * 10) / 10} ${dial.unit}` });
+    const input = html("input", {
+      type: "range",
+      min: 0,
+      max: dial.max,
+      step: dial.step,
+      "data-dial": name,
+      "aria-label": label,
+    });
+    const show = (/** @type {number} */ value) =>
+      setAttributes(output, { text: `${Math.round(value * 10) / 10} ${dial.unit}` });
     input.addEventListener("input", () => show(input.valueAsNumber));
     input.addEventListener("change", () => {
       send({ type: "SetConfig", ...dial.change(input.valueAsNumber, timing) });
@@ -80,11 +100,17 @@ export function makeDials(send) {
     return { node: html("label", { title: about }, label, input, output), input, reset };
   });
   const text = html("p", { role: "status" });
-  const node = html("div", { class: "rl-dials", role: "group", "aria-label": DIALS.group }, ...dials.map((dial) => dial.node), text);
+  const node = html(
+    "div",
+    { class: "rl-dials", role: "group", "aria-label": DIALS.group },
+    ...dials.map((dial) => dial.node),
+    text,
+  );
 
   /** @param {TimingState} next */
   function update(next) {
-    const hasChanged = JSON.stringify(next) !== JSON.stringify(timing); // else a dial that is being moved would jump back
+    // else a dial that is being moved would jump back
+    const hasChanged = JSON.stringify(next) !== JSON.stringify(timing);
     timing = next;
     if (hasChanged) for (const dial of dials) dial.reset();
     setAttributes(text, { text: timing.text, class: timing.alarming ? "rl-alarming" : null });

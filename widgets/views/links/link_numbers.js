@@ -1,13 +1,19 @@
-// The numbers of one direction of a link: how many messages it loses, delays, duplicates and reorders.
+// The numbers of one direction of a link: how many messages it loses, delays, duplicates and
+// reorders.
 
 import { html, setAttributes } from "../../js/nodes.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /**
- * @typedef {{ label: string, read: (link: LinkState) => number, change: (link: LinkState, value: number) => object, max?: number }} Field
+ * @typedef {{ label: string, read: (link: LinkState) => number, change: (link: LinkState, value:
+ *   number) => object, max?: number }} Field
  */
 
-/** @param {"loss" | "duplication" | "reordering"} name @param {string} label @returns {[string, Field]} */
+/**
+ * @param {"loss" | "duplication" | "reordering"} name
+ * @param {string} label
+ * @returns {[string, Field]}
+ */
 function percentage(name, label) {
   const read = (/** @type {LinkState} */ link) => Math.round(link[name] * 1000) / 10;
   return [name, { label, max: 100, read, change: (_link, value) => ({ [name]: value / 100 }) }];
@@ -46,9 +52,16 @@ export function makeLinkNumbers(send) {
   /** @type {LinkState} */
   let link;
   const inputs = [...FIELDS].map(([id, field]) => {
-    const input = html("input", { type: "number", min: 0, max: field.max, step: "any", "data-field": id });
+    const input = html("input", {
+      type: "number",
+      min: 0,
+      max: field.max,
+      step: "any",
+      "data-field": id,
+    });
     input.addEventListener("change", () => {
-      if (input.reportValidity() && input.value !== "") sendChange(send, link, field.change(link, input.valueAsNumber));
+      if (input.reportValidity() && input.value !== "")
+        sendChange(send, link, field.change(link, input.valueAsNumber));
     });
     return { field, label: field.label, input };
   });

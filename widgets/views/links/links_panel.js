@@ -1,4 +1,5 @@
-// The links panel: the matrix, the numbers of the direction that is open in it, and shapes of the whole network.
+// The links panel: the matrix, the numbers of the direction that is open in it, and shapes of the
+// whole network.
 
 import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -20,12 +21,21 @@ class LinksPanel {
     this.send = send;
     /** @type {string | null} */
     this.open = null; // the direction whose numbers are shown
-    this.matrix = makeMatrix({ open: (name) => this.toggle(name), setUp: (links, up, what) => this.setUp(links, up, what) });
+    this.matrix = makeMatrix({
+      open: (name) => this.toggle(name),
+      setUp: (links, up, what) => this.setUp(links, up, what),
+    });
     this.numbers = makeNumbersCard(send, () => this.toggle(null));
     this.dials = makeDials(send);
     this.server = html("select", { "aria-label": LINKS.server, title: LINKS.server });
     const matrix = html("div", { class: "rl-scroll" }, this.matrix.node);
-    const columns = html("div", { class: "rl-columns" }, matrix, this.numbers.node, this.dials.node);
+    const columns = html(
+      "div",
+      { class: "rl-columns" },
+      matrix,
+      this.numbers.node,
+      this.dials.node,
+    );
     this.shapes = this.makeShapes();
     root.append(this.shapes, columns);
     root.addEventListener("keydown", (event) => {
@@ -35,11 +45,24 @@ class LinksPanel {
 
   makeShapes() {
     const buttons = Object.entries(SHAPES).map(([name, { label, about }]) =>
-      button(label, { "data-shape": name, title: about, onclick: () => this.shape(/** @type {keyof typeof SHAPES} */ (name)) }),
+      button(label, {
+        "data-shape": name,
+        title: about,
+        onclick: () => this.shape(/** @type {keyof typeof SHAPES} */ (name)),
+      }),
     );
-    const group = html("div", { class: "rl-row rl-shapes", role: "group", "aria-label": LINKS.shapes }, ...buttons);
+    const group = html(
+      "div",
+      { class: "rl-row rl-shapes", role: "group", "aria-label": LINKS.shapes },
+      ...buttons,
+    );
     shareTabStop(group, "button")();
-    const around = html("label", { class: "rl-row" }, html("span", { class: "rl-soft" }, LINKS.around), this.server);
+    const around = html(
+      "label",
+      { class: "rl-row" },
+      html("span", { class: "rl-soft" }, LINKS.around),
+      this.server,
+    );
     return html("div", { class: "rl-row rl-head" }, group, around);
   }
 
@@ -62,7 +85,10 @@ class LinksPanel {
     const before = this.open;
     this.open = this.open === name ? null : name;
     this.update(this.state);
-    if (!this.open) /** @type {HTMLElement | null} */ (this.matrix.node.querySelector(`[data-matrix="${before}"]`))?.focus();
+    if (!this.open)
+      /** @type {HTMLElement | null} */ (
+        this.matrix.node.querySelector(`[data-matrix="${before}"]`)
+      )?.focus();
   }
 
   /** @param {LinksState} state */
@@ -78,7 +104,11 @@ class LinksPanel {
       ["", ...state.servers],
       (id) => id,
       (id) => html("option", { value: id }, id),
-      (option, id) => id || setAttributes(option, { text: state.leader ? `${LINKS.leader} (${state.leader})` : LINKS.leader }),
+      (option, id) =>
+        id ||
+        setAttributes(option, {
+          text: state.leader ? `${LINKS.leader} (${state.leader})` : LINKS.leader,
+        }),
     );
   }
 }
@@ -88,11 +118,25 @@ function makeNumbersCard(send, close) {
   /** @type {LinkState} */
   let link;
   const title = html("b");
-  const toggle = button("", { "data-do": "cut-direction", onclick: () => sendChange(send, link, { up: !link.up }) });
-  const shut = button("", { class: "rl-plain", "aria-label": LINKS.close, title: LINKS.close, onclick: close }, icon("close"));
+  const toggle = button("", {
+    "data-do": "cut-direction",
+    onclick: () => sendChange(send, link, { up: !link.up }),
+  });
+  const shut = button(
+    "",
+    { class: "rl-plain", "aria-label": LINKS.close, title: LINKS.close, onclick: close },
+    icon("close"),
+  );
   const numbers = makeLinkNumbers(send);
   const fields = numbers.inputs.map(({ label, input }) => html("label", {}, input, label));
-  const head = html("div", { class: "rl-row" }, title, toggle, html("span", { class: "rl-grow" }), shut);
+  const head = html(
+    "div",
+    { class: "rl-row" },
+    title,
+    toggle,
+    html("span", { class: "rl-grow" }),
+    shut,
+  );
   const node = html("div", { class: "rl-numbers", role: "group", hidden: true }, head, ...fields);
 
   /** @param {LinkState | undefined} next */

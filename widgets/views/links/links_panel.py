@@ -1,4 +1,6 @@
-"""The links panel: every direction of every link, shapes of the network, and the timing of the whole cluster."""
+"""The links panel: every direction of every link, shapes of the network, and the timing of the
+whole cluster.
+"""
 
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.config import Config

@@ -6,7 +6,8 @@ import { hearingText, LINKS, sendingText } from "../../text/links.js";
 
 /**
  * What the person can do: open the numbers of a direction, or cut or restore several at once.
- * @typedef {{ open(name: string): void, setUp(links: LinkState[], up: boolean, what: string): void }} MatrixActions
+ * @typedef {{ open(name: string): void, setUp(links: LinkState[], up: boolean, what: string): void
+ *   }} MatrixActions
  */
 
 const HEALTHY = { up: true, duplication: 0, reordering: 0, faults: [] };
@@ -17,14 +18,18 @@ export function allLinks({ servers, links, timing: { delay_ms, loss } }) {
   const all = new Map();
   for (const source of servers) {
     for (const target of servers) {
-      if (source !== target) all.set(`${source}-${target}`, { ...HEALTHY, source, target, delay_ms, loss });
+      if (source !== target)
+        all.set(`${source}-${target}`, { ...HEALTHY, source, target, delay_ms, loss });
     }
   }
   for (const link of links) all.set(`${link.source}-${link.target}`, link);
   return all;
 }
 
-/** What a cell says: a cut hides all else, and several faults are counted. @param {LinkState} link */
+/**
+ * What a cell says: a cut hides all else, and several faults are counted.
+ * @param {LinkState} link
+ */
 export function cellText({ up, faults }) {
   if (!up) return "✕ cut";
   return faults.length > 1 ? `${faults.length} faults` : (faults[0] ?? "up");
@@ -34,7 +39,12 @@ export function cellText({ up, faults }) {
 export function makeMatrix(actions) {
   const head = html("tr");
   const body = html("tbody");
-  const node = html("table", { class: "rl-matrix", "aria-label": LINKS.matrix }, html("thead", {}, head), body);
+  const node = html(
+    "table",
+    { class: "rl-matrix", "aria-label": LINKS.matrix },
+    html("thead", {}, head),
+    body,
+  );
   const refreshTabStop = shareTabStop(node, "button");
 
   /** @param {string[]} servers @param {Map<string, LinkState>} links @param {string | null} open */
@@ -67,7 +77,13 @@ function makeHead(scope) {
   return html("th", { scope }, button("", {}));
 }
 
-/** @param {Element} cell @param {string} text @param {LinkState[]} links @param {(isCut: boolean) => string} describe @param {MatrixActions} actions */
+/**
+ * @param {Element} cell
+ * @param {string} text
+ * @param {LinkState[]} links
+ * @param {(isCut: boolean) => string} describe
+ * @param {MatrixActions} actions
+ */
 function updateHead(cell, text, links, describe, actions) {
   const node = /** @type {HTMLButtonElement} */ (cell.firstElementChild);
   const isCut = links.every((link) => !link.up);
@@ -77,7 +93,11 @@ function updateHead(cell, text, links, describe, actions) {
 }
 
 /**
- * @param {Element} row @param {string} source @param {string[]} servers @param {Map<string, LinkState>} links @param {string | null} open
+ * @param {Element} row
+ * @param {string} source
+ * @param {string[]} servers
+ * @param {Map<string, LinkState>} links
+ * @param {string | null} open
  * @param {MatrixActions} actions
  */
 function updateRow(row, source, servers, links, open, actions) {
@@ -86,11 +106,22 @@ function updateRow(row, source, servers, links, open, actions) {
     row,
     ["", ...servers],
     (id) => id,
-    (id) => (id === "" ? makeHead("row") : id === source ? html("td", { class: "rl-self" }) : makeCell(`${source}-${id}`, actions)),
+    (id) =>
+      id === ""
+        ? makeHead("row")
+        : id === source
+          ? html("td", { class: "rl-self" })
+          : makeCell(`${source}-${id}`, actions),
     (cell, id) => {
       const link = links.get(`${source}-${id}`);
-      if (id === "") updateHead(cell, `${source} →`, sent, (isCut) => sendingText(source, isCut), actions);
-      else if (link) updateCell(/** @type {Element} */ (cell.firstElementChild), link, open === `${source}-${id}`);
+      if (id === "")
+        updateHead(cell, `${source} →`, sent, (isCut) => sendingText(source, isCut), actions);
+      else if (link)
+        updateCell(
+          /** @type {Element} */ (cell.firstElementChild),
+          link,
+          open === `${source}-${id}`,
+        );
     },
   );
 }

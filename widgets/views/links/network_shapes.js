@@ -1,7 +1,10 @@
 // Shapes of the network. Each is a sequence of ordinary actions, which begins with healthy links.
 
 /** @typedef {{ servers: string[], chosen: string, healthy_delay_ms: number[] }} Network */
-/** @typedef {{ type: string, at_ms?: number, [field: string]: unknown }} TimedAction `at_ms` counts from now. */
+/**
+ * @typedef {{ type: string, at_ms?: number, [field: string]: unknown }} TimedAction `at_ms` counts
+ *   from now.
+ */
 
 const SLOWER = 10;
 const FLAP_MS = 100;
@@ -10,10 +13,15 @@ const HEAL = { type: "Heal" };
 
 /** All directions between two servers. @param {string[]} servers */
 export function directions(servers) {
-  return servers.flatMap((source) => servers.filter((target) => target !== source).map((target) => ({ source, target })));
+  return servers.flatMap((source) =>
+    servers.filter((target) => target !== source).map((target) => ({ source, target })),
+  );
 }
 
-/** Cuts the directions that do not belong to a shape. @param {string[]} servers @param {(source: string, target: string) => boolean} belongs */
+/**
+ * Cuts the directions that do not belong to a shape.
+ * @param {string[]} servers @param {(source: string, target: string) => boolean} belongs
+ */
 function keepOnly(servers, belongs) {
   const cut = directions(servers).filter(({ source, target }) => !belongs(source, target));
   return [HEAL, ...cut.map((ends) => ({ type: "SetLink", ...ends, up: false }))];
@@ -25,14 +33,23 @@ function othersOf({ servers, chosen }) {
   return [...servers.slice(place + 1), ...servers.slice(0, place)];
 }
 
-/** @type {Record<keyof typeof import("../../text/links.js").SHAPES, (network: Network) => TimedAction[]>} */
+/**
+ * @type {Record<keyof typeof import("../../text/links.js").SHAPES, (network: Network) =>
+ *   TimedAction[]>}
+ */
 export const SHAPE_ACTIONS = {
   healed: () => [HEAL],
   isolated: ({ chosen }) => [HEAL, { type: "Isolate", server: chosen }],
   minority: (network) => {
     const others = othersOf(network);
     const companions = Math.max(0, Math.floor((network.servers.length - 1) / 2) - 1);
-    return [HEAL, { type: "Partition", groups: [[network.chosen, ...others.slice(0, companions)], others.slice(companions)] }];
+    return [
+      HEAL,
+      {
+        type: "Partition",
+        groups: [[network.chosen, ...others.slice(0, companions)], others.slice(companions)],
+      },
+    ];
   },
   one_way: ({ servers, chosen }) => keepOnly(servers, (_source, target) => target !== chosen),
   ring: ({ servers }) =>
@@ -40,22 +57,35 @@ export const SHAPE_ACTIONS = {
       const distance = Math.abs(servers.indexOf(source) - servers.indexOf(target));
       return distance === 1 || distance === servers.length - 1;
     }),
-  star: ({ servers, chosen }) => keepOnly(servers, (source, target) => source === chosen || target === chosen),
+  star: ({ servers, chosen }) =>
+    keepOnly(servers, (source, target) => source === chosen || target === chosen),
   bridge: (network) => {
     const others = othersOf(network);
     const half = new Set(others.slice(0, Math.floor(others.length / 2)));
     const { chosen } = network;
-    return keepOnly(network.servers, (source, target) => source === chosen || target === chosen || half.has(source) === half.has(target));
+    return keepOnly(
+      network.servers,
+      (source, target) =>
+        source === chosen || target === chosen || half.has(source) === half.has(target),
+    );
   },
   slow: ({ servers, chosen, healthy_delay_ms }) => {
     const delay_ms = healthy_delay_ms.map((delay) => delay * SLOWER);
-    const its = directions(servers).filter((ends) => ends.source === chosen || ends.target === chosen);
+    const its = directions(servers).filter(
+      (ends) => ends.source === chosen || ends.target === chosen,
+    );
     return [HEAL, ...its.map((ends) => ({ type: "SetLink", ...ends, delay_ms }))];
   },
   flapping: (network) => {
     const [next] = othersOf(network);
     const both = directions([network.chosen, next]);
-    const changes = Array.from({ length: 2 * FLAPS }, (_, number) => ({ at_ms: number * FLAP_MS, up: number % 2 === 1 }));
-    return [HEAL, ...changes.flatMap((change) => both.map((ends) => ({ type: "SetLink", ...ends, ...change })))];
+    const changes = Array.from({ length: 2 * FLAPS }, (_, number) => ({
+      at_ms: number * FLAP_MS,
+      up: number % 2 === 1,
+    }));
+    return [
+      HEAL,
+      ...changes.flatMap((change) => both.map((ends) => ({ type: "SetLink", ...ends, ...change }))),
+    ];
   },
 };

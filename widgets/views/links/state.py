@@ -18,7 +18,11 @@ class TimingState(TypedDict):
 
 
 class LinksState(TypedDict):
-    """The links between servers. links: the directions that are not healthy. leader: the latest one. timing: that of healthy links too."""
+    """The links between servers.
+
+    links: the directions that are not healthy. leader: the latest one. timing: that of healthy
+    links too.
+    """
 
     servers: list[ServerId]
     leader: ServerId | None

@@ -1,6 +1,15 @@
-// The logs: one row for each server, one column for each index. The kernel sends a window of indexes, of which those that fit are drawn.
+// The logs: one row for each server, one column for each index. The kernel sends a window of
+// indexes, of which those that fit are drawn.
 
-import { button, html, icon, reconcile, setAttributes, setAvailability, termClass } from "../../js/nodes.js";
+import {
+  button,
+  html,
+  icon,
+  reconcile,
+  setAttributes,
+  setAvailability,
+  termClass,
+} from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { LOG } from "../../text/views.js";
@@ -28,7 +37,10 @@ class LogGrid {
     this.wheeled = 0;
     this.heads = html("tr");
     const ask = (/** @type {Event} */ event) => this.ask(event);
-    this.body = html("tbody", { onclick: ask, onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === "Enter" && ask(event) });
+    this.body = html("tbody", {
+      onclick: ask,
+      onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === "Enter" && ask(event),
+    });
     this.refreshTabStop = shareTabStop(this.body, ".rl-entry[role=button]");
     this.table = html("table", { class: "rl-rows" }, html("thead", {}, this.heads), this.body);
     const onwheel = (/** @type {WheelEvent} */ event) => this.turnWheel(event);
@@ -48,18 +60,38 @@ class LogGrid {
   }
 
   makeTitle() {
-    const turn = (/** @type {number} */ direction) => () => this.move(direction * Math.ceil(this.indexes.length / 2));
-    const earlier = button("", { "data-do": "earlier", "aria-label": "earlier entries", onclick: turn(-1) }, icon("back"));
-    const later = button("", { "data-do": "later", "aria-label": "later entries", onclick: turn(1) }, icon("on"));
+    const turn = (/** @type {number} */ direction) => () =>
+      this.move(direction * Math.ceil(this.indexes.length / 2));
+    const earlier = button(
+      "",
+      { "data-do": "earlier", "aria-label": "earlier entries", onclick: turn(-1) },
+      icon("back"),
+    );
+    const later = button(
+      "",
+      { "data-do": "later", "aria-label": "later entries", onclick: turn(1) },
+      icon("on"),
+    );
     const follow = button(
       "",
-      { "data-do": "follow", "aria-label": LOG.follow, title: LOG.follow, onclick: () => this.show(null) },
+      {
+        "data-do": "follow",
+        "aria-label": LOG.follow,
+        title: LOG.follow,
+        onclick: () => this.show(null),
+      },
       icon("end"),
     );
     const node = html("span", { class: "rl-look" }, earlier, later, follow);
     const whose = html("span");
     this.controls = { node, earlier, later, follow, whose, refresh: shareTabStop(node, "button") };
-    const legend = html("small", { title: LOG.boxShapes }, html("i", { class: "rl-commit-mark" }), LOG.legend, whose);
+    const legend = html(
+      "small",
+      { title: LOG.boxShapes },
+      html("i", { class: "rl-commit-mark" }),
+      LOG.legend,
+      whose,
+    );
     return html("div", { class: "rl-heading" }, html("b", {}, LOG.title), legend, node);
   }
 
@@ -78,7 +110,10 @@ class LogGrid {
     this.wheeled %= WHEEL_PX;
   }
 
-  /** Shows the entries from this index on; null follows the commit index. @param {number | null} from */
+  /**
+   * Shows the entries from this index on; null follows the commit index.
+   * @param {number | null} from
+   */
   show(from) {
     this.from = from;
     this.send({ type: "ScrollLog", from });
@@ -88,16 +123,26 @@ class LogGrid {
   /** Marks the entry that the narration is about. */
   markTold() {
     const { server = "", index = 0 } = this.highlighted ?? {};
-    const cell = this.highlighted && this.body.querySelector(`[data-log="${CSS.escape(server)}"] [data-index="${index}"]`);
-    for (const other of this.body.querySelectorAll(".rl-highlighted")) other.classList.toggle("rl-highlighted", other === cell);
+    const cell =
+      this.highlighted &&
+      this.body.querySelector(`[data-log="${CSS.escape(server)}"] [data-index="${index}"]`);
+    for (const other of this.body.querySelectorAll(".rl-highlighted"))
+      other.classList.toggle("rl-highlighted", other === cell);
     cell?.classList.add("rl-highlighted");
   }
 
   /** Asks why an entry is not committed. @param {Event} event */
   ask(event) {
-    const cell = /** @type {Element} */ (event.target).closest(".rl-entry[role=button]")?.parentElement;
+    const cell = /** @type {Element} */ (event.target).closest(
+      ".rl-entry[role=button]",
+    )?.parentElement;
     const row = /** @type {HTMLElement | null | undefined} */ (cell?.closest("[data-log]"));
-    if (cell && row) this.send({ type: "AskAboutEntry", server: row.dataset.log ?? "", index: Number(cell.dataset.index) });
+    if (cell && row)
+      this.send({
+        type: "AskAboutEntry",
+        server: row.dataset.log ?? "",
+        index: Number(cell.dataset.index),
+      });
   }
 
   /** @param {LogState} state */
@@ -112,9 +157,18 @@ class LogGrid {
     if (!state || !this.width) return;
     const fit = fitColumns(state, this.width);
     const latest = Math.max(state.first, Math.min(state.last, state.end) - fit.count + 1);
-    const first = Math.max(state.first, Math.min(this.from ?? followCommit(state, fit.count), latest));
+    const first = Math.max(
+      state.first,
+      Math.min(this.from ?? followCommit(state, fit.count), latest),
+    );
     this.indexes = Array.from({ length: fit.count }, (_, offset) => first + offset);
-    const columns = ["name", ...(fit.notes ? ["notes"] : []), ...(fit.snapshot ? ["snapshot"] : []), ...this.indexes, "rest"];
+    const columns = [
+      "name",
+      ...(fit.notes ? ["notes"] : []),
+      ...(fit.snapshot ? ["snapshot"] : []),
+      ...this.indexes,
+      "rest",
+    ];
     setAttributes(this.table, {
       style: `--column: ${fit.column}px; --notes: ${fit.notes}px; --snapshot: ${fit.snapshot}px`,
       "data-compact": fit.column < ROOMY_PX,
@@ -134,11 +188,17 @@ class LogGrid {
     this.refreshTabStop();
   }
 
-  /** The controls of the window, if it does not show everything. An exported page has only the window. @param {number} first @param {number} last */
+  /**
+   * The controls of the window, if it does not show everything. An exported page has only the
+   * window.
+   * @param {number} first @param {number} last
+   */
   drawControls(first, last) {
     const { state, controls } = this;
     if (!controls) return;
-    const [begin, end] = state.can_ask ? [state.begin, state.end] : [state.first, Math.min(state.last, state.end)];
+    const [begin, end] = state.can_ask
+      ? [state.begin, state.end]
+      : [state.first, Math.min(state.last, state.end)];
     setAttributes(controls.whose, { text: whoseProgress(state.servers) });
     setAttributes(controls.node, { hidden: first <= begin && last >= end && this.from === null });
     setAttributes(controls.follow, { "aria-pressed": String(this.from === null) });
@@ -152,9 +212,14 @@ class LogGrid {
   }
 }
 
-/** With several leaders, says whose matchIndex and nextIndex the rows show. @param {LogRowState[]} servers */
+/**
+ * With several leaders, says whose matchIndex and nextIndex the rows show.
+ * @param {LogRowState[]} servers
+ */
 function whoseProgress(servers) {
-  const leaders = servers.filter((server) => server.alive && server.role === "leader").sort((a, b) => b.term - a.term);
+  const leaders = servers
+    .filter((server) => server.alive && server.role === "leader")
+    .sort((a, b) => b.term - a.term);
   return leaders.length > 1 ? ` · match, next: ${leaders[0].id}'s` : "";
 }
 
@@ -162,10 +227,18 @@ function whoseProgress(servers) {
 function makeColumnHead(column) {
   if (column === "snapshot") return html("th", { scope: "col", class: "rl-snapshot" }, column);
   if (typeof column === "string") return html("td", { class: `rl-${column}` });
-  return html("th", { scope: "col", class: "rl-index" }, html("span", { class: "rl-copies" }), html("span", {}, String(column)));
+  return html(
+    "th",
+    { scope: "col", class: "rl-index" },
+    html("span", { class: "rl-copies" }),
+    html("span", {}, String(column)),
+  );
 }
 
-/** Above an index that is not committed stands how many servers have its entry. @param {Element} head @param {number} index @param {LogState} state */
+/**
+ * Above an index that is not committed stands how many servers have its entry.
+ * @param {Element} head @param {number} index @param {LogState} state
+ */
 function updateColumnHead(head, index, state) {
   const copies = state.copies.find((one) => one.index === index);
   setAttributes(head.children[0], {

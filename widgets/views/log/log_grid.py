@@ -1,4 +1,5 @@
-"""The logs of all servers: a window of columns that follows the commit index, unless the person scrolls.
+"""The logs of all servers: a window of columns that follows the commit index, unless the person
+scrolls.
 
 Only the window is read and sent, so the cost does not grow with the log.
 """
@@ -11,7 +12,13 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import OpenSession
-from raftcore.vocabulary.events import Applied, Committed, ConfigurationChanged, EntriesAppended, Event
+from raftcore.vocabulary.events import (
+    Applied,
+    Committed,
+    ConfigurationChanged,
+    EntriesAppended,
+    Event,
+)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from widgets.assets import read_assets
@@ -31,7 +38,10 @@ FRAMES_PER_UPDATE = 2
 
 
 class LogGrid(View):
-    """Sends AskAboutEntry (play/commands.py). Handles {"type": "ScrollLog", "from": index}; "from": None follows the commit index again."""
+    """Sends AskAboutEntry (play/commands.py).
+
+    Handles {"type": "ScrollLog", "from": index}; "from": None follows the commit index again.
+    """
 
     _esm = read_assets("js/dist/log_grid.js")
     _css = read_assets("views/log/log_grid.css")
@@ -68,8 +78,16 @@ class LogGrid(View):
         return log_svg(view)
 
 
-def log_state(view: ClusterView, start: Index | None, draw_entry: Callable[[Entry], Any] | None = None, columns: int = COLUMNS) -> LogState:
-    """The window from `start`; None: the window around the highest commit index. draw_entry: replaces `entry_state`."""
+def log_state(
+    view: ClusterView,
+    start: Index | None,
+    draw_entry: Callable[[Entry], Any] | None = None,
+    columns: int = COLUMNS,
+) -> LogState:
+    """The window from `start`; None: the window around the highest commit index.
+
+    draw_entry: replaces `entry_state`.
+    """
     draw_entry = draw_entry or entry_state
     logs = [server.log for server in view.servers.values()]
     end = max(log.last_index for log in logs)
@@ -93,32 +111,54 @@ def log_state(view: ClusterView, start: Index | None, draw_entry: Callable[[Entr
 
 
 def copies(view: ClusterView, first: Index, last: Index) -> list[CopiesState]:
-    """For each index, how many voters have its entry. Where entries conflict: the latest leader's, or else the most frequent one."""
+    """For each index, how many voters have its entry.
+
+    Where entries conflict: the latest leader's, or else the most frequent one.
+    """
     voters = [view.servers[name] for name in view.configuration.all_voters if name in view.servers]
     leader = view.latest_leader
     found: list[CopiesState] = []
     for index in range(first, last + 1):
-        terms = Counter(server.log[index].term for server in voters if server.log.base_index < index <= kept_until(server))
+        terms = Counter(
+            server.log[index].term
+            for server in voters
+            if server.log.base_index < index <= kept_until(server)
+        )
         if terms:
             is_leaders = leader and leader.log.base_index < index <= leader.log.last_index
             term = leader.log[index].term if leader and is_leaders else terms.most_common(1)[0][0]
-            found.append({"index": index, "term": term, "count": terms[term], "voters": len(voters), "contested": terms.keys() != {term}})
+            found.append(
+                {
+                    "index": index,
+                    "term": term,
+                    "count": terms[term],
+                    "voters": len(voters),
+                    "contested": terms.keys() != {term},
+                }
+            )
     return found
 
 
 def kept_until(server: ServerView) -> Index:
     """The last index that a server is sure to have. A crash may have lost what was not synced."""
-    return server.log.last_index if server.alive else min(server.synced_index, server.log.last_index)
+    return (
+        server.log.last_index if server.alive else min(server.synced_index, server.log.last_index)
+    )
 
 
-def evidence(checked: CheckReport, first: Index, last: Index) -> dict[ServerId, dict[str, list[str]]]:
-    """For each server, the entries in the window that show a violation, with the violated properties."""
+def evidence(
+    checked: CheckReport, first: Index, last: Index
+) -> dict[ServerId, dict[str, list[str]]]:
+    """For each server, the entries in the window that show a violation, with the violated
+    properties.
+    """
     found: dict[ServerId, dict[str, list[str]]] = {}
     for broken in checked.visible_violations:
         for _, event in broken.events:
             indexes = entries_named(event)
             for index in range(max(first, indexes.start), min(last + 1, indexes.stop)):
-                properties = found.setdefault(event.server, {}).setdefault(str(index), [])  # type: ignore[attr-defined]  # who names entries has one
+                # who names entries has one
+                properties = found.setdefault(event.server, {}).setdefault(str(index), [])  # type: ignore[attr-defined]
                 if broken.violation.property not in properties:
                     properties.append(broken.violation.property)
     return found
@@ -138,14 +178,24 @@ def entries_named(event: Event) -> range:
 def entry_state(entry: Entry) -> EntryState:
     """An entry for the browser."""
     if isinstance(entry.command, Configuration):
-        return (entry.term, command_label(entry.command), f"{entry_text(entry)}. {CONFIGURATION}", "configuration")
+        return (
+            entry.term,
+            command_label(entry.command),
+            f"{entry_text(entry)}. {CONFIGURATION}",
+            "configuration",
+        )
     if isinstance(entry.command, OpenSession):
         return (entry.term, entry.client_id, f"{entry_text(entry)}. {SESSION}", "session")
     return (entry.term, command_label(entry.command), entry_text(entry), "")
 
 
-def row(view: ClusterView, server: ServerView, first: Index, last: Index, numbers: dict[Entry, int]) -> LogRowState:
-    """One server's row. `numbers`: the distinct entries so far; most servers have the same ones, so each is sent once."""
+def row(
+    view: ClusterView, server: ServerView, first: Index, last: Index, numbers: dict[Entry, int]
+) -> LogRowState:
+    """One server's row.
+
+    `numbers`: the distinct entries so far; most servers have the same ones, so each is sent once.
+    """
     leader = view.latest_leader
     progress = leader.progress.get(server.id) if leader and leader.id != server.id else None
     return {
@@ -161,7 +211,9 @@ def row(view: ClusterView, server: ServerView, first: Index, last: Index, number
         "snapshot": snapshot_state(server),
         "first": max(first, server.log.base_index + 1),
         "last": server.log.last_index,
-        "cells": [numbers.setdefault(entry, len(numbers)) for entry in server.log.window(first, last)],
+        "cells": [
+            numbers.setdefault(entry, len(numbers)) for entry in server.log.window(first, last)
+        ],
         "match": progress.match_index if progress else None,
         "next": progress.next_index if progress else None,
         "sending": progress.state.value if progress else "",
@@ -171,7 +223,10 @@ def row(view: ClusterView, server: ServerView, first: Index, last: Index, number
 
 def sent_text(leader: ServerId, follower: ServerId, progress: ProgressView) -> str:
     """How a leader replicates to a follower."""
-    known = f"{follower}'s log matches {leader}'s up to {progress.match_index:,}; next entry to send: {progress.next_index:,}."
+    known = (
+        f"{follower}'s log matches {leader}'s up to {progress.match_index:,}; next entry to send: "
+        f"{progress.next_index:,}."
+    )
     return f"{known} {leader} sends {REPLICATION[progress.state]}"
 
 
@@ -182,7 +237,10 @@ def snapshot_state(server: ServerView) -> SnapshotState | None:
         return None
     if snapshot is None:
         return {"index": index, "term": term, "text": SNAPSHOT}
-    amount = f"{size(snapshot.size_bytes)}, {counted(len(snapshot.kv_store), 'key')}, {counted(len(snapshot.sessions), 'session')}"
+    amount = (
+        f"{size(snapshot.size_bytes)}, {counted(len(snapshot.kv_store), 'key')}, "
+        f"{counted(len(snapshot.sessions), 'session')}"
+    )
     text = f"{server.id}'s snapshot to {index:,}, term {term}: {amount}. {SNAPSHOT}"
     return {"index": index, "term": term, "text": text}
 

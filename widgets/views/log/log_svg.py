@@ -13,8 +13,14 @@ def log_svg(view: ClusterView, columns: int = COLUMNS) -> str:
     """The last columns of every log."""
     end = max(server.log.last_index for server in view.servers.values())
     first = max(1, end - columns + 1)
-    heads = [text(105 + 62 * place, 14, str(first + place), size=11, fill=SOFT) for place in range(min(columns, end))]
-    rows = [log_row(server, first, columns, HEAD_PX + ROW_PX * place) for place, server in enumerate(view.servers.values())]
+    heads = [
+        text(105 + 62 * place, 14, str(first + place), size=11, fill=SOFT)
+        for place in range(min(columns, end))
+    ]
+    rows = [
+        log_row(server, first, columns, HEAD_PX + ROW_PX * place)
+        for place, server in enumerate(view.servers.values())
+    ]
     return picture(80 + 62 * columns, rows_height(view), *heads, *rows)
 
 
@@ -26,15 +32,27 @@ def rows_height(view: ClusterView) -> int:
 def log_row(server: ServerView, first: int, columns: int, y: float) -> str:
     role = server.role.value[0].upper() if server.alive else "crashed"
     drawn = [text(4, y + 16, server.id, bold=True, anchor="start")]
-    drawn += [text(4, y + 29, f"{role} · t{server.current_term}", size=11, fill=SOFT, anchor="start")]
+    drawn += [
+        text(4, y + 29, f"{role} · t{server.current_term}", size=11, fill=SOFT, anchor="start")
+    ]
     held_from = max(first, server.log.base_index + 1)  # earlier entries are compacted
     for index, entry in enumerate(server.log.window(held_from, first + columns - 1), held_from):
         x, solid = 76 + 62 * (index - first), index <= server.known_committed
         fill, ink = term_colours(entry.term)
-        edge: dict[str, object] = {"stroke": INK} if solid else {"stroke": SOFT, "stroke_dasharray": "4 3", "fill_opacity": 0.45}
+        edge: dict[str, object] = (
+            {"stroke": INK}
+            if solid
+            else {"stroke": SOFT, "stroke_dasharray": "4 3", "fill_opacity": 0.45}
+        )
         drawn.append(box(x + 1, y + 1, 56, 33, rx=6, fill=fill, stroke_width=2, **edge))
-        drawn += [text(x + 29, y + 15, str(entry.term), size=11, bold=True, fill=ink if solid else INK)]
-        drawn += [text(x + 29, y + 28, command_label(entry.command, 8), size=11, fill=ink if solid else INK)]
+        drawn += [
+            text(x + 29, y + 15, str(entry.term), size=11, bold=True, fill=ink if solid else INK)
+        ]
+        drawn += [
+            text(
+                x + 29, y + 28, command_label(entry.command, 8), size=11, fill=ink if solid else INK
+            )
+        ]
     if server.alive and first - 1 <= server.commit_index < first + columns:
         drawn.append(box(72 + 62 * (server.commit_index - first + 1), y - 1, 4, 37, fill=INK))
     return faded(server, *drawn)

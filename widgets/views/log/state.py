@@ -9,7 +9,9 @@ from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from widgets.views.ring.state import RoleName, ServerPlace
 
 EntryState: TypeAlias = tuple[Term, str, str, str]
-"""An entry: its term, a label that fits its box, the full text, and "configuration", "session" or ""."""
+"""An entry: its term, a label that fits its box, the full text, and "configuration", "session" or
+"".
+"""
 
 
 class SnapshotState(TypedDict):
@@ -21,10 +23,13 @@ class SnapshotState(TypedDict):
 
 
 class LogRowState(TypedDict):
-    """One server's log, up to index `last`. cells: positions in the list of entries, from index `first` on.
+    """One server's log, up to index `last`.
+
+    cells: positions in the list of entries, from index `first` on.
 
     commit: its commit index; of a crashed server, the one that it had.
-    match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends, in a word and in sentences.
+    match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends,
+    in a word and in sentences.
     """
 
     id: ServerId
@@ -47,7 +52,10 @@ class LogRowState(TypedDict):
 
 
 class CopiesState(TypedDict):
-    """How many of the voters have the entry with this index and term. contested: whether others have another entry there."""
+    """How many of the voters have the entry with this index and term.
+
+    contested: whether others have another entry there.
+    """
 
     index: Index
     term: Term
@@ -57,7 +65,9 @@ class CopiesState(TypedDict):
 
 
 class LogState(TypedDict):
-    """A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.
+    """A window of all logs, from index `first` to `last`.
+
+    begin, end: the first and last index of any. commit: the highest one.
 
     copies: for each index in the window that is not known to be committed.
     """

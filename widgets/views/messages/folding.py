@@ -1,6 +1,7 @@
 """Which messages the panel folds away, and why.
 
-Nearly every message can still change something, if only a term or a timer. So the reasons state facts, and none says that it does nothing.
+Nearly every message can still change something, if only a term or a timer. So the reasons state
+facts, and none says that it does nothing.
 """
 
 from collections.abc import Hashable, Iterable
@@ -10,7 +11,15 @@ from msgspec.structs import replace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import MessageSent
-from raftcore.vocabulary.messages import AppendEntries, ClientReply, ClientRequest, PreVote, PreVoteReply, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    ClientReply,
+    ClientRequest,
+    PreVote,
+    PreVoteReply,
+    RequestVote,
+    RequestVoteReply,
+)
 
 OLDER_TERM = "older term than its receiver"
 ELECTION_OVER = "its candidate has stopped asking"
@@ -20,7 +29,10 @@ REPEAT = "repeats a listed one"
 
 
 def fold_reasons(view: ClusterView, messages: Iterable[MessageSent]) -> dict[int, str]:
-    """For each message by id, why it is folded, or "". Of equal ones the first is listed. One that a person holds is never folded."""
+    """For each message by id, why it is folded, or "".
+
+    Of equal ones the first is listed. One that a person holds is never folded.
+    """
     reasons = {}
     listed: set[Hashable] = set()
     for sent in messages:
@@ -28,7 +40,11 @@ def fold_reasons(view: ClusterView, messages: Iterable[MessageSent]) -> dict[int
             reasons[sent.id] = ""
             continue
         content = content_of(sent)
-        reasons[sent.id] = why_outdated(view, sent) or why_blocked(view, sent) or (REPEAT if content in listed else "")
+        reasons[sent.id] = (
+            why_outdated(view, sent)
+            or why_blocked(view, sent)
+            or (REPEAT if content in listed else "")
+        )
         listed.add(content)
     return reasons
 
@@ -36,17 +52,26 @@ def fold_reasons(view: ClusterView, messages: Iterable[MessageSent]) -> dict[int
 def why_outdated(view: ClusterView, sent: MessageSent) -> str:
     """How a message is behind its receiver or its election, or ""."""
     message, receiver = sent.message, view.servers.get(sent.target)
-    if receiver is None or isinstance(message, ClientRequest | ClientReply | PreVote | PreVoteReply):  # their terms decide nothing alone
+    # their terms decide nothing alone
+    if receiver is None or isinstance(
+        message, ClientRequest | ClientReply | PreVote | PreVoteReply
+    ):
         return ""
     if message.term < receiver.current_term:
         return OLDER_TERM
     if isinstance(message, RequestVote):
         candidate = view.servers.get(sent.source)
-    elif isinstance(message, RequestVoteReply) and message.term == receiver.current_term:  # a later term would depose its receiver
+    elif isinstance(message, RequestVoteReply) and message.term == receiver.current_term:
+        # a later term would depose its receiver
         candidate = receiver
     else:
         return ""
-    still_asks = candidate and candidate.alive and candidate.role is Role.CANDIDATE and candidate.current_term == message.term
+    still_asks = (
+        candidate
+        and candidate.alive
+        and candidate.role is Role.CANDIDATE
+        and candidate.current_term == message.term
+    )
     return "" if still_asks else ELECTION_OVER
 
 
@@ -59,6 +84,12 @@ def why_blocked(view: ClusterView, sent: MessageSent) -> str:
 
 
 def content_of(sent: MessageSent) -> Hashable:
-    """What a repeated message has in common with the first one: a leader repeats an AppendEntries in each heartbeat round."""
+    """What a repeated message has in common with the first one: a leader repeats an AppendEntries
+    in each heartbeat round.
+    """
     message = sent.message
-    return sent.source, sent.target, replace(message, round=0) if isinstance(message, AppendEntries) else message
+    return (
+        sent.source,
+        sent.target,
+        replace(message, round=0) if isinstance(message, AppendEntries) else message,
+    )

@@ -25,31 +25,57 @@ class MessagesPanel {
     /** @type {number | null} */
     this.selected = null;
     this.showsFolded = false;
-    this.holdAll = this.makeButton("hold-all", MESSAGES.holdAll, () => send({ type: "HoldMessages" }));
-    this.releaseAll = this.makeButton("release-all", MESSAGES.releaseAll, () => send({ type: "ReleaseMessages" }));
+    this.holdAll = this.makeButton("hold-all", MESSAGES.holdAll, () =>
+      send({ type: "HoldMessages" }),
+    );
+    this.releaseAll = this.makeButton("release-all", MESSAGES.releaseAll, () =>
+      send({ type: "ReleaseMessages" }),
+    );
     this.byHand = this.makeButton("by-hand", MESSAGES.byHand, () => this.toggleByHand());
-    this.unfold = button("", { "data-do": "unfold", title: MESSAGES.folded.about, onclick: () => this.toggleFolded() });
+    this.unfold = button("", {
+      "data-do": "unfold",
+      title: MESSAGES.folded.about,
+      onclick: () => this.toggleFolded(),
+    });
     this.hint = html("span", { class: "rl-soft rl-grow" });
     this.list = html("ol", { "aria-label": MESSAGES.list });
     this.more = html("p", { class: "rl-soft" });
-    const head = html("div", { class: "rl-row rl-head" }, this.holdAll, this.releaseAll, this.byHand, this.hint, this.unfold);
+    const head = html(
+      "div",
+      { class: "rl-row rl-head" },
+      this.holdAll,
+      this.releaseAll,
+      this.byHand,
+      this.hint,
+      this.unfold,
+    );
     root.append(head, html("div", { class: "rl-list" }, this.list, this.more));
     this.refreshHead = shareTabStop(head, "button");
     this.refreshList = shareTabStop(this.list, "button");
-    root.addEventListener("rl-select-message", (/** @type {any} */ event) => this.select(event.detail));
+    root.addEventListener("rl-select-message", (/** @type {any} */ event) =>
+      this.select(event.detail),
+    );
   }
 
-  /** @param {string} name @param {{ label: string, about: string }} text @param {() => void} onclick */
+  /**
+   * @param {string} name @param {{ label: string, about: string }} text @param {() => void} onclick
+   */
   makeButton(name, { label, about }, onclick) {
     return button(label, { "data-do": name, title: about, onclick });
   }
 
-  /** Lets new messages take so long that a person must deliver them, or restores the usual delay. */
+  /**
+   * Lets new messages take so long that a person must deliver them, or restores the usual delay.
+   */
   toggleByHand() {
     const { servers, healthy_delay_ms } = this.state;
     const delay_ms = this.isByHand ? healthy_delay_ms : [BY_HAND_MS, BY_HAND_MS];
     const actions = directions(servers).map((ends) => ({ type: "SetLink", ...ends, delay_ms }));
-    this.send({ type: "TakeActions", actions, what: this.isByHand ? "deliver messages again" : "let new messages wait" });
+    this.send({
+      type: "TakeActions",
+      actions,
+      what: this.isByHand ? "deliver messages again" : "let new messages wait",
+    });
   }
 
   toggleFolded() {
@@ -77,15 +103,22 @@ class MessagesPanel {
     setAttributes(this.holdAll, { disabled: held === messages.length && more === 0 });
     setAttributes(this.releaseAll, { disabled: held === 0 });
     setAttributes(this.byHand, { "aria-pressed": String(this.isByHand) });
-    const hint = messages.length === 0 ? MESSAGES.none : playing && !this.isByHand ? MESSAGES.pauseFirst : "";
+    const hint =
+      messages.length === 0 ? MESSAGES.none : playing && !this.isByHand ? MESSAGES.pauseFirst : "";
     setAttributes(this.hint, { text: hint });
     const folded = messages.filter((message) => message.folded).length;
-    setAttributes(this.unfold, { text: MESSAGES.folded.label(folded), "aria-expanded": String(this.showsFolded) });
+    setAttributes(this.unfold, {
+      text: MESSAGES.folded.label(folded),
+      "aria-expanded": String(this.showsFolded),
+    });
     setHidden(this.unfold, folded === 0);
     reconcile(
       this.list,
-      messages.filter((message) => this.showsFolded || !message.folded || message.id === this.selected),
-      (message) => `${message.id} ${message.text}`, // another run has another message with this number
+      messages.filter(
+        (message) => this.showsFolded || !message.folded || message.id === this.selected,
+      ),
+      // another run has another message with this number
+      (message) => `${message.id} ${message.text}`,
       (message) => this.makeRow(message),
       (row, message) => this.updateRow(row, message),
     );
@@ -96,15 +129,38 @@ class MessagesPanel {
 
   /** @param {MessageState} message */
   makeRow({ id, source, target, term, text }) {
-    const onclick = () => shareInLab(this.root, "rl-select-message", this.selected === id ? null : id);
+    const onclick = () =>
+      shareInLab(this.root, "rl-select-message", this.selected === id ? null : id);
     const ends = html("b", {}, `${source} → ${target}`);
-    const mark = html("i", { class: termClass(term), title: term ? `term ${term}` : "" }, term ? String(term) : "");
-    const choose = button("", { class: "rl-message", title: text, "data-message": id, onclick }, ends, mark, html("span", {}, text));
+    const mark = html(
+      "i",
+      { class: termClass(term), title: term ? `term ${term}` : "" },
+      term ? String(term) : "",
+    );
+    const choose = button(
+      "",
+      { class: "rl-message", title: text, "data-message": id, onclick },
+      ends,
+      mark,
+      html("span", {}, text),
+    );
     const actions = Object.entries(MESSAGE_ACTIONS).map(([type, { label, about }]) => {
       const act = () => this.act(/** @type {ActionName} */ (type), id);
-      return button(label, { "data-do": type, title: about, "aria-label": `${label}: ${source} → ${target}, ${text}`, onclick: act });
+      return button(label, {
+        "data-do": type,
+        title: about,
+        "aria-label": `${label}: ${source} → ${target}, ${text}`,
+        onclick: act,
+      });
     });
-    return html("li", {}, html("span", { class: "rl-when" }), choose, html("small", { class: "rl-soft" }), ...actions);
+    return html(
+      "li",
+      {},
+      html("span", { class: "rl-when" }),
+      choose,
+      html("small", { class: "rl-soft" }),
+      ...actions,
+    );
   }
 
   /** @param {Element} row @param {MessageState} message */
@@ -113,12 +169,18 @@ class MessagesPanel {
     const isHeld = deliver_ms === null;
     const isSelected = id === this.selected;
     setAttributes(row, { class: isSelected ? "rl-selected" : null });
-    setAttributes(when, { text: whenText(deliver_ms, this.state.now_ms), class: isHeld ? "rl-when rl-held" : "rl-when" });
+    setAttributes(when, {
+      text: whenText(deliver_ms, this.state.now_ms),
+      class: isHeld ? "rl-when rl-held" : "rl-when",
+    });
     setAttributes(choose, { "aria-pressed": String(isSelected) });
     setAttributes(reason, { text: folded, hidden: isSelected }); // the rarer actions take its room
     for (const action of actions) {
       const name = /** @type {string} */ (action.getAttribute("data-do"));
-      setAttributes(action, { hidden: RARE.has(name) && !isSelected, disabled: isHeld && ONLY_IN_FLIGHT.has(name) });
+      setAttributes(action, {
+        hidden: RARE.has(name) && !isSelected,
+        disabled: isHeld && ONLY_IN_FLIGHT.has(name),
+      });
     }
   }
 

@@ -14,7 +14,9 @@ MAX_ROWS = 60
 
 
 class MessagesPanel(View):
-    """Sends actions on single messages, HoldMessages, ReleaseMessages and TakeActions (play/commands.py)."""
+    """Sends actions on single messages, HoldMessages, ReleaseMessages and TakeActions
+    (play/commands.py).
+    """
 
     _esm = read_assets("js/dist/messages_panel.js")
     _css = read_assets("views/messages/messages_panel.css")
@@ -29,7 +31,9 @@ class MessagesPanel(View):
         return {
             "now_ms": view.at_ms,
             "playing": frame.lab.playing,
-            "messages": [message_state(sent, folded[sent.id], held=sent.id in view.held_ms) for sent in shown],
+            "messages": [
+                message_state(sent, folded[sent.id], held=sent.id in view.held_ms) for sent in shown
+            ],
             "more": max(0, len(view.messages) - MAX_ROWS),
             "servers": list(view.servers),
             "delay_ms": max((link.delay_ms[0] for link in view.links.values()), default=0.0),

@@ -6,7 +6,9 @@ from raftcore.vocabulary.basic_types import Address, ServerId, Term
 
 
 class MessageState(TypedDict):
-    """A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held.
+    """A message that has not arrived yet.
+
+    text: its kind and fields. deliver_ms: None while it is held.
 
     folded: why it is listed only on request, or "".
     """

@@ -1,4 +1,5 @@
-// The narration. While time passes, sentences follow each other without flicker, and a screen reader hears only some of them.
+// The narration. While time passes, sentences follow each other without flicker, and a screen
+// reader hears only some of them.
 
 import { button, html, icon, setAttributes, setAvailability } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
@@ -7,11 +8,17 @@ import { NARRATION } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-/** The shortest time that a message takes at the default speed. A longer one would leave the sentence behind the picture. */
+/**
+ * The shortest time that a message takes at the default speed. A longer one would leave the
+ * sentence behind the picture.
+ */
 export const VISIBLE_MS = 300;
 const SPEAKING_MS = 8000;
 
-/** Shows texts that each stay for some time while the run plays. A later text replaces one that still waits. */
+/**
+ * Shows texts that each stay for some time while the run plays. A later text replaces one that
+ * still waits.
+ */
 export class HeldText {
   /** @param {number} hold_ms @param {(text: string) => void} show */
   constructor(hold_ms, show) {
@@ -44,23 +51,44 @@ export class HeldText {
 
 /** @param {HTMLElement} root @param {Send} send */
 function startNarration(root, send) {
-  const step = (/** @type {"PreviousNotable" | "NextNotable"} */ type, /** @type {"back" | "on"} */ name, /** @type {string} */ label) =>
-    button("", { class: "rl-plain", "data-do": `narration-${name}`, "aria-label": label, onclick: () => send({ type }) }, icon(name));
+  const step = (
+    /** @type {"PreviousNotable" | "NextNotable"} */ type,
+    /** @type {"back" | "on"} */ name,
+    /** @type {string} */ label,
+  ) =>
+    button(
+      "",
+      {
+        class: "rl-plain",
+        "data-do": `narration-${name}`,
+        "aria-label": label,
+        onclick: () => send({ type }),
+      },
+      icon(name),
+    );
   const previous = step("PreviousNotable", "back", NARRATION.previous);
   const next = step("NextNotable", "on", NARRATION.next);
   const text = html("p", { class: "rl-sentence", "aria-hidden": "true" });
   const spoken = html("span", { class: "rl-spoken", role: "status", "aria-live": "polite" });
   root.append(previous, next, text, spoken);
   const refreshTabStop = shareTabStop(root, "[data-do]");
-  const visible = new HeldText(VISIBLE_MS, (sentence) => setAttributes(text, { text: sentence, title: sentence }));
-  const audible = new HeldText(SPEAKING_MS, (sentence) => setAttributes(spoken, { text: sentence }));
+  const visible = new HeldText(VISIBLE_MS, (sentence) =>
+    setAttributes(text, { text: sentence, title: sentence }),
+  );
+  const audible = new HeldText(SPEAKING_MS, (sentence) =>
+    setAttributes(spoken, { text: sentence }),
+  );
   let highlighted = "";
 
   /** @param {NarrationState} state */
   function highlight({ playing, servers, message, entry }) {
     const detail = playing
       ? { servers: [], message: null, entry: null }
-      : { servers, message: message || null, entry: entry ? { server: servers[0], index: entry } : null };
+      : {
+          servers,
+          message: message || null,
+          entry: entry ? { server: servers[0], index: entry } : null,
+        };
     const key = JSON.stringify(detail);
     if (key !== highlighted) shareInLab(root, "rl-highlight", detail);
     highlighted = key;

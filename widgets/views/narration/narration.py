@@ -1,4 +1,6 @@
-"""The narration: what has just happened, in a sentence, and steps to the notable events before and after it."""
+"""The narration: what has just happened, in a sentence, and steps to the notable events before and
+after it.
+"""
 
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
@@ -20,7 +22,13 @@ class NarrationLine(View):
     _css = read_assets("views/narration/narration.css")
 
     def inputs(self, frame: Frame) -> object:
-        return frame.run, narrated_position(frame), frame.lab.playing, frame.view.at_ms > 0, can_go_on(frame)
+        return (
+            frame.run,
+            narrated_position(frame),
+            frame.lab.playing,
+            frame.view.at_ms > 0,
+            can_go_on(frame),
+        )
 
     def view_state(self, frame: Frame) -> NarrationState:
         narration = narration_of(frame)
@@ -39,7 +47,10 @@ class NarrationLine(View):
 
 
 def narrated_position(frame: Frame) -> int:
-    """Up to where the events are narrated. While time passes, a sentence has to be read: only a notable event replaces it."""
+    """Up to where the events are narrated.
+
+    While time passes, a sentence has to be read: only a notable event replaces it.
+    """
     if not frame.lab.playing:
         return frame.position
     notable = frame.notable_events.before(frame.position)
@@ -47,17 +58,29 @@ def narrated_position(frame: Frame) -> int:
 
 
 def narration_of(frame: Frame) -> Narration:
-    """What to tell in this frame. A violation is more important than anything else that happened at its time."""
+    """What to tell in this frame.
+
+    A violation is more important than anything else that happened at its time.
+    """
     position = narrated_position(frame)
     if not position:
         return BEGINNING
     begin = frame.trace.position_before(frame.trace[position - 1].at_ms)
-    violated = next((it for it in frame.check_report.first_violations if begin <= it.detected_at_position < position), None)
+    violated = next(
+        (
+            it
+            for it in frame.check_report.first_violations
+            if begin <= it.detected_at_position < position
+        ),
+        None,
+    )
     return _violation(violated) if violated else narrate(frame.trace, position)
 
 
 def _violation(report: ViolationReport) -> Narration:
-    return Narration(clip(violation_text(report.violation), LONGEST), tuple(report.violation.servers))
+    return Narration(
+        clip(violation_text(report.violation), LONGEST), tuple(report.violation.servers)
+    )
 
 
 def can_go_on(frame: Frame) -> bool:

@@ -4,7 +4,10 @@ from typing import TypedDict
 
 
 class NarrationState(TypedDict):
-    """What has just happened, and what that is about. message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none."""
+    """What has just happened, and what that is about.
+
+    message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none.
+    """
 
     text: str
     servers: list[str]

@@ -1,4 +1,5 @@
-// A question about a run, the answer that the student commits to, and then whether it is right. All text comes from the kernel.
+// A question about a run, the answer that the student commits to, and then whether it is right. All
+// text comes from the kernel.
 
 import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -31,12 +32,29 @@ class Prediction {
     this.question = html("h3", { id: this.group });
     this.facts = html("p", { class: "rl-facts" });
     this.hint = html("p", { class: "rl-soft" });
-    this.options = html("div", { class: "rl-options", role: "group", "aria-labelledby": this.group });
-    this.number = html("input", { type: "number", step: "any", "aria-labelledby": this.group, oninput: () => this.offer() });
+    this.options = html("div", {
+      class: "rl-options",
+      role: "group",
+      "aria-labelledby": this.group,
+    });
+    this.number = html("input", {
+      type: "number",
+      step: "any",
+      "aria-labelledby": this.group,
+      oninput: () => this.offer(),
+    });
     this.unit = html("span");
     this.commit = html("button", { type: "submit", class: "rl-main" }, PREDICTION.answer);
-    this.replay = button(PREDICTION.show, { onclick: () => send({ type: "ShowContinuation" }) }, icon("play"), ` ${PREDICTION.show}`);
-    this.again = button(PREDICTION.again, { title: PREDICTION.againTitle, onclick: () => send({ type: "AskAgain" }) });
+    this.replay = button(
+      PREDICTION.show,
+      { onclick: () => send({ type: "ShowContinuation" }) },
+      icon("play"),
+      ` ${PREDICTION.show}`,
+    );
+    this.again = button(PREDICTION.again, {
+      title: PREDICTION.againTitle,
+      onclick: () => send({ type: "AskAgain" }),
+    });
     this.verdict = html("div", { class: "rl-verdict", role: "status" });
     this.notice = html("p", { class: "rl-notice", role: "alert" });
     this.form = html(
@@ -47,14 +65,28 @@ class Prediction {
       this.commit,
     );
     const actions = html("div", { class: "rl-row" }, this.replay, this.again);
-    root.append(html("h4", {}, PREDICTION.title), this.question, this.facts, this.hint, this.form, this.verdict, this.notice, actions);
+    root.append(
+      html("h4", {}, PREDICTION.title),
+      this.question,
+      this.facts,
+      this.hint,
+      this.form,
+      this.verdict,
+      this.notice,
+      actions,
+    );
   }
 
   /** @param {Event} event */
   answer(event) {
     event.preventDefault();
     const { kind } = this.state;
-    const given = kind === "number" ? Number(this.number.value) : kind === "choice" ? this.chosen[0] : this.chosen;
+    const given =
+      kind === "number"
+        ? Number(this.number.value)
+        : kind === "choice"
+          ? this.chosen[0]
+          : this.chosen;
     this.send({ type: "CommitAnswer", given });
   }
 
@@ -67,7 +99,10 @@ class Prediction {
     this.draw();
   }
 
-  /** Enables the button once there is an answer. No option may be the right answer to a question with several. */
+  /**
+   * Enables the button once there is an answer. No option may be the right answer to a question
+   * with several.
+   */
   offer() {
     const { kind, options, verdict } = this.state;
     const complete = {
@@ -92,14 +127,22 @@ class Prediction {
     else if (given !== null) this.number.value = String(given);
     setAttributes(this.question, { text: state.question });
     setAttributes(this.facts, { text: state.facts, hidden: !state.facts });
-    setAttributes(this.hint, { text: PREDICTION.hints[state.kind], hidden: verdict !== null || !PREDICTION.hints[state.kind] });
+    setAttributes(this.hint, {
+      text: PREDICTION.hints[state.kind],
+      hidden: verdict !== null || !PREDICTION.hints[state.kind],
+    });
     setAttributes(this.number, { disabled: verdict !== null });
     setAttributes(this.unit, { text: state.unit });
-    setAttributes(/** @type {Element} */ (this.number.parentElement), { hidden: state.kind !== "number" });
+    setAttributes(/** @type {Element} */ (this.number.parentElement), {
+      hidden: state.kind !== "number",
+    });
     setAttributes(this.replay, { hidden: verdict === null || !state.can_show });
     setAttributes(this.again, { hidden: verdict === null || state.seed === null });
     setAttributes(this.notice, { text: state.notice, hidden: !state.notice });
-    setAttributes(this.verdict, { hidden: verdict === null, "data-right": verdict ? String(verdict.right) : null });
+    setAttributes(this.verdict, {
+      hidden: verdict === null,
+      "data-right": verdict ? String(verdict.right) : null,
+    });
     reconcile(
       this.verdict,
       verdict ? [verdict.title, ...verdict.sentences] : [],
@@ -109,7 +152,10 @@ class Prediction {
     this.draw();
   }
 
-  /** The options, each with its place among the chosen ones, and after the answer whether it is right. */
+  /**
+   * The options, each with its place among the chosen ones, and after the answer whether it is
+   * right.
+   */
   draw() {
     const { kind, options, verdict } = this.state;
     reconcile(
@@ -136,7 +182,9 @@ class Prediction {
           "data-right": isJudged ? String(isRight) : null,
         });
         const chosen = kind === "order" ? String(place + 1) : "✓";
-        setAttributes(node.children[0], { text: isJudged ? (isRight ? "✓" : "✕") : place < 0 ? "" : chosen });
+        setAttributes(node.children[0], {
+          text: isJudged ? (isRight ? "✓" : "✕") : place < 0 ? "" : chosen,
+        });
       },
     );
     this.offer();

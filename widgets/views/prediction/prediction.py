@@ -10,11 +10,19 @@ from widgets.play.frame import Frame
 from widgets.views.base import View
 from widgets.views.prediction.state import AnswerKind, PredictionState, VerdictState
 
-KINDS: Mapping[type, AnswerKind] = {Choice: "choice", Several: "several", Number: "number", Order: "order"}
+KINDS: Mapping[type, AnswerKind] = {
+    Choice: "choice",
+    Several: "several",
+    Number: "number",
+    Order: "order",
+}
 
 
 class PredictionView(View):
-    """Sends CommitAnswer, ShowContinuation and AskAgain. notice: why something was not possible, or ""."""
+    """Sends CommitAnswer, ShowContinuation and AskAgain.
+
+    notice: why something was not possible, or "".
+    """
 
     _esm = read_assets("js/dist/prediction.js")
     _css = read_assets("views/prediction/prediction.css")
@@ -60,7 +68,13 @@ def verdict_state(prediction: Prediction, answer: Answer) -> VerdictState:
     remark = "" if prediction.is_right else answer.remark(prediction.given)
     return {
         "right": prediction.is_right,
-        "title": "Right." if prediction.is_right else f"Not quite: the answer is {answer.solution}.",
+        "title": "Right."
+        if prediction.is_right
+        else f"Not quite: the answer is {answer.solution}.",
         "sentences": [sentence for sentence in (remark, answer.reason) if sentence],
-        "solution": [answer.right] if isinstance(answer, Choice) else list(answer.right) if isinstance(answer, Several | Order) else [],
+        "solution": [answer.right]
+        if isinstance(answer, Choice)
+        else list(answer.right)
+        if isinstance(answer, Several | Order)
+        else [],
     }

@@ -1,10 +1,14 @@
-// The clock of the moving messages. Between two states it runs on by itself, a little behind the latest state.
+// The clock of the moving messages. Between two states it runs on by itself, a little behind the
+// latest state.
 
 const LAG_MS = 100;
 
 /** @typedef {Pick<RingState, "now_ms" | "speed" | "playing" | "discontinuity">} ClockState */
 
-/** Simulated time for each frame. Small corrections hide that states arrive unevenly; after a jump in time it starts anew. */
+/**
+ * Simulated time for each frame. Small corrections hide that states arrive unevenly; after a jump
+ * in time it starts anew.
+ */
 export function makeClock() {
   /** @type {ClockState | null} */
   let latest = null;
@@ -15,7 +19,9 @@ export function makeClock() {
   /** Whether the state jumped in time. @param {ClockState} state @param {number} now */
   function absorb(state, now) {
     const isLeap = state.now_ms > shown + Math.max(2000 * state.speed, 1);
-    const jumped = latest !== null && (state.discontinuity !== latest.discontinuity || state.now_ms < latest.now_ms || isLeap);
+    const jumped =
+      latest !== null &&
+      (state.discontinuity !== latest.discontinuity || state.now_ms < latest.now_ms || isLeap);
     if (latest === null || jumped) shown = state.now_ms;
     latest = state;
     arrived = now;
@@ -25,9 +31,12 @@ export function makeClock() {
   /** The simulated time to show in this frame. @param {number} now */
   function tick(now) {
     if (latest === null) return 0;
-    const passed = now - drawn < 250 ? now - drawn : 16; // after a pause of the animation: one frame, not the whole pause
+    // after a pause of the animation: one frame, not the whole pause
+    const passed = now - drawn < 250 ? now - drawn : 16;
     drawn = now;
-    const goal = latest.playing ? latest.now_ms + latest.speed * Math.min(now - arrived - LAG_MS, LAG_MS) : latest.now_ms;
+    const goal = latest.playing
+      ? latest.now_ms + latest.speed * Math.min(now - arrived - LAG_MS, LAG_MS)
+      : latest.now_ms;
     if (latest.playing) shown += latest.speed * passed;
     shown += (goal - shown) * Math.min(1, passed / 160);
     if (!latest.playing && Math.abs(goal - shown) < 0.01) shown = goal;

@@ -1,4 +1,5 @@
-// The buttons in the upper corners of the ring, which layout.js keeps free: Heal while a link has a fault, and Legend.
+// The buttons in the upper corners of the ring, which layout.js keeps free: Heal while a link has a
+// fault, and Legend.
 
 import { button, html, setHidden } from "../../js/nodes.js";
 import { shareTabStop } from "../../js/tab_stop.js";
@@ -13,9 +14,20 @@ export class Corners {
   constructor(send) {
     this.send = send;
     const { label, about } = CONTROL_TEXTS.heal;
-    this.heal = button(label, { "data-do": "heal", title: `${about} (h)`, hidden: true, onclick: () => send({ type: "Heal" }) });
+    this.heal = button(label, {
+      "data-do": "heal",
+      title: `${about} (h)`,
+      hidden: true,
+      onclick: () => send({ type: "Heal" }),
+    });
     this.legend = makeLegend();
-    this.node = html("div", { class: "rl-corners" }, this.heal, this.legend.opener, this.legend.panel);
+    this.node = html(
+      "div",
+      { class: "rl-corners" },
+      this.heal,
+      this.legend.opener,
+      this.legend.panel,
+    );
     this.refreshTabStop = shareTabStop(this.node, "button");
   }
 

@@ -5,7 +5,8 @@
 /** @typedef {{ left: number, top: number, width: number, height: number }} Box */
 /** @typedef {{ width: number, height: number }} Size */
 /**
- * @typedef {{ from: Point, unit: Point, start: number, end: number }} Path A direction, and the distances at which the way begins and ends.
+ * @typedef {{ from: Point, unit: Point, start: number, end: number }} Path A direction, and the
+ *   distances at which the way begins and ends.
  */
 
 export const ASIDE = 5;
@@ -31,7 +32,8 @@ export function positionOf(ring, id) {
 }
 
 /**
- * The point at this share of a path. `aside` shifts it to the right, so that messages that meet do not cover each other.
+ * The point at this share of a path. `aside` shifts it to the right, so that messages that meet do
+ * not cover each other.
  * @param {Path} path @param {number} share @returns {Point}
  */
 export function pointOn(path, share, aside = 0) {
@@ -69,13 +71,18 @@ export function lineEnds(from, to) {
 
 /** From a point to the nearest point of a box. @param {Point} point @param {Box} box */
 export function distanceTo({ x, y }, { left, top, width, height }) {
-  return Math.hypot(Math.max(0, left - x, x - left - width), Math.max(0, top - y, y - top - height));
+  return Math.hypot(
+    Math.max(0, left - x, x - left - width),
+    Math.max(0, top - y, y - top - height),
+  );
 }
 
 /** The area that two boxes share. @param {Box} one @param {Box} other */
 export function overlap(one, other) {
-  const width = Math.min(one.left + one.width, other.left + other.width) - Math.max(one.left, other.left);
-  const height = Math.min(one.top + one.height, other.top + other.height) - Math.max(one.top, other.top);
+  const width =
+    Math.min(one.left + one.width, other.left + other.width) - Math.max(one.left, other.left);
+  const height =
+    Math.min(one.top + one.height, other.top + other.height) - Math.max(one.top, other.top);
   return Math.max(0, width) * Math.max(0, height);
 }
 
@@ -85,7 +92,8 @@ const GAP = 8;
 const ANCHOR_COST = 20;
 
 /**
- * Where a panel of this size goes: at one side of the anchor, within the room, where it covers least of the obstacles.
+ * Where a panel of this size goes: at one side of the anchor, within the room, where it covers
+ * least of the obstacles.
  * @param {Box} anchor @param {Size} size @param {Box} room @param {Box[]} obstacles @returns {Box}
  */
 export function placeBeside(anchor, size, room, obstacles) {
@@ -98,7 +106,9 @@ export function placeBeside(anchor, size, room, obstacles) {
     ...tops.map((top) => ({ left: anchor.left - GAP - size.width, top })),
     ...lefts.map((left) => ({ left, top: anchor.top - GAP - size.height })),
   ].map((corner) => movedInto({ ...corner, ...size }, room));
-  const costs = places.map((place) => obstacles.reduce((sum, one) => sum + overlap(place, one), ANCHOR_COST * overlap(place, anchor)));
+  const costs = places.map((place) =>
+    obstacles.reduce((sum, one) => sum + overlap(place, one), ANCHOR_COST * overlap(place, anchor)),
+  );
   return places[costs.indexOf(Math.min(...costs))];
 }
 
@@ -109,7 +119,10 @@ export function movedInto(box, room) {
   return { ...box, left, top };
 }
 
-/** Shows a panel above the whole page, so that no view clips it. @param {HTMLElement} panel @param {Box} anchor @param {Box[]} obstacles */
+/**
+ * Shows a panel above the whole page, so that no view clips it.
+ * @param {HTMLElement} panel @param {Box} anchor @param {Box[]} obstacles
+ */
 export function showBeside(panel, anchor, obstacles) {
   if (!panel.isConnected) return;
   panel.togglePopover(true);

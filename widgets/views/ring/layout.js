@@ -1,13 +1,16 @@
-// Where the servers stand, in pixels: clockwise on a curve that fills the room, with a gap between the sides of a partition.
+// Where the servers stand, in pixels: clockwise on a curve that fills the room, with a gap between
+// the sides of a partition.
 // No server covers another one or a button, and no note covers a server.
 
 import { apart, distanceTo, movedInto, overlap } from "./geometry.js";
 
 /** @import { Box, Point, Size } from "./geometry.js" */
 /**
- * disc, edge: the radii of a server without and with its timer. gaps: a point between each two sides.
+ * disc, edge: the radii of a server without and with its timer. gaps: a point between each two
+ * sides.
  * clients: for each server, where its clients stand.
- * @typedef {Size & { positions: Map<string, Point>, disc: number, edge: number, gaps: Point[], clients: Map<string, Point> }} Layout
+ * @typedef {Size & { positions: Map<string, Point>, disc: number, edge: number, gaps: Point[],
+ *   clients: Map<string, Point> }} Layout
  */
 
 const LARGEST_DISC = 30;
@@ -17,7 +20,8 @@ const TIMER_PX = 5;
 const MARGIN_PX = 4; // for the marks around a server
 const SHORTEST_LINK_PX = 2;
 const LINK_PX_PER_DISC_PX = 18; // a disc grows beyond the legible size only if the links stay long
-const GAP_SHARE = 0.2; // of the way around, for all gaps of a partition together; less among many servers
+// of the way around, for all gaps of a partition together; less among many servers
+const GAP_SHARE = 0.2;
 const FEW_SERVERS = 5;
 const MAX_FLATNESS = 2.2;
 const CURVE_POINTS = 240;
@@ -34,29 +38,46 @@ export function buttonBoxes(width) {
 
 /**
  * The layout with the largest discs that fit.
- * @param {string[]} ids @param {string[][]} sides The servers that links connect. @param {number} width @param {number} height
+ * @param {string[]} ids
+ * @param {string[][]} sides The servers that links connect.
+ * @param {number} width
+ * @param {number} height
  * @returns {Layout}
  */
 export function ringLayout(ids, sides, width, height) {
   const seats = seatsOf(ids, sides);
   let ring = arrange(seats, LARGEST_DISC, width, height);
-  while (!hasRoom(ring) && ring.disc > SMALLEST_DISC) ring = arrange(seats, ring.disc - 1, width, height);
+  while (!hasRoom(ring) && ring.disc > SMALLEST_DISC)
+    ring = arrange(seats, ring.disc - 1, width, height);
   for (const id of ids) ring.clients.set(id, clientPosition(ring, id));
   return ring;
 }
 
-/** @typedef {{ servers: [string, number][], gaps: number[] }} Seats Shares of the way around, clockwise from the top. */
+/**
+ * @typedef {{ servers: [string, number][], gaps: number[] }} Seats Shares of the way around,
+ *   clockwise from the top.
+ */
 
-/** One side stands at the left: the one with which the servers move least. @param {string[]} ids @param {string[][]} sides @returns {Seats} */
+/**
+ * One side stands at the left: the one with which the servers move least.
+ * @param {string[]} ids @param {string[][]} sides @returns {Seats}
+ */
 function seatsOf(ids, sides) {
   const usual = (/** @type {string} */ id) => ids.indexOf(id) / ids.length;
   if (sides.length === 1) return { servers: ids.map((id) => [id, usual(id)]), gaps: [] };
   const sideOf = (/** @type {string} */ id) => sides.findIndex((side) => side.includes(id));
   const border = ids.findIndex((id) => sideOf(id) !== sideOf(ids[ids.length - 1]));
-  const around = [...ids.slice(border), ...ids.slice(0, border)]; // neighbours stay neighbours, also the last and the first server
-  const ordered = [...new Set(around.map(sideOf))].map((side) => around.filter((id) => sideOf(id) === side));
-  const choices = ordered.map((_, first) => seatsApart([...ordered.slice(first), ...ordered.slice(0, first)]));
-  const moves = choices.map(({ servers }) => servers.reduce((sum, [id, share]) => sum - Math.cos(2 * Math.PI * (share - usual(id))), 0));
+  // neighbours stay neighbours, also the last and the first server
+  const around = [...ids.slice(border), ...ids.slice(0, border)];
+  const ordered = [...new Set(around.map(sideOf))].map((side) =>
+    around.filter((id) => sideOf(id) === side),
+  );
+  const choices = ordered.map((_, first) =>
+    seatsApart([...ordered.slice(first), ...ordered.slice(0, first)]),
+  );
+  const moves = choices.map(({ servers }) =>
+    servers.reduce((sum, [id, share]) => sum - Math.cos(2 * Math.PI * (share - usual(id))), 0),
+  );
   return choices[moves.indexOf(Math.min(...moves))];
 }
 
@@ -76,11 +97,22 @@ function seatsApart(sides) {
   return seats;
 }
 
-/** @param {Seats} seats @param {number} disc @param {number} width @param {number} height @returns {Layout} */
+/**
+ * @param {Seats} seats
+ * @param {number} disc
+ * @param {number} width
+ * @param {number} height
+ * @returns {Layout}
+ */
 function arrange(seats, disc, width, height) {
   const edge = disc + TIMER_PX;
-  const [wide, high] = [width, height].map((length) => Math.max(1, length - 2 * (edge + MARGIN_PX)));
-  const size = { width: Math.min(wide, high * MAX_FLATNESS), height: Math.min(high, wide * MAX_FLATNESS) };
+  const [wide, high] = [width, height].map((length) =>
+    Math.max(1, length - 2 * (edge + MARGIN_PX)),
+  );
+  const size = {
+    width: Math.min(wide, high * MAX_FLATNESS),
+    height: Math.min(high, wide * MAX_FLATNESS),
+  };
   const at = curveOf(size);
   const stretch = stretchTo(
     seats.servers.map(([, share]) => at(share)),
@@ -90,11 +122,16 @@ function arrange(seats, disc, width, height) {
     const { x, y } = stretch(at(share));
     return { x: width / 2 + x, y: height / 2 + y };
   };
-  const positions = new Map(seats.servers.map(([id, share]) => [id, belowButtons(place(share), edge, width)]));
+  const positions = new Map(
+    seats.servers.map(([id, share]) => [id, belowButtons(place(share), edge, width)]),
+  );
   return { positions, disc, edge, width, height, gaps: seats.gaps.map(place), clients: new Map() };
 }
 
-/** An ellipse around the origin: the point at a share of its length, clockwise from the top. @param {Size} size */
+/**
+ * An ellipse around the origin: the point at a share of its length, clockwise from the top.
+ * @param {Size} size
+ */
 function curveOf({ width, height }) {
   const points = Array.from({ length: CURVE_POINTS + 1 }, (_, step) => {
     const angle = (2 * Math.PI * step) / CURVE_POINTS;
@@ -111,11 +148,15 @@ function curveOf({ width, height }) {
   };
 }
 
-/** Moves points so that these ones fill the size, around the origin. @param {Point[]} points @param {Size} size */
+/**
+ * Moves points so that these ones fill the size, around the origin.
+ * @param {Point[]} points @param {Size} size
+ */
 function stretchTo(points, { width, height }) {
   const along = (/** @type {number[]} */ values, /** @type {number} */ length) => {
     const [least, most] = [Math.min(...values), Math.max(...values)];
-    const factor = most - least > length / 2 ? length / (most - least) : 1; // one or two servers fill nothing
+    // one or two servers fill nothing
+    const factor = most - least > length / 2 ? length / (most - least) : 1;
     return (/** @type {number} */ value) => (value - (least + most) / 2) * factor;
   };
   const [xs, ys] = [points.map(({ x }) => x), points.map(({ y }) => y)];
@@ -134,13 +175,16 @@ function belowButtons({ x, y }, edge, width) {
 function hasRoom({ positions, disc, edge }) {
   const link = SHORTEST_LINK_PX + LINK_PX_PER_DISC_PX * Math.max(0, disc - LEGIBLE_DISC);
   const all = [...positions.values()];
-  return all.every((one, place) => all.slice(place + 1).every((other) => apart(one, other) >= 2 * edge + link));
+  return all.every((one, place) =>
+    all.slice(place + 1).every((other) => apart(one, other) >= 2 * edge + link),
+  );
 }
 
 // ---- beside a server
 
 const CLEARLY_FARTHER_PX = 9;
-const REACH_PX = 32; // to the middle of a box; a wide one seems to belong to a server only above or below it
+// to the middle of a box; a wide one seems to belong to a server only above or below it
+const REACH_PX = 32;
 const DIRECTIONS = Array.from({ length: 24 }, (_, step) => (2 * Math.PI * step) / 24);
 
 /** @param {Layout} ring @param {string} id @returns {Point} */
@@ -155,9 +199,13 @@ export function middleOf({ left, top, width, height }) {
 }
 
 /**
- * A box at this distance from a server that covers nothing and is nearest to that server: of those, one close to it and far from the
- * middle, where the messages fly. Undefined if there is none.
- * @param {Layout} ring @param {string} id @param {Size} size @param {number} distance @param {Box[]} taken
+ * A box at this distance from a server that covers nothing and is nearest to that server: of those,
+ * one close to it and far from the middle, where the messages fly. Undefined if there is none.
+ * @param {Layout} ring
+ * @param {string} id
+ * @param {Size} size
+ * @param {number} distance
+ * @param {Box[]} taken
  */
 export function freeBoxBeside(ring, id, size, distance, taken) {
   const server = /** @type {Point} */ (ring.positions.get(id));
@@ -167,14 +215,23 @@ export function freeBoxBeside(ring, id, size, distance, taken) {
   const isFree = (/** @type {Box} */ box) =>
     distanceTo(server, box) >= ring.edge + distance - 2 &&
     apart(server, middleOf(box)) <= ring.edge + distance + REACH_PX &&
-    others.every((other) => distanceTo(other, box) > distanceTo(server, box) + CLEARLY_FARTHER_PX) &&
+    others.every(
+      (other) => distanceTo(other, box) > distanceTo(server, box) + CLEARLY_FARTHER_PX,
+    ) &&
     obstacles.every((obstacle) => overlap(box, obstacle) === 0);
-  const free = DIRECTIONS.map((angle) => movedInto(boxAt(server, angle, ring.edge + distance, size), room)).filter(isFree);
-  const costs = free.map(middleOf).map((middle) => 3 * apart(middle, server) - apart(middle, middleOf(room)));
+  const free = DIRECTIONS.map((angle) =>
+    movedInto(boxAt(server, angle, ring.edge + distance, size), room),
+  ).filter(isFree);
+  const costs = free
+    .map(middleOf)
+    .map((middle) => 3 * apart(middle, server) - apart(middle, middleOf(room)));
   return free.at(costs.indexOf(Math.min(...costs)));
 }
 
-/** The box in this direction that has this distance from the point. @param {Point} point @param {number} angle @param {number} distance @param {Size} size */
+/**
+ * The box in this direction that has this distance from the point.
+ * @param {Point} point @param {number} angle @param {number} distance @param {Size} size
+ */
 function boxAt(point, angle, distance, size) {
   const at = (/** @type {number} */ way) => ({
     left: point.x + way * Math.cos(angle) - size.width / 2,

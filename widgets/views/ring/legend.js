@@ -1,4 +1,5 @@
-// The legend, behind a button: everything that the ring draws, except what this cluster can't produce.
+// The legend, behind a button: everything that the ring draws, except what this cluster can't
+// produce.
 
 import { button, html, reconcile, svg, termClass, viewOf } from "../../js/nodes.js";
 import { LEGEND, SHAPES } from "../../text/ring.js";
@@ -9,18 +10,28 @@ import { makeVote, PAUSE_MARK } from "./servers.js";
 import { HOLD_MARK } from "./traffic.js";
 
 /** @import { Mark } from "./marks.js" */
-/** @typedef {{ name: keyof typeof SHAPES, draw: () => Element[], canOccur?: (state: RingState) => boolean }} Entry */
+/**
+ * @typedef {{ name: keyof typeof SHAPES, draw: () => Element[], canOccur?: (state: RingState) =>
+ *   boolean }} Entry
+ */
 
-const group = (/** @type {string} */ name, /** @type {Element[]} */ ...parts) => svg("g", { class: name }, ...parts);
+const group = (/** @type {string} */ name, /** @type {Element[]} */ ...parts) =>
+  svg("g", { class: name }, ...parts);
 const circle = (/** @type {string} */ name, r = 8) => svg("circle", { class: name, r });
-const path = (/** @type {string} */ name, /** @type {string} */ d) => svg("path", { class: name, d });
+const path = (/** @type {string} */ name, /** @type {string} */ d) =>
+  svg("path", { class: name, d });
 const line = (x1 = -15, x2 = 15) => svg("line", { x1, x2 });
 const disc = (/** @type {string} */ name) => group(`${name} ${termClass(1)}`, circle("disc"));
 const arc = () => path("timer", "M0 -7A7 7 0 1 1 -7 0");
 
 /** A disc with this border, and its badge. @param {string} name @param {Element} sign */
 function withBadge(name, sign) {
-  const badge = svg("g", { class: "badge", transform: "translate(18,0)" }, svg("circle", { r: 8 }), sign);
+  const badge = svg(
+    "g",
+    { class: "badge", transform: "translate(18,0)" },
+    svg("circle", { r: 8 }),
+    sign,
+  );
   return [svg("g", { class: name, transform: "translate(-6,0)" }, disc(""), badge)];
 }
 
@@ -41,7 +52,11 @@ function hasPreVotes(state) {
 
 /** @param {RingState} state */
 function hasTransfers(state) {
-  return isAvailable(state, "TransferLeadership") || flies(state, "timeout") || state.servers.some((server) => server.transfer);
+  return (
+    isAvailable(state, "TransferLeadership") ||
+    flies(state, "timeout") ||
+    state.servers.some((server) => server.transfer)
+  );
 }
 
 /** @param {RingState} state @param {ServerState["place"]} place */
@@ -57,17 +72,32 @@ const SERVERS = [
   { name: "leader", draw: () => withBadge("leader", letter("L")) },
   { name: "crashed", draw: () => withBadge("crashed", path("", CROSS_MARK)) },
   { name: "paused", draw: () => withBadge("paused", path("", PAUSE_MARK)) },
-  { name: "learner", draw: () => [disc("learner")], canOccur: (state) => hasPlace(state, "learner") },
-  { name: "outsider", draw: () => [disc("outsider")], canOccur: (state) => hasPlace(state, "outsider") },
+  {
+    name: "learner",
+    draw: () => [disc("learner")],
+    canOccur: (state) => hasPlace(state, "learner"),
+  },
+  {
+    name: "outsider",
+    draw: () => [disc("outsider")],
+    canOccur: (state) => hasPlace(state, "outsider"),
+  },
   { name: "timer", draw: () => [arc()] },
   { name: "lease", draw: () => [group("leader", arc())], canOccur: (state) => state.leader_guard },
   { name: "lacksMajority", draw: () => [group("lacks-majority", circle("halo"))] },
-  { name: "violated", draw: () => [group("violated", circle("halo"))], canOccur: (state) => Boolean(state.violated?.length) },
+  {
+    name: "violated",
+    draw: () => [group("violated", circle("halo"))],
+    canOccur: (state) => Boolean(state.violated?.length),
+  },
   { name: "highlighted", draw: () => [group("highlighted", circle("halo", 9))] },
 ];
 
 /** @type {Entry[]} */
-const VOTES = /** @type {const} */ (["held", "flying", "refused", "none"]).map((name) => ({ name, draw: () => [makeVote(name)] }));
+const VOTES = /** @type {const} */ (["held", "flying", "refused", "none"]).map((name) => ({
+  name,
+  draw: () => [makeVote(name)],
+}));
 
 /** @type {Entry[]} */
 const MESSAGES = [
@@ -75,7 +105,11 @@ const MESSAGES = [
   { name: "heartbeat", draw: () => message({ hollow: true }) },
   { name: "vote", draw: () => message({ kind: "vote" }) },
   { name: "prevote", draw: () => message({ kind: "prevote" }), canOccur: hasPreVotes },
-  { name: "snapshot", draw: () => message({ kind: "snapshot" }), canOccur: (state) => state.has_snapshots },
+  {
+    name: "snapshot",
+    draw: () => message({ kind: "snapshot" }),
+    canOccur: (state) => state.has_snapshots,
+  },
   { name: "timeout", draw: () => message({ kind: "timeout" }), canOccur: hasTransfers },
   { name: "client", draw: () => message({ kind: "client" }) },
   { name: "reply", draw: () => message({ reply: true }) },
@@ -89,9 +123,19 @@ const LINKS = [
   { name: "lossy", draw: () => [group("half lossy", line())] },
   { name: "slow", draw: () => [group("half slow", line())] },
   { name: "cut", draw: () => [group("half cut", line(-15, -4), line(15, 4))] },
-  { name: "oneWay", draw: () => [group("half", line(-15, 0), path("arrow", "M-5 -4 2 0 -5 4")), group("half cut", line(15, 6))] },
+  {
+    name: "oneWay",
+    draw: () => [
+      group("half", line(-15, 0), path("arrow", "M-5 -4 2 0 -5 4")),
+      group("half cut", line(15, 6)),
+    ],
+  },
   { name: "partition", draw: () => [path("divider", "M0 -9V9")] },
-  { name: "transfer", draw: () => [group("transfer", line(-15, 12), path("", "M6 -5 14 0 6 5"))], canOccur: hasTransfers },
+  {
+    name: "transfer",
+    draw: () => [group("transfer", line(-15, 12), path("", "M6 -5 14 0 6 5"))],
+    canOccur: hasTransfers,
+  },
 ];
 
 const SECTIONS = [
@@ -103,7 +147,10 @@ const SECTIONS = [
 
 /** The sections with what can occur in this cluster. @param {RingState} state */
 export function legendOf(state) {
-  return SECTIONS.map(({ title, entries }) => ({ title, entries: entries.filter(({ canOccur }) => canOccur?.(state) ?? true) }));
+  return SECTIONS.map(({ title, entries }) => ({
+    title,
+    entries: entries.filter(({ canOccur }) => canOccur?.(state) ?? true),
+  }));
 }
 
 export function makeLegend() {
@@ -117,7 +164,8 @@ export function makeLegend() {
   opener.popoverTargetElement = panel;
   panel.addEventListener("toggle", () => {
     if (isOpen)
-      showBeside(panel, viewOf(panel).getBoundingClientRect(), []); // not over the picture that it explains
+      // not over the picture that it explains
+      showBeside(panel, viewOf(panel).getBoundingClientRect(), []);
     else panel.style.translate = "";
   });
   panel.addEventListener("beforetoggle", (/** @type {any} */ event) => {
@@ -134,7 +182,8 @@ export function makeLegend() {
       isOpen ? legendOf(state) : [],
       ({ title }) => title,
       ({ title }) => html("section", {}, html("b", {}, title), html("ul")),
-      (section, { entries }) => reconcile(section.children[1], entries, ({ name }) => name, makeEntry),
+      (section, { entries }) =>
+        reconcile(section.children[1], entries, ({ name }) => name, makeEntry),
     );
   }
 
@@ -143,5 +192,10 @@ export function makeLegend() {
 
 /** @param {Entry} entry */
 function makeEntry({ name, draw }) {
-  return html("li", {}, svg("svg", { viewBox: "-17 -10 40 20", "aria-hidden": "true" }, ...draw()), SHAPES[name]);
+  return html(
+    "li",
+    {},
+    svg("svg", { viewBox: "-17 -10 40 20", "aria-hidden": "true" }, ...draw()),
+    SHAPES[name],
+  );
 }

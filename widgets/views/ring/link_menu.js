@@ -16,19 +16,38 @@ export function makeLinkMenu(send, close) {
   let links = [];
   const setBoth = (/** @type {boolean} */ up) => () => {
     const actions = links.map(({ source, target }) => ({ type: "SetLink", source, target, up }));
-    send({ type: "TakeActions", actions, what: LINK_MENU.done(links[0], up) }); // one command, which can be undone at once
+    // one command, which can be undone at once
+    send({ type: "TakeActions", actions, what: LINK_MENU.done(links[0], up) });
     close();
   };
-  const cut = button(LINK_MENU.cut, { "data-do": "cut", "aria-description": LINK_MENU.aboutCut, onclick: setBoth(false) });
-  const restore = button(LINK_MENU.restore, { "data-do": "restore", "aria-description": LINK_MENU.aboutRestore, onclick: setBoth(true) });
+  const cut = button(LINK_MENU.cut, {
+    "data-do": "cut",
+    "aria-description": LINK_MENU.aboutCut,
+    onclick: setBoth(false),
+  });
+  const restore = button(LINK_MENU.restore, {
+    "data-do": "restore",
+    "aria-description": LINK_MENU.aboutRestore,
+    onclick: setBoth(true),
+  });
   const directions = [makeDirection(send), makeDirection(send)];
   const labels = directions[0].numbers.inputs.slice(0, ROWS).map((input) => input.label);
   const rows = labels.map((label, place) => {
     const cells = directions.map(({ numbers }) => html("td", {}, numbers.inputs[place].input));
     return html("tr", {}, html("th", { scope: "row", class: "rl-soft" }, label), ...cells);
   });
-  const names = html("tr", {}, html("td"), ...directions.map(({ name }) => html("th", { scope: "col" }, name)));
-  const toggles = html("tr", {}, html("td"), ...directions.map(({ toggle }) => html("td", {}, toggle)));
+  const names = html(
+    "tr",
+    {},
+    html("td"),
+    ...directions.map(({ name }) => html("th", { scope: "col" }, name)),
+  );
+  const toggles = html(
+    "tr",
+    {},
+    html("td"),
+    ...directions.map(({ toggle }) => html("td", {}, toggle)),
+  );
   const node = html(
     "div",
     { class: "rl-wide" },
@@ -61,7 +80,11 @@ function makeDirection(send) {
     const direction = `${link.source} → ${link.target}`;
     const verb = link.up ? LINK_MENU.cutOne : LINK_MENU.restoreOne;
     setAttributes(name, { text: direction });
-    setAttributes(toggle, { text: verb, "data-direction": linkName(link.source, link.target), "aria-label": `${verb} ${direction}` });
+    setAttributes(toggle, {
+      text: verb,
+      "data-direction": linkName(link.source, link.target),
+      "aria-label": `${verb} ${direction}`,
+    });
     numbers.update(link);
   }
 

@@ -1,4 +1,5 @@
-// The links. A line has two halves: the half at a server is the direction that leaves it, with its own state.
+// The links. A line has two halves: the half at a server is the direction that leaves it, with its
+// own state.
 
 import { setAttributes, svg } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
@@ -6,7 +7,10 @@ import { linkText } from "../../text/ring.js";
 import { degrees, lineEnds, pathBetween, pointOn, translateTo } from "./geometry.js";
 
 /** @import { Layout } from "./layout.js" */
-/** @typedef {{ name: string, there: LinkState, back: LinkState }} LinkPair A pair of servers with both its directions. */
+/**
+ * @typedef {{ name: string, there: LinkState, back: LinkState }} LinkPair A pair of servers with
+ *   both its directions.
+ */
 
 const HEALTHY = { up: true, duplication: 0, reordering: 0, faults: [] };
 const GAP_PX = 7;
@@ -20,34 +24,64 @@ export function linkName(source, target) {
 export function pairsOf(state) {
   const changed = new Map(state.links.map((link) => [linkName(link.source, link.target), link]));
   const direction = (/** @type {string} */ source, /** @type {string} */ target) =>
-    changed.get(linkName(source, target)) ?? { ...HEALTHY, source, target, delay_ms: state.healthy_delay_ms, loss: state.healthy_loss };
+    changed.get(linkName(source, target)) ?? {
+      ...HEALTHY,
+      source,
+      target,
+      delay_ms: state.healthy_delay_ms,
+      loss: state.healthy_loss,
+    };
   const ids = state.servers.map((server) => server.id);
   return ids.flatMap((one, place) =>
-    ids.slice(place + 1).map((other) => ({ name: linkName(one, other), there: direction(one, other), back: direction(other, one) })),
+    ids.slice(place + 1).map((other) => ({
+      name: linkName(one, other),
+      there: direction(one, other),
+      back: direction(other, one),
+    })),
   );
 }
 
 export function makeLine() {
-  const half = () => svg("g", {}, svg("line"), svg("path", { class: "arrow", d: "M-5 -4 2 0 -5 4" }));
+  const half = () =>
+    svg("g", {}, svg("line"), svg("path", { class: "arrow", d: "M-5 -4 2 0 -5 4" }));
   return svg("g", { class: "link" }, half(), half());
 }
 
-/** @param {Element} node @param {LinkPair} pair @param {Layout} ring @param {{ selected: boolean, state: RingState }} look */
+/**
+ * @param {Element} node
+ * @param {LinkPair} pair
+ * @param {Layout} ring
+ * @param {{ selected: boolean, state: RingState }} look
+ */
 export function updateLine(node, { there, back }, ring, { selected, state }) {
   const oneWay = there.up !== back.up;
-  const isWithinSide = state.sides.some((side) => side.includes(there.source) && side.includes(there.target));
+  const isWithinSide = state.sides.some(
+    (side) => side.includes(there.source) && side.includes(there.target),
+  );
   setAttributes(node, { class: selected ? "link chosen" : isWithinSide ? "link" : "link across" });
-  [there, back].forEach((link, place) => updateHalf(node.children[place], link, { oneWay, name: halfClass(link, state) }, ring));
+  [there, back].forEach((link, place) =>
+    updateHalf(node.children[place], link, { oneWay, name: halfClass(link, state) }, ring),
+  );
 }
 
-/** Dashed: messages are lost, copied or reordered. Heavy: they are slow. The numbers are in the tip. @param {LinkState} link @param {ClusterState} state */
+/**
+ * Dashed: messages are lost, copied or reordered. Heavy: they are slow. The numbers are in the tip.
+ * @param {LinkState} link @param {ClusterState} state
+ */
 function halfClass(link, { healthy_loss, healthy_delay_ms }) {
   if (!link.up) return "half cut";
   const isLossy = link.loss > healthy_loss || link.duplication + link.reordering > 0;
-  return ["half", isLossy ? "lossy" : "", link.delay_ms[1] > healthy_delay_ms[1] ? "slow" : ""].filter(Boolean).join(" ");
+  return ["half", isLossy ? "lossy" : "", link.delay_ms[1] > healthy_delay_ms[1] ? "slow" : ""]
+    .filter(Boolean)
+    .join(" ");
 }
 
-/** @param {Element} node @param {LinkState} link @param {{ oneWay: boolean, name: string }} look @param {Layout} ring */
+/**
+ * @param {Element} node
+ * @param {LinkState} link
+ * @param {{ oneWay: boolean, name: string }} look
+ * @param {Layout} ring
+ */
 function updateHalf(node, link, { oneWay, name }, ring) {
   const [line, arrow] = node.children;
   const path = pathBetween(ring, link.source, link.target);
@@ -59,9 +93,17 @@ function updateHalf(node, link, { oneWay, name }, ring) {
   setAttributes(arrow, { display: oneWay && link.up ? null : "none", transform });
 }
 
-/** A line that can be clicked; it is much wider than the visible one. @param {LinkPair} pair @param {(name: string) => void} select */
+/**
+ * A line that can be clicked; it is much wider than the visible one.
+ * @param {LinkPair} pair @param {(name: string) => void} select
+ */
 export function makeLinkTarget(pair, select) {
-  const node = svg("line", { class: "link-target", tabindex: "-1", role: "button", "data-link": pair.name });
+  const node = svg("line", {
+    class: "link-target",
+    tabindex: "-1",
+    role: "button",
+    "data-link": pair.name,
+  });
   node.addEventListener("click", () => select(pair.name));
   onActivate(node, () => select(pair.name));
   return node;
@@ -70,5 +112,8 @@ export function makeLinkTarget(pair, select) {
 /** @param {Element} node @param {LinkPair} pair @param {Layout} ring */
 export function updateLinkTarget(node, pair, ring) {
   const path = pathBetween(ring, pair.there.source, pair.there.target);
-  setAttributes(node, { ...lineEnds(pointOn(path, 0), pointOn(path, 1)), "aria-label": linkText(pair) });
+  setAttributes(node, {
+    ...lineEnds(pointOn(path, 0), pointOn(path, 1)),
+    "aria-label": linkText(pair),
+  });
 }

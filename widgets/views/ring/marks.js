@@ -4,7 +4,10 @@ import { svg } from "../../js/nodes.js";
 
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow">} Mark */
 
-/** The shapes of messages; AppendEntries is a circle. @type {Partial<Record<FlightState["kind"], string>>} */
+/**
+ * The shapes of messages; AppendEntries is a circle.
+ * @type {Partial<Record<FlightState["kind"], string>>}
+ */
 const OUTLINES = {
   vote: "M0 -7.5 7.5 0 0 7.5 -7.5 0z",
   prevote: "M0 -7.5 7.5 0 0 7.5 -7.5 0z",
@@ -14,12 +17,17 @@ const OUTLINES = {
 const SHAPE_PX = 7;
 const CLIENT_HEIGHT = 16;
 
-/** @param {Mark} mark @param {number | null} heading In degrees; null for no arrowhead. @param {string} [client] */
+/**
+ * @param {Mark} mark
+ * @param {number | null} heading In degrees; null for no arrowhead.
+ * @param {string} [client]
+ */
 export function makeMark(mark, heading, client = "") {
   const side = mark.reply ? "reply" : mark.hollow ? "request hollow" : "request";
   const isClient = mark.kind === "client";
   const node = svg("g", { class: `flight ${mark.kind} ${side}` }, markShape(mark));
-  if (heading !== null) node.prepend(makeHead(heading, isClient ? clientRadius(mark, heading) : SHAPE_PX));
+  if (heading !== null)
+    node.prepend(makeHead(heading, isClient ? clientRadius(mark, heading) : SHAPE_PX));
   if (isClient) node.append(svg("text", { x: mark.reply ? -5 : 0, y: 4 }, client));
   if (mark.reply) {
     const d = mark.ok ? "M-3 0h6M0 -3v6" : "M-3 0h6";
@@ -30,7 +38,11 @@ export function makeMark(mark, heading, client = "") {
 
 /** @param {number} heading @param {number} distance */
 function makeHead(heading, distance) {
-  return svg("path", { class: "head", d: "M-0.5 -6 9 0 -0.5 6z", transform: `rotate(${heading}) translate(${distance},0)` });
+  return svg("path", {
+    class: "head",
+    d: "M-0.5 -6 9 0 -0.5 6z",
+    transform: `rotate(${heading}) translate(${distance},0)`,
+  });
 }
 
 /** @param {Mark} mark */
@@ -41,13 +53,23 @@ function clientWidth(mark) {
 /** From the middle of a client's mark to its border. @param {Mark} mark @param {number} heading */
 function clientRadius(mark, heading) {
   const angle = (heading * Math.PI) / 180;
-  return Math.round(Math.min(clientWidth(mark) / Math.abs(Math.cos(angle)), CLIENT_HEIGHT / Math.abs(Math.sin(angle))) / 2) + 1;
+  return (
+    Math.round(
+      Math.min(
+        clientWidth(mark) / Math.abs(Math.cos(angle)),
+        CLIENT_HEIGHT / Math.abs(Math.sin(angle)),
+      ) / 2,
+    ) + 1
+  );
 }
 
 /** @param {Mark} mark */
 function markShape(mark) {
   const [width, height] = [clientWidth(mark), CLIENT_HEIGHT];
-  if (mark.kind === "client") return svg("rect", { x: -width / 2, y: -height / 2, width, height, rx: height / 2 });
+  if (mark.kind === "client")
+    return svg("rect", { x: -width / 2, y: -height / 2, width, height, rx: height / 2 });
   const outline = OUTLINES[mark.kind];
-  return outline ? svg("path", { class: "shape", d: outline }) : svg("circle", { class: "shape", r: 6 });
+  return outline
+    ? svg("path", { class: "shape", d: outline })
+    : svg("circle", { class: "shape", r: 6 });
 }

@@ -7,22 +7,35 @@ import { ASIDE, degrees, lineEnds, pathBetween, pointOn, translateTo } from "./g
 
 /** @param {Element} layer @param {ServerState[]} leaders @param {Layout} ring */
 export function updateTransfers(layer, leaders, ring) {
-  const transfers = leaders.flatMap(({ id, transfer }) => (transfer && ring.positions.has(transfer) ? [{ id, target: transfer }] : []));
+  const transfers = leaders.flatMap(({ id, transfer }) =>
+    transfer && ring.positions.has(transfer) ? [{ id, target: transfer }] : [],
+  );
   reconcile(
     layer,
     transfers,
     (transfer) => transfer.id,
-    ({ id }) => svg("g", { class: "transfer", "data-transfer": id }, svg("line"), svg("path", { d: "M-9 -6 2 0 -9 6" })),
+    ({ id }) =>
+      svg(
+        "g",
+        { class: "transfer", "data-transfer": id },
+        svg("line"),
+        svg("path", { d: "M-9 -6 2 0 -9 6" }),
+      ),
     (node, { id, target }) => {
       const path = pathBetween(ring, id, target);
       const end = pointOn(path, 1, -ASIDE - 7);
       setAttributes(node.children[0], lineEnds(pointOn(path, 0, -ASIDE - 7), end));
-      setAttributes(node.children[1], { transform: `${translateTo(end)} rotate(${degrees(path)})` });
+      setAttributes(node.children[1], {
+        transform: `${translateTo(end)} rotate(${degrees(path)})`,
+      });
     },
   );
 }
 
-/** In a joint configuration, a line for each group: it needs a majority of its own (§6). @param {HTMLElement} node @param {MembershipState} membership */
+/**
+ * In a joint configuration, a line for each group: it needs a majority of its own (§6).
+ * @param {HTMLElement} node @param {MembershipState} membership
+ */
 export function updateQuorums(node, membership) {
   setHidden(node, membership.groups.length === 0);
   reconcile(

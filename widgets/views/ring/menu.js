@@ -4,17 +4,25 @@ import { button, html, icon, setAttributes, viewOf } from "../../js/nodes.js";
 import { MENU } from "../../text/controls.js";
 import { showBeside } from "./geometry.js";
 
-/** What the menu shows, and where. @typedef {{ title: string, content: HTMLElement, anchor: Element, key: string }} Opened key: names what is selected. */
+/**
+ * What the menu shows, and where.
+ * @typedef {{ title: string, content: HTMLElement, anchor: Element, key: string }} Opened key:
+ *   names what is selected.
+ */
 
 /** @param {Element} node */
 function boxOf(node) {
-  if (!node.matches(".link-target")) return (node.querySelector(".disc, .shape, rect") ?? node).getBoundingClientRect();
+  if (!node.matches(".link-target"))
+    return (node.querySelector(".disc, .shape, rect") ?? node).getBoundingClientRect();
   const { left, top, width, height } = node.getBoundingClientRect();
-  return { left: left + width / 2 - 9, top: top + height / 2 - 9, width: 18, height: 18 }; // the middle of a link
+  // the middle of a link
+  return { left: left + width / 2 - 9, top: top + height / 2 - 9, width: 18, height: 18 };
 }
 
 export class Menu {
-  /** @param {HTMLElement} root The ring. @param {HTMLElement[]} contents @param {() => void} close */
+  /**
+   * @param {HTMLElement} root The ring. @param {HTMLElement[]} contents @param {() => void} close
+   */
   constructor(root, contents, close) {
     this.root = root;
     this.contents = contents;
@@ -24,11 +32,23 @@ export class Menu {
     this.title = html("b");
     const label = { "data-do": "close-menu", "aria-label": MENU.close, title: MENU.close };
     const shut = button("", { class: "rl-plain", ...label, onclick: close }, icon("close"));
-    const head = html("div", { class: "rl-row rl-menu-title" }, this.title, html("span", { class: "rl-grow" }), shut);
-    this.node = html("div", { class: "rl-menu", role: "group", popover: "manual" }, head, ...contents);
+    const head = html(
+      "div",
+      { class: "rl-row rl-menu-title" },
+      this.title,
+      html("span", { class: "rl-grow" }),
+      shut,
+    );
+    this.node = html(
+      "div",
+      { class: "rl-menu", role: "group", popover: "manual" },
+      head,
+      ...contents,
+    );
     root.append(this.node);
     // With Shift, a person selects more servers, also those behind the menu.
-    const seeThrough = (/** @type {PointerEvent | KeyboardEvent} */ { shiftKey }) => this.node.classList.toggle("rl-see-through", shiftKey);
+    const seeThrough = (/** @type {PointerEvent | KeyboardEvent} */ { shiftKey }) =>
+      this.node.classList.toggle("rl-see-through", shiftKey);
     root.addEventListener("pointermove", seeThrough);
     root.addEventListener("keyup", seeThrough);
   }
@@ -43,7 +63,8 @@ export class Menu {
     }
     setAttributes(this.node, { "aria-label": opened.title });
     setAttributes(this.title, { text: opened.title });
-    for (const content of this.contents) setAttributes(content, { hidden: content !== opened.content });
+    for (const content of this.contents)
+      setAttributes(content, { hidden: content !== opened.content });
     if (before?.key === opened.key) {
       if (this.node.offsetHeight !== this.placedHeight) this.place();
       return;
@@ -70,7 +91,9 @@ export class Menu {
   /** Moves it beside what is selected, to where it covers no server if that is possible. */
   place() {
     if (!this.opened) return;
-    const discs = [...this.root.querySelectorAll(".server .disc")].map((disc) => disc.getBoundingClientRect());
+    const discs = [...this.root.querySelectorAll(".server .disc")].map((disc) =>
+      disc.getBoundingClientRect(),
+    );
     showBeside(this.node, boxOf(this.opened.anchor), discs);
     this.placedHeight = this.node.offsetHeight;
   }

@@ -1,5 +1,6 @@
-// Draws the messages while they move. In each frame, an SVG node that moves is styled, laid out and painted anew, and with it the lines that it
-// crosses. So each look of a message is copied from its SVG node once, and then only this picture moves, in a canvas.
+// Draws the messages while they move. In each frame, an SVG node that moves is styled, laid out and
+// painted anew, and with it the lines that it crosses. So each look of a message is copied from its
+// SVG node once, and then only this picture moves, in a canvas.
 
 /** @import { Point, Size } from "./geometry.js" */
 
@@ -27,8 +28,12 @@ export class MessageCanvas {
 
   /** Begins a frame. @param {Size} size */
   clear({ width, height }) {
-    const [right, down] = [Math.round(width * devicePixelRatio), Math.round(height * devicePixelRatio)];
-    if (this.node.width !== right || this.node.height !== down) Object.assign(this.node, { width: right, height: down });
+    const [right, down] = [
+      Math.round(width * devicePixelRatio),
+      Math.round(height * devicePixelRatio),
+    ];
+    if (this.node.width !== right || this.node.height !== down)
+      Object.assign(this.node, { width: right, height: down });
     else if (!this.isEmpty) this.context.clearRect(0, 0, width, height);
     this.context.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0);
     this.isEmpty = true;
@@ -36,7 +41,10 @@ export class MessageCanvas {
 
   /**
    * Draws what `make` returns.
-   * @param {string} look Names the picture. @param {() => SVGGraphicsElement} make @param {Point} point @param {{ down?: number, turn?: number, opacity?: number }} [fall]
+   * @param {string} look Names the picture.
+   * @param {() => SVGGraphicsElement} make
+   * @param {Point} point
+   * @param {{ down?: number, turn?: number, opacity?: number }} [fall]
    */
   draw(look, make, { x, y }, { down = 0, turn = 0, opacity = 1 } = {}) {
     const picture = this.pictures.get(look) ?? this.copy(make());
@@ -47,7 +55,13 @@ export class MessageCanvas {
     context.globalAlpha = opacity;
     context.translate(x, y + down);
     context.rotate(turn);
-    context.drawImage(picture.canvas, -picture.half, -picture.half, 2 * picture.half, 2 * picture.half);
+    context.drawImage(
+      picture.canvas,
+      -picture.half,
+      -picture.half,
+      2 * picture.half,
+      2 * picture.half,
+    );
     context.restore();
     this.isEmpty = false;
   }
@@ -62,7 +76,8 @@ export class MessageCanvas {
     const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
     context.scale(canvas.width / (2 * half), canvas.width / (2 * half));
     context.translate(half, half);
-    for (const part of node.matches("g") ? node.children : [node]) copyPart(context, /** @type {SVGGraphicsElement} */ (part));
+    for (const part of node.matches("g") ? node.children : [node])
+      copyPart(context, /** @type {SVGGraphicsElement} */ (part));
     node.remove();
     return { canvas, half };
   }
@@ -78,7 +93,9 @@ function copyPart(context, part) {
   context.strokeStyle = style.stroke === "none" ? "transparent" : style.stroke;
   context.lineWidth = Number.parseFloat(style.strokeWidth);
   context.lineCap = /** @type {CanvasLineCap} */ (style.strokeLinecap);
-  context.setLineDash(style.strokeDasharray === "none" ? [] : style.strokeDasharray.split(",").map(Number.parseFloat));
+  context.setLineDash(
+    style.strokeDasharray === "none" ? [] : style.strokeDasharray.split(",").map(Number.parseFloat),
+  );
   if (part.matches("text")) copyText(context, part, style);
   else {
     const outline = outlineOf(part);
@@ -88,9 +105,17 @@ function copyPart(context, part) {
   context.restore();
 }
 
-/** @param {CanvasRenderingContext2D} context @param {Element} part @param {CSSStyleDeclaration} style */
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {Element} part
+ * @param {CSSStyleDeclaration} style
+ */
 function copyText(context, part, style) {
-  const [text, x, y] = [part.textContent ?? "", Number(part.getAttribute("x")), Number(part.getAttribute("y"))];
+  const [text, x, y] = [
+    part.textContent ?? "",
+    Number(part.getAttribute("x")),
+    Number(part.getAttribute("y")),
+  ];
   context.font = `${style.fontWeight} ${style.fontSize} ${style.fontFamily}`;
   context.textAlign = "center";
   context.lineJoin = "round";
@@ -103,6 +128,7 @@ function outlineOf(part) {
   const number = (/** @type {string} */ name) => Number(part.getAttribute(name));
   const outline = new Path2D(part.getAttribute("d") ?? "");
   if (part.matches("circle")) outline.arc(0, 0, number("r"), 0, 2 * Math.PI);
-  if (part.matches("rect")) outline.roundRect(number("x"), number("y"), number("width"), number("height"), number("rx"));
+  if (part.matches("rect"))
+    outline.roundRect(number("x"), number("y"), number("width"), number("height"), number("rx"));
   return outline;
 }

@@ -1,4 +1,5 @@
-// The fields of the selected message and the actions on it, which open beside it while time stands still.
+// The fields of the selected message and the actions on it, which open beside it while time stands
+// still.
 
 import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
 import { CONTROL_TEXTS, MENU } from "../../text/controls.js";
@@ -26,15 +27,31 @@ export function makeMessageMenu(send, select) {
   const arrival = html("p", { class: "rl-soft" });
   const buttons = CONTROLS.map(({ name, type, more }) => {
     const act = () => send(/** @type {Command} */ ({ type, message: flight.id, ...more }));
-    return button(CONTROL_TEXTS[name].label, { "data-do": name, "aria-description": CONTROL_TEXTS[name].about, onclick: act });
+    return button(CONTROL_TEXTS[name].label, {
+      "data-do": name,
+      "aria-description": CONTROL_TEXTS[name].about,
+      onclick: act,
+    });
   });
   const others = html("div", { class: "rl-others", role: "group", "aria-label": MENU.others });
-  const node = html("div", { class: "rl-wide" }, fields, arrival, html("div", { class: "rl-row rl-buttons" }, ...buttons), others);
+  const node = html(
+    "div",
+    { class: "rl-wide" },
+    fields,
+    arrival,
+    html("div", { class: "rl-row rl-buttons" }, ...buttons),
+    others,
+  );
 
-  /** @param {FlightState} next @param {FlightState[]} bundled The others that can't be told apart from it. @param {RingState} state */
+  /**
+   * @param {FlightState} next
+   * @param {FlightState[]} bundled The others that can't be told apart from it.
+   * @param {RingState} state
+   */
   function update(next, bundled, state) {
     flight = next;
-    setAttributes(fields, { text: flight.label.replace(/^[^:]*: /, "") }); // the title names its ends
+    // the title names its ends
+    setAttributes(fields, { text: flight.label.replace(/^[^:]*: /, "") });
     setAttributes(arrival, { text: arrivalText(flight, state.now_ms) });
     const isHeld = flight.held_ms !== undefined;
     CONTROLS.forEach(({ type, notIfHeld }, place) =>

@@ -1,4 +1,5 @@
-// The notes beside the servers. Each gets the longest wording for which there is room; the server's tip and menu have the full text.
+// The notes beside the servers. Each gets the longest wording for which there is room; the server's
+// tip and menu have the full text.
 
 import { reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { noteWordings } from "../../text/ring.js";
@@ -12,7 +13,10 @@ const LINE_PX = 13;
 const LETTER_PX = 6;
 const DISTANCE_PX = 4;
 
-/** The notes that each layout shows, since the search for their places takes time. @type {WeakMap<Layout, string>} */
+/**
+ * The notes that each layout shows, since the search for their places takes time.
+ * @type {WeakMap<Layout, string>}
+ */
 const drawn = new WeakMap();
 
 /**
@@ -25,7 +29,10 @@ export function placeNotes(ring, notes) {
   const taken = [];
   return notes.map(({ id, wordings }) => {
     for (const lines of wordings) {
-      const size = { width: LETTER_PX * Math.max(...lines.map((line) => line.length)) + 4, height: LINE_PX * lines.length };
+      const size = {
+        width: LETTER_PX * Math.max(...lines.map((line) => line.length)) + 4,
+        height: LINE_PX * lines.length,
+      };
       const box = freeBoxBeside(ring, id, size, DISTANCE_PX, taken);
       if (!box) continue;
       taken.push(box);
@@ -53,7 +60,8 @@ export function updateNotes(layer, servers, ring) {
         lines,
         (line) => line,
         (line) => svg("tspan", {}, line),
-        (part, line) => setAttributes(part, { x: round(x), y: round(top + 10 + LINE_PX * lines.indexOf(line)) }),
+        (part, line) =>
+          setAttributes(part, { x: round(x), y: round(top + 10 + LINE_PX * lines.indexOf(line)) }),
       );
     },
   );

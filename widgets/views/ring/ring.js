@@ -20,10 +20,14 @@ import { Traffic } from "./traffic.js";
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { Layout } from "./layout.js" */
 
-/** What the keyboard reaches with one Tab stop and the arrow keys; messages while time stands still. */
+/**
+ * What the keyboard reaches with one Tab stop and the arrow keys; messages while time stands still.
+ */
 const REACHABLE = ".server, .link-target, .still .flight";
 
-/** The arcs of the timers shrink slowly, and drawing one costs as much as drawing the whole ring. */
+/**
+ * The arcs of the timers shrink slowly, and drawing one costs as much as drawing the whole ring.
+ */
 const ARCS_INTERVAL_MS = 60;
 
 const MANY_SERVERS = 6;
@@ -57,12 +61,35 @@ class Ring {
     this.notes = layer("notes");
     const messages = layer("messages");
     this.traffic = new Traffic(messages, (id) => this.selection.toggleMessage(id));
-    const layers = [this.sides, this.lines, this.targets, this.transfers, this.servers, this.notes, messages];
-    this.svg = svg("svg", { class: "rl-ring-svg", role: "group", "aria-label": "the cluster" }, ...layers);
+    const layers = [
+      this.sides,
+      this.lines,
+      this.targets,
+      this.transfers,
+      this.servers,
+      this.notes,
+      messages,
+    ];
+    this.svg = svg(
+      "svg",
+      { class: "rl-ring-svg", role: "group", "aria-label": "the cluster" },
+      ...layers,
+    );
     this.refreshTabStop = shareTabStop(this.svg, REACHABLE);
     this.corners = new Corners(send);
-    this.quorums = html("div", { class: "rl-quorums", role: "group", "aria-label": "majorities", hidden: true });
-    const box = html("div", { class: "rl-ring-box" }, this.svg, this.traffic.canvas.node, this.corners.node);
+    this.quorums = html("div", {
+      class: "rl-quorums",
+      role: "group",
+      "aria-label": "majorities",
+      hidden: true,
+    });
+    const box = html(
+      "div",
+      { class: "rl-ring-box" },
+      this.svg,
+      this.traffic.canvas.node,
+      this.corners.node,
+    );
     root.append(box, this.quorums);
     this.menu = new SelectionMenu(root, send, this.selection);
     this.tip = new Tip(root);
@@ -145,7 +172,11 @@ class Ring {
       (node, server) => {
         const violated = state.violated?.includes(server.id) ?? false;
         const highlighted = this.highlightedServers.includes(server.id);
-        updateServer(node, server, ring, { selected: this.selection.servers.has(server.id), violated, highlighted });
+        updateServer(node, server, ring, {
+          selected: this.selection.servers.has(server.id),
+          violated,
+          highlighted,
+        });
       },
     );
     updateNotes(this.notes, state.servers, ring);
@@ -162,7 +193,8 @@ class Ring {
       pairs,
       (pair) => pair.name,
       makeLine,
-      (node, pair) => updateLine(node, pair, ring, { selected: this.selection.link === pair.name, state }),
+      (node, pair) =>
+        updateLine(node, pair, ring, { selected: this.selection.link === pair.name, state }),
     );
     reconcile(
       this.targets,
@@ -180,7 +212,8 @@ class Ring {
   }
 
   requestFrame() {
-    if (!this.request && this.visible) this.request = requestAnimationFrame((now) => this.animate(now));
+    if (!this.request && this.visible)
+      this.request = requestAnimationFrame((now) => this.animate(now));
   }
 
   /** @param {number} now */
@@ -193,7 +226,9 @@ class Ring {
     const isMoving = !reducedMotion && !this.clock.isSettled();
     if (!isMoving || now - this.arcsDrawn > ARCS_INTERVAL_MS) {
       this.arcsDrawn = now;
-      this.state.servers.forEach((server, place) => updateTimerArc(this.servers.children[place], server, shown_ms));
+      this.state.servers.forEach((server, place) =>
+        updateTimerArc(this.servers.children[place], server, shown_ms),
+      );
     }
     if (isMoving || this.traffic.busy) this.requestFrame();
   }

@@ -1,6 +1,7 @@
 """The ring: servers, their timers and votes, the links between them, and the messages in flight.
 
-The state has each message's times of sending and arrival; the browser animates it in between. Its size is bounded.
+The state has each message's times of sending and arrival; the browser animates it in between. Its
+size is bounded.
 """
 
 from collections import deque
@@ -34,7 +35,14 @@ from widgets.text.quorums import current_quorums
 from widgets.views.base import View
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.ring.servers import membership_state, server_state, sides
-from widgets.views.ring.state import ClusterState, DropState, FlightState, LinkState, MessageKind, RingState
+from widgets.views.ring.state import (
+    ClusterState,
+    DropState,
+    FlightState,
+    LinkState,
+    MessageKind,
+    RingState,
+)
 
 MAX_FLIGHTS = 200
 MAX_DROPS = 40
@@ -44,23 +52,35 @@ DROPS_LAST_MS = 1000.0
 
 
 class Ring(View):
-    """Sends actions on servers and links (play/commands.py). available_commands: the names of those that it offers; None: all."""
+    """Sends actions on servers and links (play/commands.py).
+
+    available_commands: the names of those that it offers; None: all.
+    """
 
     _esm = read_assets("js/dist/ring.js")
-    _css = read_assets("views/ring/ring.css", "views/ring/servers.css", "views/ring/traffic.css", "views/ring/menu.css")
+    _css = read_assets(
+        "views/ring/ring.css",
+        "views/ring/servers.css",
+        "views/ring/traffic.css",
+        "views/ring/menu.css",
+    )
 
-    def __init__(self, run: Run | None = None, available_commands: Iterable[str] | None = None) -> None:
+    def __init__(
+        self, run: Run | None = None, available_commands: Iterable[str] | None = None
+    ) -> None:
         self._available_commands = None if available_commands is None else list(available_commands)
         self._drops: deque[DropState] = deque(maxlen=MAX_DROPS)
         self._in_flight: Mapping[int, MessageSent] = {}
-        self._flights: dict[int, FlightState] = {}  # those of the latest frame by id, which mostly fly on in the next one
+        # those of the latest frame by id, which mostly fly on in the next one
+        self._flights: dict[int, FlightState] = {}
         self._discontinuity = 0
         super().__init__(run)
 
     def view_state(self, frame: Frame) -> RingState:
         view = frame.view
         sent = {}
-        if frame.discontinuity == self._discontinuity:  # after a jump in time, events do not continue the last frame
+        # after a jump in time, events do not continue the last frame
+        if frame.discontinuity == self._discontinuity:
             sent = {event.id: event for event in frame.events if isinstance(event, MessageSent)}
             self._remember_drops(frame, sent)
         else:
@@ -77,14 +97,19 @@ class Ring(View):
             "discontinuity": frame.discontinuity,
             "speed": frame.lab.speed,
             "playing": frame.lab.playing,
-            "flights": self._next_flights(view, sent if frame.lab.playing else {}),  # time that stands still shows only what is in flight
+            # time that stands still shows only what is in flight
+            "flights": self._next_flights(view, sent if frame.lab.playing else {}),
             "dropped": list(self._drops),
         }
 
     def _next_flights(self, view: ClusterView, sent: dict[int, MessageSent]) -> list[FlightState]:
-        """The messages in flight, and those that were sent and arrived since the last frame; at most MAX_FLIGHTS, the latest."""
+        """The messages in flight, and those that were sent and arrived since the last frame; at
+        most MAX_FLIGHTS, the latest.
+        """
         flying = {**sent, **view.messages}
-        newest = sorted((number for number, one in flying.items() if on_ring(view, one)), reverse=True)[:MAX_FLIGHTS]
+        newest = sorted(
+            (number for number, one in flying.items() if on_ring(view, one)), reverse=True
+        )[:MAX_FLIGHTS]
         known = self._flights
         self._flights = {
             number: known[number]
@@ -93,16 +118,30 @@ class Ring(View):
             for number in reversed(newest)
         }
         held_ms = view.held_ms
-        return [{**one, "held_ms": held_ms[number]} if number in held_ms else one for number, one in self._flights.items()]
+        return [
+            {**one, "held_ms": held_ms[number]} if number in held_ms else one
+            for number, one in self._flights.items()
+        ]
 
     def _remember_drops(self, frame: Frame, sent: dict[int, MessageSent]) -> None:
-        """Keep the latest drops with their flights, so that each message falls off where it was dropped."""
+        """Keep the latest drops with their flights, so that each message falls off where it was
+        dropped.
+        """
         for event in frame.events:
-            flown = sent.get(event.id) or self._in_flight.get(event.id) if isinstance(event, MessageDropped) else None
+            flown = (
+                sent.get(event.id) or self._in_flight.get(event.id)
+                if isinstance(event, MessageDropped)
+                else None
+            )
             if isinstance(event, MessageDropped) and flown and on_ring(frame.view, flown):
-                self._drops.append({**flight(flown), "at_ms": event.at_ms, "reason": event.reason.value})
+                self._drops.append(
+                    {**flight(flown), "at_ms": event.at_ms, "reason": event.reason.value}
+                )
         oldest_ms = frame.view.at_ms - DROPS_LAST_MS * frame.lab.speed
-        self._drops = deque((drop for drop in self._drops if oldest_ms <= drop["at_ms"] <= frame.view.at_ms), MAX_DROPS)
+        self._drops = deque(
+            (drop for drop in self._drops if oldest_ms <= drop["at_ms"] <= frame.view.at_ms),
+            MAX_DROPS,
+        )
 
     def static_svg(self, view: ClusterView) -> str:
         return ring_svg(view)
@@ -121,7 +160,10 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
         "leader_guard": config.leader_guard,
         "has_snapshots": any(one.snapshots for one in view.servers.values()),
         "sides": sides(view),
-        "servers": [server_state(view, one, configuration, config.sync_ms, one.id in syncing) for one in view.servers.values()],
+        "servers": [
+            server_state(view, one, configuration, config.sync_ms, one.id in syncing)
+            for one in view.servers.values()
+        ],
         "membership": membership_state(view),
         "links": links(view),
     }

@@ -1,4 +1,5 @@
-// The person's selection on the ring: servers, one link, or one message. Its actions open beside it.
+// The person's selection on the ring: servers, one link, or one message. Its actions open beside
+// it.
 
 export class Selection {
   /** @param {() => void} onChange */

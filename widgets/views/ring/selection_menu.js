@@ -19,7 +19,9 @@ export class SelectionMenu {
     this.servers = new ServerMenu(send, selection);
     this.link = makeLinkMenu(send, () => selection.closeMenu());
     this.message = makeMessageMenu(send, (id) => selection.toggleMessage(id));
-    this.menu = new Menu(root, [this.servers.node, this.link.node, this.message.node], () => selection.clear());
+    this.menu = new Menu(root, [this.servers.node, this.link.node, this.message.node], () =>
+      selection.clear(),
+    );
     this.closeOutside = (/** @type {PointerEvent} */ event) => this.onPointerDown(event);
     document.addEventListener("pointerdown", this.closeOutside, true);
     this.place = () => this.menu.place();
@@ -32,16 +34,21 @@ export class SelectionMenu {
     });
   }
 
-  /** A click elsewhere closes the menu. On another server, link or message it opens that one's. @param {PointerEvent} event */
+  /**
+   * A click elsewhere closes the menu. On another server, link or message it opens that one's.
+   * @param {PointerEvent} event
+   */
   onPointerDown({ target }) {
     if (!(target instanceof Element) || this.menu.node.contains(target)) return;
-    const isSelectable = this.root.contains(target) && target.closest(".server, .link-target, .flight");
+    const isSelectable =
+      this.root.contains(target) && target.closest(".server, .link-target, .flight");
     if (!isSelectable) this.selection.clear();
   }
 
   /** @param {RingState} state @param {Traffic} traffic */
   update(state, traffic) {
-    const opened = this.openedServers(state) ?? this.openedLink(state) ?? this.openedMessage(state, traffic);
+    const opened =
+      this.openedServers(state) ?? this.openedLink(state) ?? this.openedMessage(state, traffic);
     this.menu.update(this.selection.hasMenu ? opened : null);
     if (!opened) this.selection.forget();
     if (!this.menu.opened) this.servers.showsMore = false;
@@ -53,16 +60,27 @@ export class SelectionMenu {
     const anchor = last && this.root.querySelector(`.server[data-server="${CSS.escape(last)}"]`);
     if (!anchor) return null;
     this.servers.update(state);
-    return { title: this.servers.title, content: this.servers.node, anchor, key: this.servers.title };
+    return {
+      title: this.servers.title,
+      content: this.servers.node,
+      anchor,
+      key: this.servers.title,
+    };
   }
 
   /** @param {RingState} state @returns {Opened | null} */
   openedLink(state) {
     const pair = pairsOf(state).find((one) => one.name === this.selection.link);
-    const anchor = pair && this.root.querySelector(`.link-target[data-link="${CSS.escape(pair.name)}"]`);
+    const anchor =
+      pair && this.root.querySelector(`.link-target[data-link="${CSS.escape(pair.name)}"]`);
     if (!anchor) return null;
     this.link.update(pair);
-    return { title: `${pair.there.source} – ${pair.there.target}`, content: this.link.node, anchor, key: pair.name };
+    return {
+      title: `${pair.there.source} – ${pair.there.target}`,
+      content: this.link.node,
+      anchor,
+      key: pair.name,
+    };
   }
 
   /** @param {RingState} state @param {Traffic} traffic @returns {Opened | null} */
@@ -72,7 +90,12 @@ export class SelectionMenu {
     const anchor = id !== null && traffic.visibleFor(id)?.node;
     if (!flight || !anchor || state.playing) return null;
     this.message.update(flight, traffic.bundledWith(flight.id), state);
-    return { title: `${flight.source} → ${flight.target}`, content: this.message.node, anchor, key: String(id) };
+    return {
+      title: `${flight.source} → ${flight.target}`,
+      content: this.message.node,
+      anchor,
+      key: String(id),
+    };
   }
 
   /** Whether it handled the key. @param {string} name @param {RingState} state */

@@ -5,11 +5,15 @@ import { downText, PAUSED, REFUSALS } from "../../text/controls.js";
 /** @import { Command } from "../../js/runtime.js" */
 /** @import { ControlName } from "../../text/controls.js" */
 /**
- * `refuses`: why it can't be done, or "". `commands`: what it sends. `pressed`: whether it is switched on for a server.
- * `needsNoServer`: its key works without a selection. `isForSeveral`: it is offered only for several servers.
- * `type`: the action, for views that offer only some of them (isAvailable). Those views offer no control without one.
+ * `refuses`: why it can't be done, or "". `commands`: what it sends. `pressed`: whether it is
+ * switched on for a server.
+ * `needsNoServer`: its key works without a selection. `isForSeveral`: it is offered only for
+ * several servers.
+ * `type`: the action, for views that offer only some of them (isAvailable). Those views offer no
+ * control without one.
  * @typedef {{
- *   name: ControlName, key?: string, needsNoServer?: boolean, isForSeveral?: boolean, type?: string,
+ *   name: ControlName, key?: string, needsNoServer?: boolean, isForSeveral?: boolean, type?:
+ *   string,
  *   refuses?: (selected: ServerState[], state: RingState) => string,
  *   commands: (selected: ServerState[], state: RingState) => Command[],
  *   pressed?: (server: ServerState) => boolean,
@@ -18,12 +22,18 @@ import { downText, PAUSED, REFUSALS } from "../../text/controls.js";
 
 const SLOW_SYNC_MS = 80;
 
-/** Whether this view offers an action; those of a challenge or the model checker offer few. @param {RingState} state @param {string} [type] */
+/**
+ * Whether this view offers an action; those of a challenge or the model checker offer few.
+ * @param {RingState} state @param {string} [type]
+ */
 export function isAvailable(state, type = "") {
   return !state.available_commands || state.available_commands.includes(type);
 }
 
-/** Whether the menu of these servers has the control now. @param {Control} control @param {ServerState[]} selected @param {RingState} state */
+/**
+ * Whether the menu of these servers has the control now.
+ * @param {Control} control @param {ServerState[]} selected @param {RingState} state
+ */
 export function isOffered(control, selected, state) {
   const fitsSelection = !control.isForSeveral || selected.length > 1;
   return isAvailable(state, control.type) && fitsSelection && !control.refuses?.(selected, state);
@@ -31,25 +41,33 @@ export function isOffered(control, selected, state) {
 
 /** @param {RingState} state */
 function leadersOf(state) {
-  return state.servers.filter((server) => server.alive && !server.paused && server.role === "leader");
+  return state.servers.filter(
+    (server) => server.alive && !server.paused && server.role === "leader",
+  );
 }
 
 /** @typedef {(server: ServerState, state: RingState) => string} Refuses */
 
 /**
  * A command for each selected server that does not refuse it.
- * @param {Refuses} refuses @param {(server: ServerState) => Command} command @returns {Omit<Control, "name">}
+ * @param {Refuses} refuses
+ * @param {(server: ServerState) => Command} command
+ * @returns {Omit<Control, "name">}
  */
 function forEachServer(refuses, command) {
   return {
-    refuses: (selected, state) => (selected.some((server) => !refuses(server, state)) ? "" : refuses(selected[0], state)),
-    commands: (selected, state) => selected.filter((server) => !refuses(server, state)).map(command),
+    refuses: (selected, state) =>
+      selected.some((server) => !refuses(server, state)) ? "" : refuses(selected[0], state),
+    commands: (selected, state) =>
+      selected.filter((server) => !refuses(server, state)).map(command),
   };
 }
 
 /**
  * @param {ControlName} name @param {string} key
- * @param {"Crash" | "Restart" | "Pause" | "Resume" | "TimeOut" | "Isolate" | "TakeSnapshot"} type @param {Refuses} refuses @returns {Control}
+ * @param {"Crash" | "Restart" | "Pause" | "Resume" | "TimeOut" | "Isolate" | "TakeSnapshot"} type
+ * @param {Refuses} refuses
+ * @returns {Control}
  */
 function basicControl(name, key, type, refuses) {
   return { name, key, type, ...forEachServer(refuses, ({ id }) => ({ type, server: id })) };
@@ -81,21 +99,41 @@ function refusesTransfer(selected, state) {
   return leaders.some((server) => server.transfer === target.id) ? REFUSALS.inTransfer : "";
 }
 
-/** The first controls of the menu. Those that depend on a role come last, so that the others keep their place. @type {Control[]} */
+/**
+ * The first controls of the menu. Those that depend on a role come last, so that the others keep
+ * their place.
+ * @type {Control[]}
+ */
 export const MAIN = [
   basicControl("crash", "c", "Crash", (server) => (server.alive ? "" : REFUSALS.crashed)),
   basicControl("restart", "r", "Restart", (server) => (server.alive ? REFUSALS.running : "")),
-  basicControl("pause_server", "p", "Pause", (server) => downText(server) || (server.paused ? REFUSALS.paused : "")),
-  basicControl("resume_server", "p", "Resume", (server) => downText(server) || (server.paused ? "" : REFUSALS.notPaused)),
+  basicControl(
+    "pause_server",
+    "p",
+    "Pause",
+    (server) => downText(server) || (server.paused ? REFUSALS.paused : ""),
+  ),
+  basicControl(
+    "resume_server",
+    "p",
+    "Resume",
+    (server) => downText(server) || (server.paused ? "" : REFUSALS.notPaused),
+  ),
   basicControl("isolate", "i", "Isolate", refusesIsolate),
   {
     name: "partition",
     type: "Partition",
     isForSeveral: true,
-    refuses: (selected, state) => (selected.length < state.servers.length ? "" : REFUSALS.noOtherSide),
+    refuses: (selected, state) =>
+      selected.length < state.servers.length ? "" : REFUSALS.noOtherSide,
     commands: (selected, state) => {
       const others = state.servers.filter((server) => !selected.includes(server));
-      return [{ type: "Partition", groups: [selected, others].map((side) => side.map((server) => server.id)) }];
+      return [
+        {
+          type: "Partition",
+          groups: [selected, others].map((side) => side.map((server) => server.id)),
+        },
+      ];
     },
   },
   basicControl("time_out", "t", "TimeOut", refusesTimeOut),
@@ -119,13 +157,21 @@ function refusesServer(state) {
   return state.can_add_server ? "" : REFUSALS.noRoom;
 }
 
-/** @param {ControlName} name @param {"voter" | "learner" | "outsider"} place @param {string} already @returns {Control} */
+/**
+ * @param {ControlName} name
+ * @param {"voter" | "learner" | "outsider"} place
+ * @param {string} already
+ * @returns {Control}
+ */
 function membershipControl(name, place, already) {
   return {
     name,
     type: "ChangeMembership",
-    refuses: (selected, state) => refusesChange(state) || (selected.some((server) => server.place !== place) ? "" : already),
-    commands: (selected) => [{ type: "SetMembership", servers: selected.map((server) => server.id), become: place }],
+    refuses: (selected, state) =>
+      refusesChange(state) || (selected.some((server) => server.place !== place) ? "" : already),
+    commands: (selected) => [
+      { type: "SetMembership", servers: selected.map((server) => server.id), become: place },
+    ],
   };
 }
 
@@ -159,7 +205,10 @@ function refusesSnapshot(server) {
 /** @type {Control[]} */
 const SERVER = [
   basicControl("take_snapshot", "s", "TakeSnapshot", refusesSnapshot),
-  { name: "kill", ...forEachServer(downText, ({ id }) => ({ type: "Crash", server: id, power_loss: false })) },
+  {
+    name: "kill",
+    ...forEachServer(downText, ({ id }) => ({ type: "Crash", server: id, power_loss: false })),
+  },
 ];
 
 /** @param {ControlName} name @param {number} rate @returns {Control} */
@@ -174,18 +223,24 @@ function clockControl(name, rate) {
 
 /**
  * Starts the election timers of all servers that have one.
- * @param {ControlName} name @param {(place: number, count: number) => number} shareOf 0: the shortest election timeout; 1: the longest
+ * @param {ControlName} name
+ * @param {(place: number, count: number) => number} shareOf 0: the shortest election timeout; 1:
+ *   the longest
  * @returns {Control}
  */
 function timersControl(name, shareOf) {
-  const timed = (/** @type {RingState} */ state) => state.servers.filter((server) => server.timer && !server.paused);
+  const timed = (/** @type {RingState} */ state) =>
+    state.servers.filter((server) => server.timer && !server.paused);
   return {
     name,
     type: "SetTimers",
     refuses: (_selected, state) => (timed(state).length > 1 ? "" : REFUSALS.noTimers),
     commands: (_selected, state) => {
       const [least, most] = state.election_timeout_ms;
-      const times = timed(state).map(({ id }, place, all) => [id, least + (most - least) * shareOf(place, all.length)]);
+      const times = timed(state).map(({ id }, place, all) => [
+        id,
+        least + (most - least) * shareOf(place, all.length),
+      ]);
       return [{ type: "SetTimers", remaining_ms: Object.fromEntries(times) }];
     },
   };
@@ -203,7 +258,10 @@ const CLOCK = [
 
 /**
  * A switch for a fault: `on` causes it, `off` removes it.
- * @param {ControlName} name @param {Exclude<keyof DiskState, "faults">} fault @param {object} on @param {(state: RingState) => object} off
+ * @param {ControlName} name
+ * @param {Exclude<keyof DiskState, "faults">} fault
+ * @param {object} on
+ * @param {(state: RingState) => object} off
  * @returns {Control}
  */
 function diskControl(name, fault, on, off) {
@@ -220,12 +278,20 @@ function diskControl(name, fault, on, off) {
 
 /** @type {Control[]} */
 const DISK = [
-  diskControl("disk-slow", "slow", { sync_ms: SLOW_SYNC_MS }, (state) => ({ sync_ms: state.healthy_sync_ms })),
+  diskControl("disk-slow", "slow", { sync_ms: SLOW_SYNC_MS }, (state) => ({
+    sync_ms: state.healthy_sync_ms,
+  })),
   diskControl("disk-sync_fails", "sync_fails", { sync_fails: true }, () => ({ sync_fails: false })),
   diskControl("disk-full", "full", { capacity_bytes: 0 }, () => ({ capacity_bytes: null })),
-  diskControl("disk-loses_writes", "loses_writes", { loses_writes: true }, () => ({ loses_writes: false })),
+  diskControl("disk-loses_writes", "loses_writes", { loses_writes: true }, () => ({
+    loses_writes: false,
+  })),
   diskControl("disk-reads_fail", "reads_fail", { reads_fail: true }, () => ({ reads_fail: false })),
-  { name: "flip_bit", type: "FlipBit", commands: (selected) => selected.map(({ id }) => ({ type: "FlipBit", server: id })) },
+  {
+    name: "flip_bit",
+    type: "FlipBit",
+    commands: (selected) => selected.map(({ id }) => ({ type: "FlipBit", server: id })),
+  },
 ];
 
 /** The controls behind "More". */

@@ -20,17 +20,30 @@ export class ServerMenu {
     this.showsMore = false;
     /** @type {Map<Control, HTMLButtonElement>} */
     this.buttons = new Map();
-    this.more = button(MENU.more, { "data-do": "more", "aria-description": `${MENU.aboutMore} (m)`, onclick: () => this.toggleMore() });
-    const main = html("div", { class: "rl-buttons rl-list" }, ...MAIN.map((control) => this.makeButton(control)), this.more);
+    this.more = button(MENU.more, {
+      "data-do": "more",
+      "aria-description": `${MENU.aboutMore} (m)`,
+      onclick: () => this.toggleMore(),
+    });
+    const main = html(
+      "div",
+      { class: "rl-buttons rl-list" },
+      ...MAIN.map((control) => this.makeButton(control)),
+      this.more,
+    );
     this.sections = SECTIONS.map((section) => this.makeSection(section));
     this.condition = html("p", { class: "rl-soft" });
-    this.details = html("div", { class: "rl-sections rl-wide" }, ...this.sections, this.condition); // a longer text moves no button
+    // a longer text moves no button
+    this.details = html("div", { class: "rl-sections rl-wide" }, ...this.sections, this.condition);
     this.node = html("div", { class: "rl-server-menu" }, main, this.details);
   }
 
   /** @param {Control} control */
   makeButton(control) {
-    const node = button(CONTROL_TEXTS[control.name].label, { "data-do": control.name, onclick: () => this.act([control]) });
+    const node = button(CONTROL_TEXTS[control.name].label, {
+      "data-do": control.name,
+      onclick: () => this.act([control]),
+    });
     this.buttons.set(control, node);
     return node;
   }
@@ -38,7 +51,12 @@ export class ServerMenu {
   /** @param {{ title: string, controls: Control[] }} section */
   makeSection({ title, controls }) {
     const label = html("span", { class: "rl-soft" }, title);
-    return html("div", { class: "rl-row", role: "group", "aria-label": title }, label, ...controls.map((one) => this.makeButton(one)));
+    return html(
+      "div",
+      { class: "rl-row", role: "group", "aria-label": title },
+      label,
+      ...controls.map((one) => this.makeButton(one)),
+    );
   }
 
   get selected() {
@@ -52,12 +70,15 @@ export class ServerMenu {
   /** @param {Control} control */
   refusalOf(control) {
     const { selected } = this;
-    return control.needsNoServer || selected.length ? (control.refuses?.(selected, this.state) ?? "") : SELECT_FIRST;
+    return control.needsNoServer || selected.length
+      ? (control.refuses?.(selected, this.state) ?? "")
+      : SELECT_FIRST;
   }
 
   /** @param {Control[]} controls */
   act(controls) {
-    for (const control of controls) for (const command of control.commands(this.selected, this.state)) this.send(command);
+    for (const control of controls)
+      for (const command of control.commands(this.selected, this.state)) this.send(command);
     this.selection.closeMenu();
   }
 
@@ -66,22 +87,31 @@ export class ServerMenu {
     this.state = state;
     const { selected } = this;
     const [server] = selected;
-    const condition = selected.length === 1 ? `${conditionText(server)}. ${progressText(server, state.now_ms)}` : MENU.several;
+    const condition =
+      selected.length === 1
+        ? `${conditionText(server)}. ${progressText(server, state.now_ms)}`
+        : MENU.several;
     setAttributes(this.condition, { text: condition });
     for (const [control, node] of this.buttons) this.updateButton(control, node);
-    for (const section of this.sections) setAttributes(section, { hidden: !section.querySelector("button:not([hidden])") });
+    for (const section of this.sections)
+      setAttributes(section, { hidden: !section.querySelector("button:not([hidden])") });
     const hasMore = this.sections.some((section) => !section.hidden);
     const hasAny = hasMore || MAIN.some((control) => isOffered(control, selected, state));
     setAttributes(this.more, { hidden: !hasMore, "aria-expanded": String(this.showsMore) });
-    setHidden(this.details, hasAny && !(hasMore && this.showsMore)); // without any action, the menu tells the condition
+    // without any action, the menu tells the condition
+    setHidden(this.details, hasAny && !(hasMore && this.showsMore));
   }
 
   /** @param {Control} control @param {HTMLButtonElement} node */
   updateButton(control, node) {
     const { selected, state } = this;
     setHidden(node, !isOffered(control, selected, state));
-    setAttributes(node, { "aria-description": aboutControl(control.name, state) + (control.key ? ` (${control.key})` : "") });
-    if (control.pressed) setAttributes(node, { "aria-pressed": String(selected.every(control.pressed)) });
+    setAttributes(node, {
+      "aria-description":
+        aboutControl(control.name, state) + (control.key ? ` (${control.key})` : ""),
+    });
+    if (control.pressed)
+      setAttributes(node, { "aria-pressed": String(selected.every(control.pressed)) });
   }
 
   toggleMore() {
@@ -92,12 +122,17 @@ export class ServerMenu {
   /** Whether it handled the key. @param {string} name @param {RingState} state */
   key(name, state) {
     this.state = state;
-    if (name === "m" && SECTIONS.some(({ controls }) => controls.some((control) => isAvailable(state, control.type)))) {
+    if (
+      name === "m" &&
+      SECTIONS.some(({ controls }) => controls.some((control) => isAvailable(state, control.type)))
+    ) {
       if (this.selection.servers.size) this.toggleMore();
       else explainRefusal(this.node, SELECT_FIRST);
       return true;
     }
-    const found = [...this.buttons.keys()].filter((control) => control.key === name && isAvailable(state, control.type));
+    const found = [...this.buttons.keys()].filter(
+      (control) => control.key === name && isAvailable(state, control.type),
+    );
     const possible = found.filter((control) => !this.refusalOf(control));
     if (possible.length) this.act(possible);
     else if (found.length) explainRefusal(this.node, this.refusalOf(found[0]));

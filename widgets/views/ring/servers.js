@@ -39,7 +39,8 @@ export function makeServer(server, select) {
 }
 
 /**
- * Calls `act` when a finger stays on the node. The result says whether it did, and so whether the click that follows is part of the press.
+ * Calls `act` when a finger stays on the node. The result says whether it did, and so whether the
+ * click that follows is part of the press.
  * @param {Element} node @param {() => void} act
  */
 function onLongPress(node, act) {
@@ -54,17 +55,20 @@ function onLongPress(node, act) {
       act();
     }, LONG_PRESS_MS);
   });
-  for (const event of ["pointerup", "pointercancel", "pointerleave"]) node.addEventListener(event, stop);
+  for (const event of ["pointerup", "pointercancel", "pointerleave"])
+    node.addEventListener(event, stop);
   node.addEventListener("contextmenu", (event) => timer && event.preventDefault());
   return () => acted;
 }
 
 /**
  * @param {Element} node @param {ServerState} server @param {Layout} ring
- * @param {{ selected: boolean, violated: boolean, highlighted: boolean }} marks highlighted: the narration is about it.
+ * @param {{ selected: boolean, violated: boolean, highlighted: boolean }} marks highlighted: the
+ *   narration is about it.
  */
 export function updateServer(node, server, ring, { selected, violated, highlighted }) {
-  const inner = (/** @type {string} */ name) => /** @type {Element} */ (node.querySelector(`.${name}`));
+  const inner = (/** @type {string} */ name) =>
+    /** @type {Element} */ (node.querySelector(`.${name}`));
   const condition = server.alive ? (server.paused ? "paused" : "") : "crashed";
   const classes = [
     "server",
@@ -84,7 +88,8 @@ export function updateServer(node, server, ring, { selected, violated, highlight
     "aria-label": `${serverText(server)}${violated ? ", part of a violation" : ""}`,
     "aria-pressed": String(selected),
   });
-  for (const [name, larger] of Object.entries(CIRCLES)) setAttributes(inner(name), { r: ring.disc + larger });
+  for (const [name, larger] of Object.entries(CIRCLES))
+    setAttributes(inner(name), { r: ring.disc + larger });
   setAttributes(inner("name"), { "font-size": Math.round(ring.disc * 0.58) });
   setAttributes(inner("term"), termLabel(server, ring.disc));
   const display = server.timer || server.lease ? null : "none";
@@ -92,15 +97,24 @@ export function updateServer(node, server, ring, { selected, violated, highlight
   setAttributes(inner("timer"), { display });
   const letter = roleLetter(server);
   const corner = 0.75 * (ring.disc + 3);
-  setAttributes(inner("role"), { display: letter ? null : "none", transform: translateTo({ x: corner, y: -corner }) });
+  setAttributes(inner("role"), {
+    display: letter ? null : "none",
+    transform: translateTo({ x: corner, y: -corner }),
+  });
   setAttributes(inner("role").children[1], { text: letter });
-  setAttributes(inner("health"), { display: condition ? null : "none", transform: translateTo({ x: -corner, y: -corner }) });
-  setAttributes(inner("health").children[1], { d: condition === "paused" ? PAUSE_MARK : CROSS_MARK });
+  setAttributes(inner("health"), {
+    display: condition ? null : "none",
+    transform: translateTo({ x: -corner, y: -corner }),
+  });
+  setAttributes(inner("health").children[1], {
+    d: condition === "paused" ? PAUSE_MARK : CROSS_MARK,
+  });
   updateVotes(inner("votes"), server, ring);
 }
 
 /**
- * The text below a server's name, narrowed to fit its disc. Only where that would be illegible, "term" becomes "t".
+ * The text below a server's name, narrowed to fit its disc. Only where that would be illegible,
+ * "term" becomes "t".
  * @param {Pick<ServerState, "alive" | "halted" | "term">} server @param {number} disc
  */
 export function termLabel(server, disc) {
@@ -108,7 +122,9 @@ export function termLabel(server, disc) {
   const y = size - 1.5;
   const room = 2 * Math.sqrt(Math.max(1, (disc - 1.5) ** 2 - y ** 2));
   const widthOf = (/** @type {string} */ text) => text.length * LETTER_EM * size;
-  const [long, short] = server.alive ? [`term ${server.term}`, `t${server.term}`] : [server.halted ? "halted" : "crashed", "down"];
+  const [long, short] = server.alive
+    ? [`term ${server.term}`, `t${server.term}`]
+    : [server.halted ? "halted" : "crashed", "down"];
   const text = widthOf(long) > room * MAX_SQUEEZE ? short : long;
   return { text, y, "font-size": size, textLength: widthOf(text) > room ? round(room) : null };
 }
@@ -119,7 +135,10 @@ function roleLetter(server) {
   return server.alive && server.role !== "follower" ? server.role[0].toUpperCase() : "";
 }
 
-/** One dot for each peer, in the peer's direction. @param {Element} node @param {ServerState} server @param {Layout} ring */
+/**
+ * One dot for each peer, in the peer's direction.
+ * @param {Element} node @param {ServerState} server @param {Layout} ring
+ */
 function updateVotes(node, server, ring) {
   reconcile(
     node,
@@ -128,14 +147,17 @@ function updateVotes(node, server, ring) {
     (vote) => makeVote(vote.state),
     (dot, vote) => {
       const { unit } = pathBetween(ring, server.id, vote.peer);
-      setAttributes(dot, { transform: translateTo({ x: unit.x * ring.edge, y: unit.y * ring.edge }) });
+      setAttributes(dot, {
+        transform: translateTo({ x: unit.x * ring.edge, y: unit.y * ring.edge }),
+      });
     },
   );
 }
 
 /** @param {VoteState["state"]} state */
 export function makeVote(state) {
-  const cross = state === "refused" ? [svg("path", { d: "M-2.2 -2.2 2.2 2.2M2.2 -2.2-2.2 2.2" })] : [];
+  const cross =
+    state === "refused" ? [svg("path", { d: "M-2.2 -2.2 2.2 2.2M2.2 -2.2-2.2 2.2" })] : [];
   return svg("g", { class: `ballot ${state}` }, svg("circle", { r: VOTE_RADII[state] }), ...cross);
 }
 

@@ -21,7 +21,13 @@ from widgets.views.ring.state import (
 )
 
 
-def server_state(view: ClusterView, server: ServerView, configuration: Configuration, healthy_sync_ms: float, syncs: bool) -> ServerState:
+def server_state(
+    view: ClusterView,
+    server: ServerView,
+    configuration: Configuration,
+    healthy_sync_ms: float,
+    syncs: bool,
+) -> ServerState:
     """One server. A leader has a lease instead of an election timer."""
     leads = server.alive and server.role is Role.LEADER
     timed = server.alive and server.timer_ms is not None and not leads
@@ -36,7 +42,9 @@ def server_state(view: ClusterView, server: ServerView, configuration: Configura
         "voted_for": server.voted_for,
         "place": place(server.id, configuration),
         "groups": groups_of(server.id, configuration),
-        "timer": [server.timer_ms[1] - view.config.election_timeout_ms[1], server.timer_ms[1]] if timed and server.timer_ms else None,
+        "timer": [server.timer_ms[1] - view.config.election_timeout_ms[1], server.timer_ms[1]]
+        if timed and server.timer_ms
+        else None,
         "asking": is_asking(server),
         "votes": votes(view, server) if campaigns(server) else [],
         "tally": vote_tally(server),
@@ -65,15 +73,23 @@ def held_votes(candidate: ServerView) -> tuple[ServerId, ...]:
 
 
 def vote_tally(server: ServerView) -> str:
-    """How many votes it has of those that it needs, in each group of its configuration; "" if it asks for none."""
+    """How many votes it has of those that it needs, in each group of its configuration; "" if it
+    asks for none.
+    """
     groups = quorums(server.configuration, held_votes(server)) if campaigns(server) else []
-    return " and ".join(f"{min(len(group.counted), group.majority)} of {group.majority}" for group in groups)
+    return " and ".join(
+        f"{min(len(group.counted), group.majority)} of {group.majority}" for group in groups
+    )
 
 
 def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:
     """For each other voter, the status of its vote or pre-vote."""
     held = held_votes(candidate)
-    flying = {sent.source for sent in view.messages.values() if sent.target == candidate.id and is_granted(sent.message, candidate)}
+    flying = {
+        sent.source
+        for sent in view.messages.values()
+        if sent.target == candidate.id and is_granted(sent.message, candidate)
+    }
 
     def state(peer: ServerId) -> VoteStatus:
         if peer in held:
@@ -83,19 +99,36 @@ def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:
         return "refused" if peer in candidate.denied else "none"
 
     peers = candidate.configuration.all_voters or tuple(view.servers)
-    return [{"peer": peer, "state": state(peer)} for peer in peers if peer != candidate.id and peer in view.servers]
+    return [
+        {"peer": peer, "state": state(peer)}
+        for peer in peers
+        if peer != candidate.id and peer in view.servers
+    ]
 
 
 def is_granted(message: object, candidate: ServerView) -> bool:
     """Whether this message grants the candidate the vote or pre-vote that it needs now."""
     if is_asking(candidate):
-        return isinstance(message, PreVoteReply) and message.vote_granted and message.next_term == candidate.current_term + 1
-    return isinstance(message, RequestVoteReply) and message.vote_granted and message.term == candidate.current_term
+        return (
+            isinstance(message, PreVoteReply)
+            and message.vote_granted
+            and message.next_term == candidate.current_term + 1
+        )
+    return (
+        isinstance(message, RequestVoteReply)
+        and message.vote_granted
+        and message.term == candidate.current_term
+    )
 
 
 def lease_span(server: ServerView) -> list[float] | None:
     """The beginning and end of a leader's lease (thesis 6.4.1)."""
-    if not server.alive or server.role is not Role.LEADER or server.quorum_heard_ms is None or server.lease_until_ms is None:
+    if (
+        not server.alive
+        or server.role is not Role.LEADER
+        or server.quorum_heard_ms is None
+        or server.lease_until_ms is None
+    ):
         return None
     return [server.quorum_heard_ms, server.lease_until_ms]
 
@@ -104,7 +137,11 @@ def followed(view: ClusterView, server: ServerView) -> ProgressState | None:
     """The latest leader's progress for this server, or None."""
     leader = view.latest_leader
     known = leader.progress.get(server.id) if leader and leader.id != server.id else None
-    return {"state": known.state.value, "match": known.match_index, "next": known.next_index} if known else None
+    return (
+        {"state": known.state.value, "match": known.match_index, "next": known.next_index}
+        if known
+        else None
+    )
 
 
 def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> DiskState:
@@ -123,7 +160,9 @@ def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> DiskS
 
 def sides(view: ClusterView) -> list[list[ServerId]]:
     """The servers that links connect: one side, or those of a partition."""
-    return connected_groups(list(view.servers), {ends for ends, link in view.links.items() if not link.up})
+    return connected_groups(
+        list(view.servers), {ends for ends, link in view.links.items() if not link.up}
+    )
 
 
 # ---- membership
@@ -143,16 +182,29 @@ def groups_of(name: ServerId, configuration: Configuration) -> list[str]:
 
 
 def membership_state(view: ClusterView) -> MembershipState:
-    """The two groups of a joint configuration, which each need a majority, and who counts now (§6)."""
+    """The two groups of a joint configuration, which each need a majority, and who
+    counts now (§6).
+    """
     configuration, verb, groups = current_quorums(view)
     names: tuple[QuorumName, ...] = ("old", "new") if configuration.is_joint else ()
     leader = view.latest_leader
     return {
-        "groups": [quorum_state(name, group, verb) for name, group in zip(names, groups, strict=False)],
-        "changing": configuration.is_joint or (leader is not None and leader.configuration_index > leader.commit_index),
+        "groups": [
+            quorum_state(name, group, verb) for name, group in zip(names, groups, strict=False)
+        ],
+        "changing": configuration.is_joint
+        or (leader is not None and leader.configuration_index > leader.commit_index),
     }
 
 
 def quorum_state(name: QuorumName, group: Quorum, verb: str) -> QuorumState:
-    servers: list[QuorumMember] = [{"id": voter, "counts": voter in group.counted} for voter in group.voters]
-    return {"name": name, "servers": servers, "is_met": group.is_met, "tally": f"{tally([group])} {verb}", "text": group.text(verb)}
+    servers: list[QuorumMember] = [
+        {"id": voter, "counts": voter in group.counted} for voter in group.voters
+    ]
+    return {
+        "name": name,
+        "servers": servers,
+        "is_met": group.is_met,
+        "tally": f"{tally([group])} {verb}",
+        "text": group.text(verb),
+    }

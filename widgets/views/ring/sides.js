@@ -8,7 +8,11 @@ import { apart, positionOf, round } from "./geometry.js";
 
 /** @param {Element} layer @param {string[][]} sides @param {Layout} ring */
 export function updateSides(layer, sides, ring) {
-  const areas = sides.map((side) => ({ class: "side", d: outline(side, ring), "stroke-width": 2 * ring.edge + 8 }));
+  const areas = sides.map((side) => ({
+    class: "side",
+    d: outline(side, ring),
+    "stroke-width": 2 * ring.edge + 8,
+  }));
   const divider = { class: "divider", d: dividerOf(ring) };
   /** @type {Record<string, unknown>[]} */
   const paths = sides.length > 1 ? [...areas, divider] : [];
@@ -32,12 +36,18 @@ function outline(side, ring) {
   return `M${clockwise.map((id) => pointText(positionOf(ring, id))).join("L")}Z`;
 }
 
-/** From the middle of all gaps through each of them, to the border of the room. @param {Layout} ring */
+/**
+ * From the middle of all gaps through each of them, to the border of the room.
+ * @param {Layout} ring
+ */
 function dividerOf({ gaps, width, height }) {
-  const mean = (/** @type {"x" | "y"} */ axis) => gaps.reduce((sum, gap) => sum + gap[axis], 0) / gaps.length;
+  const mean = (/** @type {"x" | "y"} */ axis) =>
+    gaps.reduce((sum, gap) => sum + gap[axis], 0) / gaps.length;
   const middle = { x: mean("x"), y: mean("y") };
   const rays = gaps.map((gap) => {
-    const [right, down] = [gap.x - middle.x, gap.y - middle.y].map((part) => part / (apart(gap, middle) || 1));
+    const [right, down] = [gap.x - middle.x, gap.y - middle.y].map(
+      (part) => part / (apart(gap, middle) || 1),
+    );
     const toSide = ((right > 0 ? width - middle.x : middle.x) - 4) / Math.abs(right);
     const toEnd = ((down > 0 ? height - middle.y : middle.y) - 4) / Math.abs(down);
     const way = Math.min(toSide, toEnd, width);

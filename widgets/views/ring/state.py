@@ -41,10 +41,14 @@ class DiskState(TypedDict):
 
 
 class ServerState(TypedDict):
-    """A server of the ring. lacks_majority: it leads and can't commit. followed: how the leader sends to it.
+    """A server of the ring.
 
-    tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it asks for none.
-    timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that the shortest rest is the shortest arc.
+    lacks_majority: it leads and can't commit. followed: how the leader sends to it.
+
+    tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it
+    asks for none.
+    timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that
+    the shortest rest is the shortest arc.
     """
 
     id: ServerId
@@ -78,7 +82,10 @@ class QuorumMember(TypedDict):
 
 
 class QuorumState(TypedDict):
-    """A group of a joint configuration, which needs a majority of its own. tally: its text, in short."""
+    """A group of a joint configuration, which needs a majority of its own.
+
+    tally: its text, in short.
+    """
 
     name: QuorumName
     servers: list[QuorumMember]
@@ -88,14 +95,20 @@ class QuorumState(TypedDict):
 
 
 class MembershipState(TypedDict):
-    """groups: those of a joint configuration; empty otherwise. changing: whether a change of membership is in progress."""
+    """groups: those of a joint configuration; empty otherwise.
+
+    changing: whether a change of membership is in progress.
+    """
 
     groups: list[QuorumState]
     changing: bool
 
 
 class LinkState(TypedDict):
-    """One direction of a link. loss, duplication, reordering: shares. delay_ms: [shortest, longest]."""
+    """One direction of a link.
+
+    loss, duplication, reordering: shares. delay_ms: [shortest, longest].
+    """
 
     source: ServerId
     target: ServerId
@@ -108,7 +121,10 @@ class LinkState(TypedDict):
 
 
 class FlightState(TypedDict):
-    """A message in flight. ok: whether a reply is positive. hollow: a heartbeat. held_ms: since when it is held."""
+    """A message in flight.
+
+    ok: whether a reply is positive. hollow: a heartbeat. held_ms: since when it is held.
+    """
 
     id: int
     source: str
@@ -132,7 +148,10 @@ class DropState(FlightState):
 
 
 class ClusterState(TypedDict):
-    """Servers and links, without messages. sides: the servers that links connect; one side unless there is a partition."""
+    """Servers and links, without messages.
+
+    sides: the servers that links connect; one side unless there is a partition.
+    """
 
     healthy_delay_ms: list[float]
     healthy_loss: float
@@ -148,7 +167,10 @@ class ClusterState(TypedDict):
 
 
 class RingState(ClusterState):
-    """The whole ring. discontinuity: changes when time jumps. speed: simulated milliseconds in a real one."""
+    """The whole ring.
+
+    discontinuity: changes when time jumps. speed: simulated milliseconds in a real one.
+    """
 
     now_ms: float
     discontinuity: int

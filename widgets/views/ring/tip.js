@@ -1,4 +1,5 @@
-// What the pointer or the keyboard is on, in words, beside it. Numbers and explanations are here so that picture and menus stay small.
+// What the pointer or the keyboard is on, in words, beside it. Numbers and explanations are here so
+// that picture and menus stay small.
 
 import { html, setAttributes } from "../../js/nodes.js";
 import { showBeside } from "./geometry.js";
@@ -6,29 +7,41 @@ import { showBeside } from "./geometry.js";
 const DELAY_MS = 120;
 
 export class Tip {
-  /** @param {HTMLElement} root In it, the parts of the picture have their label as a tip, and buttons their description. */
+  /**
+   * @param {HTMLElement} root In it, the parts of the picture have their label as a tip, and
+   *   buttons their description.
+   */
   constructor(root) {
     this.timer = 0;
     this.node = html("div", { class: "rl-tip", "aria-hidden": "true", popover: "manual" });
     root.append(this.node);
-    for (const event of ["pointerover", "focusin"]) root.addEventListener(event, ({ target }) => this.showSoon(target));
-    for (const event of ["pointerleave", "focusout", "click", "wheel"]) root.addEventListener(event, () => this.hide(), { passive: true });
+    for (const event of ["pointerover", "focusin"])
+      root.addEventListener(event, ({ target }) => this.showSoon(target));
+    for (const event of ["pointerleave", "focusout", "click", "wheel"])
+      root.addEventListener(event, () => this.hide(), { passive: true });
   }
 
   /** @param {EventTarget | null} target */
   showSoon(target) {
     this.hide();
-    const node = target instanceof Element ? target.closest("[role=button][aria-label], [aria-description]") : null;
+    const node =
+      target instanceof Element
+        ? target.closest("[role=button][aria-label], [aria-description]")
+        : null;
     if (node) this.timer = setTimeout(() => this.show(node), DELAY_MS);
   }
 
   /** @param {Element} node */
   show(node) {
     if (!node.checkVisibility()) return;
-    setAttributes(this.node, { text: node.getAttribute("aria-description") ?? node.getAttribute("aria-label") });
+    setAttributes(this.node, {
+      text: node.getAttribute("aria-description") ?? node.getAttribute("aria-label"),
+    });
     const { left, width } = (node.closest(".rl-menu") ?? node).getBoundingClientRect();
     const { top, height } = node.getBoundingClientRect();
-    const covered = [...(this.node.parentElement?.querySelectorAll(".rl-menu, .chosen .disc") ?? [])];
+    const covered = [
+      ...(this.node.parentElement?.querySelectorAll(".rl-menu, .chosen .disc") ?? []),
+    ];
     showBeside(
       this.node,
       { left, width, top, height },

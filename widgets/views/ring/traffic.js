@@ -1,15 +1,31 @@
-// The messages in flight, and those that fall off where they were dropped. While time stands still, each is an SVG node that can be selected.
+// The messages in flight, and those that fall off where they were dropped. While time stands still,
+// each is an SVG node that can be selected.
 
 import { setAttributes, svg, viewOf } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { ASIDE, apart, CROSS_MARK, degrees, pathBetween, pointOn, translateTo } from "./geometry.js";
+import {
+  ASIDE,
+  apart,
+  CROSS_MARK,
+  degrees,
+  pathBetween,
+  pointOn,
+  translateTo,
+} from "./geometry.js";
 import { makeMark } from "./marks.js";
 import { MessageCanvas } from "./message_canvas.js";
 
 /** @import { Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
-/** @typedef {Point & { heading: number | null }} Place heading: the direction of a message in degrees, if it is drawn. */
-/** @typedef {{ flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Place | null, hides?: number[], look?: string }} Flying hides: the ids of messages that can't be told apart from it; undefined if it is hidden itself. */
+/**
+ * @typedef {Point & { heading: number | null }} Place heading: the direction of a message in
+ *   degrees, if it is drawn.
+ */
+/**
+ * @typedef {{ flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Place |
+ *   null, hides?: number[], look?: string }} Flying hides: the ids of messages that can't be told
+ *   apart from it; undefined if it is hidden itself.
+ */
 /** @typedef {{ count: number, held: boolean, chosen: boolean, highlighted: boolean }} Look */
 
 const FALL_MS = 700;
@@ -21,7 +37,8 @@ const HEADING_STEP = 10; // each heading of each mark is a picture of its own
 export const HOLD_MARK = "M-6 -9h-4v18h4M6 -9h4v18h-4";
 
 /**
- * Bundles messages that fly the same way and can't be told apart: the first one stands for the others.
+ * Bundles messages that fly the same way and can't be told apart: the first one stands for the
+ * others.
  * @param {Iterable<Flying>} flying
  */
 export function bundle(flying) {
@@ -33,7 +50,9 @@ export function bundle(flying) {
     const { x, y } = entry.point;
     const way = `${entry.flight.source}>${entry.flight.target}`;
     const visible = seen.get(way) ?? [];
-    const first = visible.find(({ point }) => point && Math.abs(point.x - x) + Math.abs(point.y - y) < NEAR_PX);
+    const first = visible.find(
+      ({ point }) => point && Math.abs(point.x - x) + Math.abs(point.y - y) < NEAR_PX,
+    );
     if (first) {
       first.hides?.push(entry.flight.id);
       entry.hides = undefined;
@@ -41,7 +60,10 @@ export function bundle(flying) {
   }
 }
 
-/** Keeps a flight until the time shown has passed its arrival, since the kernel's latest state is a little ahead of that. */
+/**
+ * Keeps a flight until the time shown has passed its arrival, since the kernel's latest state is a
+ * little ahead of that.
+ */
 export class Traffic {
   /** @param {Element} layer @param {(id: number) => void} select */
   constructor(layer, select) {
@@ -65,7 +87,10 @@ export class Traffic {
     return this.falling.size > 0;
   }
 
-  /** @param {RingState} state @param {boolean} jumped Whether time has jumped: then nothing flies on or falls. */
+  /**
+   * @param {RingState} state
+   * @param {boolean} jumped Whether time has jumped: then nothing flies on or falls.
+   */
   absorb(state, jumped) {
     this.playing = state.playing;
     this.current = new Set(state.flights.map((flight) => flight.id));
@@ -75,12 +100,17 @@ export class Traffic {
     for (const flight of state.flights) this.keep(flight);
     for (const drop of state.dropped) this.keep(drop, drop.at_ms);
     for (const [id, { flight, droppedAt }] of this.flying) {
-      const isEarly = droppedAt === undefined && flight.deliver_ms > state.now_ms; // it was delivered before its time
+      // it was delivered before its time
+      const isEarly = droppedAt === undefined && flight.deliver_ms > state.now_ms;
       if (!this.current.has(id) && (jumped ? !dropped.has(id) : isEarly)) this.remove(id);
     }
-    if (state.playing && this.layer.contains(document.activeElement)) viewOf(this.layer).focus({ preventScroll: true });
+    if (state.playing && this.layer.contains(document.activeElement))
+      viewOf(this.layer).focus({ preventScroll: true });
     this.canvas.refresh();
-    setAttributes(this.layer, { class: state.playing ? "messages" : "messages still", "aria-hidden": String(state.playing) });
+    setAttributes(this.layer, {
+      class: state.playing ? "messages" : "messages still",
+      "aria-hidden": String(state.playing),
+    });
   }
 
   /** @param {FlightState} flight @param {number} [droppedAt] */
@@ -99,10 +129,15 @@ export class Traffic {
     this.flying.delete(id);
   }
 
-  /** The message that stands for this one: itself, unless it is hidden in a bundle. @param {number} id */
+  /**
+   * The message that stands for this one: itself, unless it is hidden in a bundle.
+   * @param {number} id
+   */
   visibleFor(id) {
     const entry = this.flying.get(id);
-    return entry?.hides ? entry : [...this.flying.values()].find(({ hides }) => hides?.includes(id));
+    return entry?.hides
+      ? entry
+      : [...this.flying.values()].find(({ hides }) => hides?.includes(id));
   }
 
   /** The other messages in the same place. @param {number} id */
@@ -113,8 +148,12 @@ export class Traffic {
   }
 
   /**
-   * Draws this simulated time. `now` is real time. With reduced motion, messages stand in the middle of their way while time passes.
-   * @param {Layout} ring @param {number} shown_ms @param {number} now @param {boolean} reducedMotion
+   * Draws this simulated time. `now` is real time. With reduced motion, messages stand in the
+   * middle of their way while time passes.
+   * @param {Layout} ring
+   * @param {number} shown_ms
+   * @param {number} now
+   * @param {boolean} reducedMotion
    */
   move(ring, shown_ms, now, reducedMotion) {
     for (const [id, entry] of this.flying) {
@@ -127,7 +166,8 @@ export class Traffic {
         continue;
       }
       this.remove(id);
-      if (droppedAt !== undefined) this.startFall(flight, pointAt(flight, ring, shareOfWay(flight, droppedAt)), now);
+      if (droppedAt !== undefined)
+        this.startFall(flight, pointAt(flight, ring, shareOfWay(flight, droppedAt)), now);
     }
     bundle(this.flying.values());
     this.canvas.clear(ring);
@@ -155,7 +195,10 @@ export class Traffic {
     this.canvas.draw(`${markName(flight, point)} ${lookName(look)}`, make, point);
   }
 
-  /** Draws one of very many messages that move. @param {Flying} entry @param {Place} point @param {Layout} ring */
+  /**
+   * Draws one of very many messages that move.
+   * @param {Flying} entry @param {Place} point @param {Layout} ring
+   */
   paintInCrowd(entry, point, ring) {
     const { flight, hides } = entry;
     removeNode(entry);
@@ -196,10 +239,16 @@ export class Traffic {
   /** @param {FlightState} flight @param {Place | null} point @param {number} now */
   startFall(flight, point, now) {
     this.fallen.add(flight.id);
-    if (point) this.falling.set(flight.id, { flight, point: { ...point, heading: null }, since: now });
+    if (point)
+      this.falling.set(flight.id, { flight, point: { ...point, heading: null }, since: now });
   }
 
-  /** @param {number} id @param {{ flight: FlightState, point: Place, since: number }} drop @param {number} now @param {boolean} reducedMotion */
+  /**
+   * @param {number} id
+   * @param {{ flight: FlightState, point: Place, since: number }} drop
+   * @param {number} now
+   * @param {boolean} reducedMotion
+   */
   paintFall(id, { flight, point, since }, now, reducedMotion) {
     const share = (now - since) / FALL_MS;
     if (share >= 1) {
@@ -208,8 +257,14 @@ export class Traffic {
     }
     const moved = reducedMotion ? 0 : share;
     const opacity = 1 - moved * moved;
-    this.canvas.draw(markName(flight, point), () => markOf(flight, point), point, { down: 34 * moved * moved, turn: moved, opacity });
-    this.canvas.draw("lost", () => svg("path", { class: "lost", d: CROSS_MARK }), point, { opacity });
+    this.canvas.draw(markName(flight, point), () => markOf(flight, point), point, {
+      down: 34 * moved * moved,
+      turn: moved,
+      opacity,
+    });
+    this.canvas.draw("lost", () => svg("path", { class: "lost", d: CROSS_MARK }), point, {
+      opacity,
+    });
   }
 }
 
@@ -229,7 +284,10 @@ function markOf(flight, { heading }) {
   return makeMark(flight, heading, clientOf(flight));
 }
 
-/** Two messages whose marks have the same name look the same. @param {FlightState} flight @param {Place} place */
+/**
+ * Two messages whose marks have the same name look the same.
+ * @param {FlightState} flight @param {Place} place
+ */
 function markName(flight, { heading }) {
   const { kind, reply, ok, hollow } = flight;
   return [kind, reply, ok, hollow, heading, kind === "client" ? clientOf(flight) : ""].join();
@@ -249,7 +307,12 @@ function withHitArea(mark) {
 /** @param {FlightState} flight @param {Place} place @param {(id: number) => void} select */
 function makeFlight(flight, place, select) {
   const node = markOf(flight, place);
-  setAttributes(node, { "data-flight": flight.id, role: "button", tabindex: "-1", "aria-label": flight.label });
+  setAttributes(node, {
+    "data-flight": flight.id,
+    role: "button",
+    tabindex: "-1",
+    "aria-label": flight.label,
+  });
   setAttributes(node, { "data-lm-suppress-shortcuts": "true" });
   node.addEventListener("click", () => select(flight.id));
   onActivate(node, () => select(flight.id));
@@ -266,11 +329,15 @@ function updateLook(node, { count, held, chosen, highlighted }) {
 
 /** @param {FlightState} flight @param {number} at_ms */
 function shareOfWay(flight, at_ms) {
-  return Math.max(0, Math.min(1, (at_ms - flight.sent_ms) / (flight.deliver_ms - flight.sent_ms || 1)));
+  return Math.max(
+    0,
+    Math.min(1, (at_ms - flight.sent_ms) / (flight.deliver_ms - flight.sent_ms || 1)),
+  );
 }
 
 /**
- * The point at this share of a message's way, or null if neither of its ends is on the ring any more.
+ * The point at this share of a message's way, or null if neither of its ends is on the ring any
+ * more.
  * @param {FlightState} flight @param {Layout} ring @param {number} share
  */
 function pointAt(flight, ring, share) {

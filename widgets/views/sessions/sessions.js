@@ -1,4 +1,5 @@
-// What the servers remember of each client, the latest reads that bypassed the log, and the leader's lease.
+// What the servers remember of each client, the latest reads that bypassed the log, and the
+// leader's lease.
 
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -11,12 +12,34 @@ class Sessions {
     const heads = SESSIONS.columns.map((name) => html("th", { scope: "col" }, name));
     this.table = html("table", {}, html("thead", {}, html("tr", {}, ...heads)), this.body);
     this.more = html("p");
-    const sessions = html("section", {}, html("h4", {}, "Sessions"), html("p", {}, SESSIONS.about), this.table, this.more);
+    const sessions = html(
+      "section",
+      {},
+      html("h4", {}, "Sessions"),
+      html("p", {}, SESSIONS.about),
+      this.table,
+      this.more,
+    );
     this.lease = html("span");
     this.bar = html("progress", { max: "1", "aria-label": SESSIONS.lease });
     this.reads = html("ol");
-    const lease = html("div", { class: "rl-row", title: SESSIONS.leaseAbout }, this.lease, this.bar);
-    root.append(sessions, html("section", {}, html("h4", {}, "Reads"), html("p", {}, SESSIONS.readsAbout), lease, this.reads));
+    const lease = html(
+      "div",
+      { class: "rl-row", title: SESSIONS.leaseAbout },
+      this.lease,
+      this.bar,
+    );
+    root.append(
+      sessions,
+      html(
+        "section",
+        {},
+        html("h4", {}, "Reads"),
+        html("p", {}, SESSIONS.readsAbout),
+        lease,
+        this.reads,
+      ),
+    );
   }
 
   /** @param {SessionsState} state */
@@ -27,11 +50,14 @@ class Sessions {
       this.body,
       sessions,
       (session) => session.number,
-      (session) => html("tr", { "data-session": session.number }, ...SESSIONS.columns.map(() => html("td"))),
+      (session) =>
+        html("tr", { "data-session": session.number }, ...SESSIONS.columns.map(() => html("td"))),
       updateSession,
     );
     setAttributes(this.table, { hidden: sessions.length === 0 });
-    setAttributes(this.more, { text: sessions.length ? (more ? `+ ${more} more` : "") : SESSIONS.none });
+    setAttributes(this.more, {
+      text: sessions.length ? (more ? `+ ${more} more` : "") : SESSIONS.none,
+    });
     reconcile(
       this.reads,
       reads.length ? reads : [SESSIONS.noReads],
@@ -45,12 +71,20 @@ class Sessions {
 function leaseText(lease) {
   if (!lease) return SESSIONS.noLease;
   const left = Math.ceil(lease.left_ms);
-  return left ? `${lease.leader}'s lease lasts ${left} ms more.` : `${lease.leader}'s lease has ended.`;
+  return left
+    ? `${lease.leader}'s lease lasts ${left} ms more.`
+    : `${lease.leader}'s lease has ended.`;
 }
 
 /** @param {Element} row @param {SessionState} session */
 function updateSession(row, { client, number, sequence_num, left_ms, differing }) {
-  const texts = [client, String(number), String(sequence_num), `${(left_ms / 1000).toFixed(1)} s`, differing.join(" ") || "none"];
+  const texts = [
+    client,
+    String(number),
+    String(sequence_num),
+    `${(left_ms / 1000).toFixed(1)} s`,
+    differing.join(" ") || "none",
+  ];
   texts.forEach((text, place) => setAttributes(row.children[place], { text }));
 }
 

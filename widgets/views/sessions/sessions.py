@@ -1,4 +1,7 @@
-"""Client sessions, reads that bypass the log, and the leader's lease. The number of rows is bounded."""
+"""Client sessions, reads that bypass the log, and the leader's lease.
+
+The number of rows is bounded.
+"""
 
 from heapq import nlargest
 from itertools import islice
@@ -32,13 +35,21 @@ class Sessions(View):
         view = frame.view
         leader = view.latest_leader
         known = self._served if frame.discontinuity == self._discontinuity else []
-        self._served = [*known, *(event for event in frame.events if type(event) is ReadServed)][-MAX_ROWS:]
+        self._served = [*known, *(event for event in frame.events if type(event) is ReadServed)][
+            -MAX_ROWS:
+        ]
         self._discontinuity = frame.discontinuity
-        waiting = [pending_read_text(leader, read) for read in islice(leader.reads.values(), MAX_ROWS)] if leader else []
+        waiting = (
+            [pending_read_text(leader, read) for read in islice(leader.reads.values(), MAX_ROWS)]
+            if leader
+            else []
+        )
         return {
             "sessions": sessions(view, leader, frame.view.config.session_timeout_ms),
             "more": max(0, len(leader.sessions) - MAX_ROWS) if leader else 0,
-            "reads": (waiting + [served_read_text(event) for event in reversed(self._served)])[:MAX_ROWS],
+            "reads": (waiting + [served_read_text(event) for event in reversed(self._served)])[
+                :MAX_ROWS
+            ],
             "lease": lease(view, leader),
         }
 
@@ -52,8 +63,14 @@ def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) ->
         return []
     some = islice(leader.sessions.items(), MAX_SESSIONS_READ)
     rows: list[SessionState] = []
-    for number, session in nlargest(MAX_ROWS, some, key=lambda item: (item[1].active_at_ms, item[0])):
-        others = {server.id: server.sessions.get(number) for server in view.servers.values() if server.alive}
+    for number, session in nlargest(
+        MAX_ROWS, some, key=lambda item: (item[1].active_at_ms, item[0])
+    ):
+        others = {
+            server.id: server.sessions.get(number)
+            for server in view.servers.values()
+            if server.alive
+        }
         rows.append(
             {
                 "client": session.client,
@@ -69,10 +86,18 @@ def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) ->
 def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
     """What a read still waits for (thesis 6.4, steps 2 to 4)."""
     groups = leader.configuration.voter_groups
-    heard = " and ".join(f"{sum(answered(leader, voter, read.round) for voter in voters)} of {len(voters)}" for voters in groups)
-    behind = f"; then it must apply index {read.read_index} (now {leader.last_applied})" if leader.last_applied < read.read_index else ""
+    heard = " and ".join(
+        f"{sum(answered(leader, voter, read.round) for voter in voters)} of {len(voters)}"
+        for voters in groups
+    )
+    behind = (
+        f"; then it must apply index {read.read_index} (now {leader.last_applied})"
+        if leader.last_applied < read.read_index
+        else ""
+    )
     return (
-        f"{read.client}'s read {read.sequence_num} waits: {heard} servers have confirmed that {leader.id} still leads, and a majority "
+        f"{read.client}'s read {read.sequence_num} waits: {heard} servers have confirmed that "
+        f"{leader.id} still leads, and a majority "
         f"must{behind}."
     )
 
@@ -84,12 +109,27 @@ def answered(leader: ServerView, voter: ServerId, number: int) -> bool:
 
 def served_read_text(read: ReadServed) -> str:
     why = SERVED_READS[read.mode]
-    return f"{read.client}'s read {read.sequence_num} ({read.mode.value}) was answered by {read.server} as of index {read.index}: {why}."
+    return (
+        f"{read.client}'s read {read.sequence_num} ({read.mode.value}) was answered by "
+        f"{read.server} as of index {read.index}: {why}."
+    )
 
 
 def lease(view: ClusterView, leader: ServerView | None) -> LeaseState | None:
     """What is left of the leader's lease."""
-    if not view.config.leader_guard or leader is None or leader.quorum_heard_ms is None or leader.lease_until_ms is None:
+    if (
+        not view.config.leader_guard
+        or leader is None
+        or leader.quorum_heard_ms is None
+        or leader.lease_until_ms is None
+    ):
         return None
-    left_ms, whole_ms = max(0.0, leader.lease_until_ms - view.at_ms), leader.lease_until_ms - leader.quorum_heard_ms
-    return {"leader": leader.id, "left_ms": left_ms, "share": min(1.0, left_ms / whole_ms) if whole_ms > 0 else 0.0}
+    left_ms, whole_ms = (
+        max(0.0, leader.lease_until_ms - view.at_ms),
+        leader.lease_until_ms - leader.quorum_heard_ms,
+    )
+    return {
+        "leader": leader.id,
+        "left_ms": left_ms,
+        "share": min(1.0, left_ms / whole_ms) if whole_ms > 0 else 0.0,
+    }

@@ -1,10 +1,14 @@
-// Draws the lanes, messages and events of the space-time diagram, and marks causes and effects in it.
+// Draws the lanes, messages and events of the space-time diagram, and marks causes and effects in
+// it.
 
 import { clockText, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { SPACE_TIME } from "../../text/space_time.js";
 
 /** @import { Cone } from "./causality.js" */
-/** @typedef {{ x(at_ms: number): number, y(lane: string): number, width: number, height: number }} Scale */
+/**
+ * @typedef {{ x(at_ms: number): number, y(lane: string): number, width: number, height: number }}
+ *   Scale
+ */
 
 const LEFT = 34;
 const FOOT = 17;
@@ -34,7 +38,12 @@ export class Drawing {
     this.now = svg("line", { class: "now", y1: 0 });
     const layers = [this.ticks, this.reaches, this.messages, this.points, this.future, this.now];
     this.window = svg("svg", { x: LEFT, y: 0 }, ...layers); // it hides what lies outside
-    this.root = svg("svg", { role: "group", "aria-label": SPACE_TIME.diagram }, this.lanes, this.window);
+    this.root = svg(
+      "svg",
+      { role: "group", "aria-label": SPACE_TIME.diagram },
+      this.lanes,
+      this.window,
+    );
     this.listen = listen;
   }
 
@@ -62,7 +71,8 @@ export class Drawing {
       state.points,
       ({ position, text }) => `${position} ${text}`,
       (point) => this.withListener(makePoint(point)),
-      (node, { at_ms, place }) => setAttributes(node, { transform: `translate(${scale.x(at_ms)},${scale.y(place)})` }),
+      (node, { at_ms, place }) =>
+        setAttributes(node, { transform: `translate(${scale.x(at_ms)},${scale.y(place)})` }),
     );
   }
 
@@ -72,17 +82,29 @@ export class Drawing {
     return node;
   }
 
-  /** Marks the chosen message, and all causes and effects. @param {{ causes: Cone, effects: Cone } | null} cone @param {number | null} chosen */
+  /**
+   * Marks the chosen message, and all causes and effects.
+   * @param {{ causes: Cone, effects: Cone } | null} cone @param {number | null} chosen
+   */
   mark(cone, chosen) {
     this.root.classList.toggle("marked", cone !== null);
     this.state.messages.forEach(({ id }, place) => {
-      const role = id === chosen ? "chosen" : cone?.causes.messages.has(id) ? "cause" : cone?.effects.messages.has(id) ? "effect" : "";
+      const role =
+        id === chosen
+          ? "chosen"
+          : cone?.causes.messages.has(id)
+            ? "cause"
+            : cone?.effects.messages.has(id)
+              ? "effect"
+              : "";
       setAttributes(this.messages.children[place], { class: `message ${role}` });
     });
     this.state.points.forEach(({ place, position }, number) => {
       const isCause = position <= (cone?.causes.reach.get(place)?.position ?? -1);
       const isEffect = position >= (cone?.effects.reach.get(place)?.position ?? Infinity);
-      setAttributes(this.points.children[number], { class: `point ${isCause ? "cause" : isEffect ? "effect" : ""}` });
+      setAttributes(this.points.children[number], {
+        class: `point ${isCause ? "cause" : isEffect ? "effect" : ""}`,
+      });
     });
     updateReaches(this.reaches, cone, this.state, this.scale);
   }
@@ -90,7 +112,10 @@ export class Drawing {
   /** The simulated time at this place of the screen. @param {number} clientX */
   timeAt(clientX) {
     const { left } = this.root.getBoundingClientRect();
-    return this.state.from_ms + ((clientX - left - LEFT) / this.scale.width) * (this.state.to_ms - this.state.from_ms);
+    return (
+      this.state.from_ms +
+      ((clientX - left - LEFT) / this.scale.width) * (this.state.to_ms - this.state.from_ms)
+    );
   }
 }
 
@@ -121,15 +146,20 @@ function updateLanes(layer, names, scale) {
 
 /** @param {Element} layer @param {SpaceTimeState} state @param {Scale} scale */
 function updateTicks(layer, { from_ms, to_ms }, scale) {
-  const step = (to_ms - from_ms) / Math.max(1, Math.min(TICKS, Math.floor(scale.width / TICK_PX.width)));
+  const step =
+    (to_ms - from_ms) / Math.max(1, Math.min(TICKS, Math.floor(scale.width / TICK_PX.width)));
   const first = Math.ceil(Math.max(0, from_ms) / step);
-  const isInside = (/** @type {number} */ at_ms) => scale.x(at_ms) > TICK_PX.margin && scale.x(at_ms) < scale.width - TICK_PX.margin;
-  const times = Array.from({ length: TICKS + 1 }, (_, number) => Math.round((first + number) * step)).filter(isInside);
+  const isInside = (/** @type {number} */ at_ms) =>
+    scale.x(at_ms) > TICK_PX.margin && scale.x(at_ms) < scale.width - TICK_PX.margin;
+  const times = Array.from({ length: TICKS + 1 }, (_, number) =>
+    Math.round((first + number) * step),
+  ).filter(isInside);
   reconcile(
     layer,
     times,
     (at_ms) => at_ms,
-    (at_ms) => svg("g", {}, svg("line", { y1: 0 }), svg("text", {}, `${at_ms.toLocaleString("en")} ms`)),
+    (at_ms) =>
+      svg("g", {}, svg("line", { y1: 0 }), svg("text", {}, `${at_ms.toLocaleString("en")} ms`)),
     (tick, at_ms) => {
       setAttributes(tick, { transform: `translate(${scale.x(at_ms)},0)` });
       setAttributes(tick.children[0], { y2: scale.height });
@@ -142,7 +172,11 @@ function updateTicks(layer, { from_ms, to_ms }, scale) {
 function makeMessage({ id, text, sent_ms }) {
   const lines = [svg("line", { class: "target" }), svg("line", { class: "way" }), svg("path")];
   const name = `${text}, sent at ${clockText(sent_ms)}`;
-  return svg("g", { role: "button", tabindex: "-1", "data-message": id, "aria-label": name }, ...lines);
+  return svg(
+    "g",
+    { role: "button", tabindex: "-1", "data-message": id, "aria-label": name },
+    ...lines,
+  );
 }
 
 /** @param {Element} node @param {SentMessageState} message @param {Scale} scale */
@@ -153,20 +187,45 @@ function updateMessage(node, { source, target, sent_ms, end_ms, way, lost }, sca
   const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
   setAttributes(wide, ends);
   setAttributes(line, ends);
-  const turn = lost || way < 1 ? "" : ` rotate(${Math.round((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI)})`;
-  const shape = lost ? { d: CROSS, class: "end lost" } : way < 1 ? { d: HOLD, class: "end held" } : { d: ARROW, class: "end" };
+  const turn =
+    lost || way < 1
+      ? ""
+      : ` rotate(${Math.round((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI)})`;
+  const shape = lost
+    ? { d: CROSS, class: "end lost" }
+    : way < 1
+      ? { d: HOLD, class: "end held" }
+      : { d: ARROW, class: "end" };
   setAttributes(end, { ...shape, transform: `translate(${to.x},${to.y})${turn}` });
 }
 
 /** @param {EventPointState} point @returns {SVGElement} */
 function makePoint({ position, text }) {
-  const shapes = [svg("circle", { class: "target", r: 12 }), svg("circle", { class: "dot", r: 3.5 })];
-  return svg("g", { role: "button", tabindex: "-1", "data-point": position, "aria-label": text }, ...shapes);
+  const shapes = [
+    svg("circle", { class: "target", r: 12 }),
+    svg("circle", { class: "dot", r: 3.5 }),
+  ];
+  return svg(
+    "g",
+    { role: "button", tabindex: "-1", "data-point": position, "aria-label": text },
+    ...shapes,
+  );
 }
 
-/** Each lane up to the last cause in it, and from the first effect on. @param {Element} layer @param {{ causes: Cone, effects: Cone } | null} cone @param {SpaceTimeState} state @param {Scale} scale */
+/**
+ * Each lane up to the last cause in it, and from the first effect on.
+ * @param {Element} layer
+ * @param {{ causes: Cone, effects: Cone } | null} cone
+ * @param {SpaceTimeState} state
+ * @param {Scale} scale
+ */
 function updateReaches(layer, cone, { from_ms, to_ms }, scale) {
-  const span = (/** @type {string} */ role, /** @type {string} */ lane, /** @type {number} */ begin, /** @type {number} */ end) => ({
+  const span = (
+    /** @type {string} */ role,
+    /** @type {string} */ lane,
+    /** @type {number} */ begin,
+    /** @type {number} */ end,
+  ) => ({
     role,
     lane,
     x1: scale.x(begin),
@@ -183,6 +242,7 @@ function updateReaches(layer, cone, { from_ms, to_ms }, scale) {
     spans,
     ({ role, lane }) => `${role} ${lane}`,
     ({ role }) => svg("line", { class: role }),
-    (line, { lane, x1, x2 }) => setAttributes(line, { x1, x2, y1: scale.y(lane), y2: scale.y(lane) }),
+    (line, { lane, x1, x2 }) =>
+      setAttributes(line, { x1, x2, y1: scale.y(lane), y2: scale.y(lane) }),
   );
 }

@@ -1,4 +1,6 @@
-"""The messages and events in a window of a run, for space-time diagrams: a lane for each server and client (Lamport 1978)."""
+"""The messages and events in a window of a run, for space-time diagrams: a lane for each server and
+client (Lamport 1978).
+"""
 
 from collections.abc import Iterable
 from typing import cast
@@ -8,7 +10,14 @@ from msgspec.structs import replace
 
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Address
-from raftcore.vocabulary.events import AnyEvent, Event, MessageDelivered, MessageDropped, MessageRescheduled, MessageSent
+from raftcore.vocabulary.events import (
+    AnyEvent,
+    Event,
+    MessageDelivered,
+    MessageDropped,
+    MessageRescheduled,
+    MessageSent,
+)
 from widgets.text.events import event_participants, event_text
 from widgets.text.messages import message_text
 from widgets.views.event_feed.event_feed import HIDDEN_EVENTS
@@ -21,7 +30,10 @@ MAX_EVENT_POINTS = 400
 
 
 class MessageFlight(Struct, frozen=True):
-    """A message. sent_at, ended_at: positions in the trace; ended_at is None while it is in flight. why_lost: "" unless it was dropped.
+    """A message.
+
+    sent_at, ended_at: positions in the trace; ended_at is None while it is in flight. why_lost: ""
+    unless it was dropped.
 
     way: the share of the distance that it covered, 1 unless it was dropped.
     """
@@ -62,7 +74,10 @@ class Scene(Struct, frozen=True):
 
 
 def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: float) -> Scene:
-    """The messages and events of a window. It ends early after MAX_MESSAGES, and has the first MAX_EVENT_POINTS other events."""
+    """The messages and events of a window.
+
+    It ends early after MAX_MESSAGES, and has the first MAX_EVENT_POINTS other events.
+    """
     start, end = trace.position_at(from_ms), trace.position_at(to_ms)
     sent = {number: (BEFORE, event) for number, event in trace.view_after(start).messages.items()}
     ended: dict[int, tuple[int, Event, str]] = {}
@@ -77,19 +92,34 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
             sent_at, before = sent[event.id]
             sent[event.id] = sent_at, replace(before, deliver_at_ms=min(event.deliver_at_ms, to_ms))
         elif type(event) is MessageDelivered or type(event) is MessageDropped:
-            ended[event.id] = (position, event, event.reason.value if type(event) is MessageDropped else "")
+            ended[event.id] = (
+                position,
+                event,
+                event.reason.value if type(event) is MessageDropped else "",
+            )
         elif not isinstance(event, HIDDEN_EVENTS) and len(points) < MAX_EVENT_POINTS:
             places = event_participants(cast("AnyEvent", event))[:1]
-            points += [EventPoint(position, event.at_ms, place, event_text(cast("AnyEvent", event))) for place in places]
-    flights = tuple(flight_of(position, event, ended.get(number)) for number, (position, event) in sent.items())
+            points += [
+                EventPoint(position, event.at_ms, place, event_text(cast("AnyEvent", event)))
+                for place in places
+            ]
+    flights = tuple(
+        flight_of(position, event, ended.get(number)) for number, (position, event) in sent.items()
+    )
     met = {place for flight in flights for place in (flight.source, flight.target)}
     lanes = (*servers, *sorted(met.difference(servers)))
-    return Scene(from_ms, to_ms, lanes, flights, tuple(point for point in points if point.place in lanes))
+    return Scene(
+        from_ms, to_ms, lanes, flights, tuple(point for point in points if point.place in lanes)
+    )
 
 
 def flight_of(sent_at: int, sent: MessageSent, end: tuple[int, Event, str] | None) -> MessageFlight:
-    """The message with its end: position in the trace, event, and why it was lost; None while it is in flight."""
-    ended_at, end_ms, why_lost = (end[0], end[1].at_ms, end[2]) if end else (None, sent.deliver_at_ms, "")
+    """The message with its end: position in the trace, event, and why it was lost; None while it is
+    in flight.
+    """
+    ended_at, end_ms, why_lost = (
+        (end[0], end[1].at_ms, end[2]) if end else (None, sent.deliver_at_ms, "")
+    )
     return MessageFlight(
         id=sent.id,
         source=sent.source,

@@ -1,4 +1,5 @@
-// The space-time diagram: time to the right, a lane for each server. What is pointed at shows its causes and its effects.
+// The space-time diagram: time to the right, a lane for each server. What is pointed at shows its
+// causes and its effects.
 
 import { html, setAttributes } from "../../js/nodes.js";
 import { defineView, onActivate, shareInLab } from "../../js/runtime.js";
@@ -29,8 +30,10 @@ class SpaceTimePanel {
     const diagram = this.drawing.root;
     root.append(diagram, this.info);
     this.refreshTabStop = shareTabStop(diagram, "[role=button]");
-    for (const name of ["pointerover", "focusin"]) diagram.addEventListener(name, ({ target }) => this.point(itemAt(target)));
-    for (const name of ["pointerleave", "focusout"]) diagram.addEventListener(name, () => this.point(null));
+    for (const name of ["pointerover", "focusin"])
+      diagram.addEventListener(name, ({ target }) => this.point(itemAt(target)));
+    for (const name of ["pointerleave", "focusout"])
+      diagram.addEventListener(name, () => this.point(null));
     diagram.addEventListener("click", (event) => this.go(itemAt(event.target), event.clientX));
     root.addEventListener("rl-select-message", (/** @type {any} */ event) => {
       this.selected = event.detail;
@@ -63,16 +66,25 @@ class SpaceTimePanel {
     this.highlight();
   }
 
-  /** Marks the causes and effects of what is pointed at, or else of the message that is selected or highlighted. */
+  /**
+   * Marks the causes and effects of what is pointed at, or else of the message that is selected or
+   * highlighted.
+   */
   highlight() {
     if (!this.drawing.state) return;
     const { messages, points } = this.drawing.state;
     const chosen = this.selected ?? this.highlighted;
     const item = this.pointed ?? (chosen === null ? null : { message: chosen });
-    const message = item && "message" in item ? messages.find(({ id }) => id === item.message) : undefined;
-    const point = item && "point" in item ? points.find(({ position }) => position === item.point) : undefined;
+    const message =
+      item && "message" in item ? messages.find(({ id }) => id === item.message) : undefined;
+    const point =
+      item && "point" in item ? points.find(({ position }) => position === item.point) : undefined;
     setAttributes(this.info, {
-      text: message ? messageText(message) : point ? `${timeText(point.at_ms)}: ${point.text}` : SPACE_TIME.hint,
+      text: message
+        ? messageText(message)
+        : point
+          ? `${timeText(point.at_ms)}: ${point.text}`
+          : SPACE_TIME.hint,
     });
     if (message) this.drawing.mark(coneOf(messages, message), message.id);
     else if (point) {
@@ -82,7 +94,8 @@ class SpaceTimePanel {
   }
 
   /**
-   * Selects a message, and goes to the moment that was clicked. The keyboard has none: there it is that of sending.
+   * Selects a message, and goes to the moment that was clicked. The keyboard has none: there it is
+   * that of sending.
    * @param {Item | null} item @param {number | null} clientX
    */
   go(item, clientX) {
@@ -90,7 +103,8 @@ class SpaceTimePanel {
     if (item && "point" in item) return this.send({ type: "GoToEvent", position: item.point });
     const message = item && this.state.messages.find(({ id }) => id === item.message);
     const at_ms = clientX === null ? message?.sent_ms : this.drawing.timeAt(clientX);
-    if (at_ms !== undefined && at_ms >= 0 && at_ms <= this.state.end_ms) this.send({ type: "GoToTime", at_ms });
+    if (at_ms !== undefined && at_ms >= 0 && at_ms <= this.state.end_ms)
+      this.send({ type: "GoToTime", at_ms });
   }
 
   stop() {
@@ -103,7 +117,9 @@ function itemAt(target) {
   const node = target instanceof Element ? target.closest("[data-message], [data-point]") : null;
   if (!node) return null;
   const message = node.getAttribute("data-message");
-  return message ? { message: Number(message) } : { point: Number(node.getAttribute("data-point")) };
+  return message
+    ? { message: Number(message) }
+    : { point: Number(node.getAttribute("data-point")) };
 }
 
 /** @param {number} at_ms */
@@ -114,7 +130,11 @@ function timeText(at_ms) {
 /** @param {SentMessageState} message */
 function messageText({ text, sent_ms, end_ms, ended_at, way, lost }) {
   const flown = `${timeText(sent_ms)} to ${timeText(end_ms)}`;
-  const fate = lost ? `, ${SPACE_TIME.lost}: ${lost}` : ended_at !== null ? "" : `, ${way < 1 ? SPACE_TIME.held : SPACE_TIME.inFlight}`;
+  const fate = lost
+    ? `, ${SPACE_TIME.lost}: ${lost}`
+    : ended_at !== null
+      ? ""
+      : `, ${way < 1 ? SPACE_TIME.held : SPACE_TIME.inFlight}`;
   return `${text} (${flown}${fate})`;
 }
 

@@ -1,4 +1,6 @@
-"""The space-time panel: the latest messages and events around the moment shown, in a lane for each server (Lamport 1978)."""
+"""The space-time panel: the latest messages and events around the moment shown, in a lane for each
+server (Lamport 1978).
+"""
 
 from itertools import groupby
 
@@ -14,7 +16,10 @@ from widgets.views.space_time.state import EventPointState, SentMessageState, Sp
 MAX_EVENTS = 300
 SPANS_MS = (1_000.0, 500.0, 200.0, 100.0, 50.0, 20.0, 10.0)
 SHARE_BEFORE = 0.85
-"""The part of the window before the moment shown. The rest has the messages that are still in flight, or what happened next."""
+"""The part of the window before the moment shown.
+
+The rest has the messages that are still in flight, or what happened next.
+"""
 
 
 class SpaceTimePanel(View):
@@ -46,9 +51,15 @@ class SpaceTimePanel(View):
 
 
 def span_for(trace: Trace, now_ms: float) -> float:
-    """The longest of the spans that has at most MAX_EVENTS events up to now; the shortest one if none has."""
+    """The longest of the spans that has at most MAX_EVENTS events up to now; the shortest one if
+    none has.
+    """
     position = trace.position_at(now_ms)
-    spans = (span for span in SPANS_MS if position - trace.position_at(max(0.0, now_ms - SHARE_BEFORE * span)) <= MAX_EVENTS)
+    spans = (
+        span
+        for span in SPANS_MS
+        if position - trace.position_at(max(0.0, now_ms - SHARE_BEFORE * span)) <= MAX_EVENTS
+    )
     return next(spans, SPANS_MS[-1])
 
 
@@ -59,7 +70,10 @@ def message_state(flight: MessageFlight, view: ClusterView) -> SentMessageState:
         end_ms = view.messages[flight.id].deliver_at_ms
         if flight.id in view.held_ms:
             held_ms = view.held_ms[flight.id]
-            end_ms, way = held_ms, min(1.0, (held_ms - flight.sent_ms) / ((end_ms - flight.sent_ms) or 1.0))
+            end_ms, way = (
+                held_ms,
+                min(1.0, (held_ms - flight.sent_ms) / ((end_ms - flight.sent_ms) or 1.0)),
+            )
     return {
         "id": flight.id,
         "source": flight.source,

@@ -6,7 +6,9 @@ from raftcore.vocabulary.basic_types import Address
 
 
 class SentMessageState(TypedDict):
-    """A message as a line from sent_ms to end_ms. sent_at, ended_at: positions in the trace, None if unknown or in the future.
+    """A message as a line from sent_ms to end_ms.
+
+    sent_at, ended_at: positions in the trace, None if unknown or in the future.
 
     way: the share of the distance that it covers until end_ms. lost: why it never arrives, or "".
     """

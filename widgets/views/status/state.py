@@ -13,7 +13,10 @@ class ForkProgressState(TypedDict):
 
 
 class StatusState(TypedDict):
-    """Notices, and the cluster's state in words. past: whether an earlier moment is shown. unclear: whether one may ask why."""
+    """Notices, and the cluster's state in words.
+
+    past: whether an earlier moment is shown. unclear: whether one may ask why.
+    """
 
     notice: str
     confirmation: str

@@ -1,4 +1,5 @@
-// The status line: the state of the cluster, and whether an earlier moment is shown. The whole lab gets a frame then.
+// The status line: the state of the cluster, and whether an earlier moment is shown. The whole lab
+// gets a frame then.
 
 import { button, html, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -10,10 +11,20 @@ import { makeToasts } from "./toasts.js";
 /** @param {HTMLElement} root @param {Send} send */
 function startStatusLine(root, send) {
   const toasts = makeToasts(root, send);
-  const toNow = button(STATUS.toNow, { class: "rl-main", "data-do": "now", hidden: true, onclick: () => send({ type: "GoToEnd" }) });
+  const toNow = button(STATUS.toNow, {
+    class: "rl-main",
+    "data-do": "now",
+    hidden: true,
+    onclick: () => send({ type: "GoToEnd" }),
+  });
   const text = html("span", { class: "rl-state", role: "status" });
   const ask = () => send({ type: "AskAboutLeader" });
-  const why = button("Why?", { class: "rl-ask", "data-do": "why-leader", title: STATUS.whyNoLeader, onclick: ask });
+  const why = button("Why?", {
+    class: "rl-ask",
+    "data-do": "why-leader",
+    title: STATUS.whyNoLeader,
+    onclick: ask,
+  });
   const line = html("div", { class: "rl-line" }, text, why, toNow);
   root.append(line);
   const clicks = new AbortController();
@@ -29,7 +40,11 @@ function startStatusLine(root, send) {
     isIntroducing = state.introducing;
     setHidden(toNow, !state.past);
     // An election changes the text several times a second; what happens is spoken by the narration.
-    setAttributes(text, { "aria-live": state.tone === "alarm" ? "polite" : "off", text: state.text, title: state.text });
+    setAttributes(text, {
+      "aria-live": state.tone === "alarm" ? "polite" : "off",
+      text: state.text,
+      title: state.text,
+    });
     setAttributes(why, { hidden: !state.unclear });
     setAttributes(line, { "data-tone": state.tone });
     root.closest(".rl-lab")?.classList.toggle("rl-past", state.past);

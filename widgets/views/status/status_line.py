@@ -1,4 +1,6 @@
-"""The status line: the state of the cluster in words, and above it for a while what a person has to know or to answer."""
+"""The status line: the state of the cluster in words, and above it for a while what a person has to
+know or to answer.
+"""
 
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
@@ -25,8 +27,13 @@ class StatusLine(View):
 
 def status_state(frame: Frame) -> StatusState:
     """The state for the browser."""
-    fork, status, finding = frame.lab.fork_progress, cluster_status(frame.view), finding_text(frame.check_report)
-    whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "  # the line may stand above the other run
+    fork, status, finding = (
+        frame.lab.fork_progress,
+        cluster_status(frame.view),
+        finding_text(frame.check_report),
+    )
+    # the line may stand above the other run
+    whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
     invitation = "" if finding else frame.lab.invitation
     return {
         "notice": frame.lab.notice,
@@ -42,8 +49,18 @@ def status_state(frame: Frame) -> StatusState:
 
 
 def finding_text(checked: CheckReport) -> str:
-    """What the checks have found up to this moment, briefly; the panel of the checks has the evidence."""
-    broken = [it.violation.property for it in checked.visible_violations if it.detected_at_position < checked.position]
+    """What the checks have found up to this moment, briefly; the panel of the checks has the
+    evidence.
+    """
+    broken = [
+        it.violation.property
+        for it in checked.visible_violations
+        if it.detected_at_position < checked.position
+    ]
     if broken:
-        return f"{broken[0]} is violated. " if len(broken) == 1 else f"{len(broken)} properties are violated. "
+        return (
+            f"{broken[0]} is violated. "
+            if len(broken) == 1
+            else f"{len(broken)} properties are violated. "
+        )
     return "The run has not converged. " if checked.overdue else ""

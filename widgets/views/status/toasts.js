@@ -1,4 +1,5 @@
-// What a person has to know or to answer: a question, the progress of a fork, an error, what was done, and why a key did nothing.
+// What a person has to know or to answer: a question, the progress of a fork, an error, what was
+// done, and why a key did nothing.
 
 import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 
@@ -9,9 +10,19 @@ const SHORT_MS = 6000;
 /** @param {Send} send */
 function makeQuestion(send) {
   const text = html("span");
-  const yes = button("Fork and do it", { "data-do": "fork-and-do", class: "rl-main", onclick: () => send({ type: "ForkRun" }) });
+  const yes = button("Fork and do it", {
+    "data-do": "fork-and-do",
+    class: "rl-main",
+    onclick: () => send({ type: "ForkRun" }),
+  });
   const no = button("No", { "data-do": "leave-it", onclick: () => send({ type: "Dismiss" }) });
-  const node = html("div", { class: "rl-toast rl-question", role: "alert", hidden: true }, text, yes, no);
+  const node = html(
+    "div",
+    { class: "rl-toast rl-question", role: "alert", hidden: true },
+    text,
+    yes,
+    no,
+  );
 
   /** @param {string} question */
   function update(question) {
@@ -26,8 +37,17 @@ function makeQuestion(send) {
 function makeForkProgress(send) {
   const text = html("span");
   const bar = html("progress", { max: 1, "aria-label": "progress of the fork" });
-  const stop = button("Stop", { "data-do": "give-up", onclick: () => send({ type: "CancelFork" }) });
-  const node = html("div", { class: "rl-toast rl-forking", role: "status", hidden: true }, text, bar, stop);
+  const stop = button("Stop", {
+    "data-do": "give-up",
+    onclick: () => send({ type: "CancelFork" }),
+  });
+  const node = html(
+    "div",
+    { class: "rl-toast rl-forking", role: "status", hidden: true },
+    text,
+    bar,
+    stop,
+  );
 
   /** @param {ForkProgressState | null} progress */
   function update(progress) {
@@ -43,9 +63,20 @@ function makeForkProgress(send) {
 /** @param {Send} send */
 function makeNotice(send) {
   const text = html("span");
-  const label = { "data-do": "dismiss", "aria-label": "Close the notice", title: "Close the notice", class: "rl-plain" };
+  const label = {
+    "data-do": "dismiss",
+    "aria-label": "Close the notice",
+    title: "Close the notice",
+    class: "rl-plain",
+  };
   const close = button("", { ...label, onclick: () => dismiss() }, icon("close"));
-  const node = html("div", { class: "rl-toast rl-notice", role: "alert", hidden: true }, icon("warn"), text, close);
+  const node = html(
+    "div",
+    { class: "rl-toast rl-notice", role: "alert", hidden: true },
+    icon("warn"),
+    text,
+    close,
+  );
   let shown = "";
 
   function dismiss() {

@@ -1,4 +1,5 @@
-// The key–value stores: one row for each server, one column for each key. A value that just changed is highlighted for a moment.
+// The key–value stores: one row for each server, one column for each key. A value that just changed
+// is highlighted for a moment.
 
 import { html, isLong, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -30,17 +31,32 @@ class KvTable {
     this.head = html("tr");
     this.body = html("tbody");
     const table = html("table", { class: "rl-rows" }, html("thead", {}, this.head), this.body);
-    const scroll = html("div", { class: "rl-scroll", tabindex: "0", role: "region", "aria-label": "key–value stores" }, table);
-    root.append(html("div", { class: "rl-heading" }, html("b", { title: STORES.about }, STORES.title), this.filter), scroll);
+    const scroll = html(
+      "div",
+      { class: "rl-scroll", tabindex: "0", role: "region", "aria-label": "key–value stores" },
+      table,
+    );
+    root.append(
+      html(
+        "div",
+        { class: "rl-heading" },
+        html("b", { title: STORES.about }, STORES.title),
+        this.filter,
+      ),
+      scroll,
+    );
   }
 
   /** @param {StoresState} state */
   update(state) {
     const { servers, keys, more, filter } = state;
-    const continues = this.state?.discontinuity === state.discontinuity && this.state.filter === filter;
+    const continues =
+      this.state?.discontinuity === state.discontinuity && this.state.filter === filter;
     this.state = state;
     setAttributes(this.root, { style: `--servers: ${servers.length}` });
-    setAttributes(this.filter, { hidden: keys.length + more < FILTER_FROM && !filter && this.filter !== document.activeElement });
+    setAttributes(this.filter, {
+      hidden: keys.length + more < FILTER_FROM && !filter && this.filter !== document.activeElement,
+    });
     const columns = /** @type {(KeyState | "server" | "rest")[]} */ (["server", ...keys, "rest"]);
     reconcile(
       this.head,
@@ -62,7 +78,9 @@ class KvTable {
           columns,
           columnName,
           (column) => makeCell(column, server),
-          (cell, column) => typeof column !== "string" && updateValue(cell, column, servers.indexOf(server), server, continues),
+          (cell, column) =>
+            typeof column !== "string" &&
+            updateValue(cell, column, servers.indexOf(server), server, continues),
         );
       },
     );
@@ -77,13 +95,20 @@ function columnName(column) {
 /** @param {KeyState | string} column */
 function makeHead(column) {
   if (typeof column === "string") return html("td", { class: `rl-${column}` });
-  return html("th", { scope: "col", title: column.title }, html("div", { "data-long": isLong(column.key, DIGITS) }, column.key));
+  return html(
+    "th",
+    { scope: "col", title: column.title },
+    html("div", { "data-long": isLong(column.key, DIGITS) }, column.key),
+  );
 }
 
 /** @param {KeyState | string} column @param {StoreHeading} server */
 function makeCell(column, server) {
-  if (column === "server") return html("th", { scope: "row", class: "rl-server" }, html("span", {}, server.id));
-  return typeof column === "string" ? html("td") : html("td", { "data-key": column.title }, html("div"));
+  if (column === "server")
+    return html("th", { scope: "row", class: "rl-server" }, html("span", {}, server.id));
+  return typeof column === "string"
+    ? html("td")
+    : html("td", { "data-key": column.title }, html("div"));
 }
 
 /** @param {StoresState} state */
@@ -93,7 +118,13 @@ function moreText({ more, keys, filter }) {
   return filter ? STORES.noMatch : STORES.empty;
 }
 
-/** @param {HTMLElement} cell @param {KeyState} key @param {number} place @param {StoreHeading} server @param {boolean} mayHighlight */
+/**
+ * @param {HTMLElement} cell
+ * @param {KeyState} key
+ * @param {number} place
+ * @param {StoreHeading} server
+ * @param {boolean} mayHighlight
+ */
 function updateValue(cell, key, place, { alive }, mayHighlight) {
   const number = key.cells[place];
   const [text, title] = !alive ? ["", null] : number === null ? ["–", null] : key.values[number];

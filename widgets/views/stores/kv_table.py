@@ -1,7 +1,7 @@
 """The key-value stores: a row for each server, a column for each key.
 
-A frame names the keys that changed, so the cost does not grow with the stores. All keys are read again only for a new filter, after a
-missed frame, and when a server lost or replaced its store.
+A frame names the keys that changed, so the cost does not grow with the stores. All keys are read
+again only for a new filter, after a missed frame, and when a server lost or replaced its store.
 """
 
 from bisect import bisect_left
@@ -61,7 +61,9 @@ class StoresTable:
         """The state for this frame, with the keys that contain `text`."""
         view = frame.view
         leader = view.latest_leader
-        self._refresh(frame, tuple(server.kv_store for server in view.servers.values()), leader, text)
+        self._refresh(
+            frame, tuple(server.kv_store for server in view.servers.values()), leader, text
+        )
         return {
             "servers": [store_heading(server) for server in view.servers.values()],
             "keys": self._columns,
@@ -71,12 +73,19 @@ class StoresTable:
             "leader": leader.id if leader else None,
         }
 
-    def _refresh(self, frame: Frame, stores: tuple[Map[str, str], ...], leader: ServerView | None, text: str) -> None:
-        """Compute the columns again if a key or a store changed. Stores are immutable, so `is` compares them."""
+    def _refresh(
+        self, frame: Frame, stores: tuple[Map[str, str], ...], leader: ServerView | None, text: str
+    ) -> None:
+        """Compute the columns again if a key or a store changed.
+
+        Stores are immutable, so `is` compares them.
+        """
         moved = self._keys.follow(frame, stores, text)
         wanted = leader.kv_store if leader else None
         sources = (wanted, *stores)
-        same = len(sources) == len(self._sources) and all(new is old for new, old in zip(sources, self._sources, strict=True))
+        same = len(sources) == len(self._sources) and all(
+            new is old for new, old in zip(sources, self._sources, strict=True)
+        )
         if moved or not same:
             self._sources = sources
             self._columns = [key_column(key, stores, wanted) for key in self._keys.first(MAX_KEYS)]
@@ -98,7 +107,11 @@ class SortedKeys:
 
     def follow(self, frame: Frame, stores: tuple[Map[str, str], ...], text: str) -> bool:
         """Update the keys for this frame. True if keys may have been added or removed."""
-        changed = frame.changed_keys if text == self._filter and frame.number == self._number + 1 else None
+        changed = (
+            frame.changed_keys
+            if text == self._filter and frame.number == self._number + 1
+            else None
+        )
         self._filter, self._number = text, frame.number
         if changed is None:
             self._keys = sorted(key for key in set[str]().union(*stores) if text in key)
@@ -122,14 +135,18 @@ def store_heading(server: ServerView) -> StoreHeading:
     return {"id": server.id, "alive": server.alive, "applied": server.last_applied}
 
 
-def key_column(key: str, stores: tuple[Map[str, str], ...], wanted: Map[str, str] | None) -> KeyState:
+def key_column(
+    key: str, stores: tuple[Map[str, str], ...], wanted: Map[str, str] | None
+) -> KeyState:
     """One key. Most servers have the same value, so each distinct value is sent once."""
     numbers: dict[str, int] = {}
     held = [store.get(key) for store in stores]
     return {
         "key": clip(key, MAX_TEXT_LENGTH),
         "title": clip(key, MAX_KEY_BYTES),
-        "cells": [None if value is None else numbers.setdefault(value, len(numbers)) for value in held],
+        "cells": [
+            None if value is None else numbers.setdefault(value, len(numbers)) for value in held
+        ],
         "values": [[clip(value, MAX_TEXT_LENGTH), clip(value)] for value in numbers],
         "differs": [wanted is not None and value != wanted.get(key) for value in held],
     }

@@ -14,7 +14,10 @@ class StoreHeading(TypedDict):
 
 
 class KeyState(TypedDict):
-    """A key's column. cells: for each server a position in `values` ([short, full]), None where the key is absent."""
+    """A key's column.
+
+    cells: for each server a position in `values` ([short, full]), None where the key is absent.
+    """
 
     key: str
     title: str
@@ -24,7 +27,10 @@ class KeyState(TypedDict):
 
 
 class StoresState(TypedDict):
-    """The key-value stores. more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run."""
+    """The key-value stores.
+
+    more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run.
+    """
 
     servers: list[StoreHeading]
     keys: list[KeyState]

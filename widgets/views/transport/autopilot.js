@@ -12,9 +12,15 @@ const STRENGTHS = ["off", "mild", "medium", "wild"];
 export class AutopilotSelect {
   /** @param {Send} send */
   constructor(send) {
-    const options = STRENGTHS.map((strength) => html("option", { value: strength }, `Autopilot: ${strength}`));
-    const onchange = () => send({ type: "SetAutopilot", strength: STRENGTHS[this.node.selectedIndex] });
-    this.node = makeSelect({ "aria-label": "autopilot", "data-do": "autopilot", onchange }, ...options);
+    const options = STRENGTHS.map((strength) =>
+      html("option", { value: strength }, `Autopilot: ${strength}`),
+    );
+    const onchange = () =>
+      send({ type: "SetAutopilot", strength: STRENGTHS[this.node.selectedIndex] });
+    this.node = makeSelect(
+      { "aria-label": "autopilot", "data-do": "autopilot", onchange },
+      ...options,
+    );
   }
 
   /** @param {TransportState} state */

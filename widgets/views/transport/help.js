@@ -7,13 +7,20 @@ import { HELP } from "../../text/views.js";
 
 /** @param {string} title @param {{ label: string, about: string }[]} entries */
 function makeList(title, entries) {
-  const rows = entries.flatMap(({ label, about }) => [html("dt", {}, label), html("dd", {}, about)]);
+  const rows = entries.flatMap(({ label, about }) => [
+    html("dt", {}, label),
+    html("dd", {}, about),
+  ]);
   return html("section", {}, html("h4", {}, title), html("dl", {}, ...rows));
 }
 
 export function makeHelp() {
   const opener = button("Keys", { "data-do": "help", title: `${HELP.name} (?)` });
-  const lists = [makeList("Keys", SHORTCUTS), makeList("Shapes", HELP.shapes), makeList("With the focus on a control", CONTROL_KEYS)];
+  const lists = [
+    makeList("Keys", SHORTCUTS),
+    makeList("Shapes", HELP.shapes),
+    makeList("With the focus on a control", CONTROL_KEYS),
+  ];
   const panel = makePopover(opener, html("div", { class: "rl-help" }, ...lists));
   return { opener, panel };
 }

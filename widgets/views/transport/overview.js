@@ -1,4 +1,5 @@
-// Draws a whole run as a strip: a band for each term, a dark stripe while a server leads, and marks for faults and violations.
+// Draws a whole run as a strip: a band for each term, a dark stripe while a server leads, and marks
+// for faults and violations.
 
 import { clockText, svg, termClass } from "../../js/nodes.js";
 
@@ -9,40 +10,72 @@ const BAND = { y: 8, height: 12 };
 const STRIPE = { y: 16, height: 4 };
 const MARKS = { fault: "M-4 0h8l-4 7z", violation: "M0 1l5 6.5-5 6.5-5-6.5z" };
 
-/** @param {TimeWindow} time @param {number} begin @param {number} end @param {Record<string, any>} attributes */
+/**
+ * @param {TimeWindow} time
+ * @param {number} begin
+ * @param {number} end
+ * @param {Record<string, any>} attributes
+ */
 function drawSpan(time, begin, end, attributes) {
   const left = Math.max(0, time.x(begin));
   const right = Math.min(time.width, time.x(end));
-  return right < 0 || left > time.width || right < left ? [] : [svg("rect", { ...attributes, x: left, width: Math.max(right - left, 1) })];
+  return right < 0 || left > time.width || right < left
+    ? []
+    : [svg("rect", { ...attributes, x: left, width: Math.max(right - left, 1) })];
 }
 
-/** What began earlier is drawn up to the window's end: the future covers it. @param {TimeWindow} time @param {OverviewState} overview */
+/**
+ * What began earlier is drawn up to the window's end: the future covers it.
+ * @param {TimeWindow} time @param {OverviewState} overview
+ */
 export function drawOverview(time, { terms, marks }) {
   return [
     ...terms.flatMap(([begin, term], place) =>
-      drawSpan(time, begin, terms[place + 1]?.[0] ?? Infinity, { ...BAND, class: `rl-term ${termClass(term)}` }),
+      drawSpan(time, begin, terms[place + 1]?.[0] ?? Infinity, {
+        ...BAND,
+        class: `rl-term ${termClass(term)}`,
+      }),
     ),
     ...terms.flatMap(([, , , led, until]) =>
-      led === null ? [] : drawSpan(time, led, until ?? Infinity, { ...STRIPE, class: "rl-leader-stripe" }),
+      led === null
+        ? []
+        : drawSpan(time, led, until ?? Infinity, { ...STRIPE, class: "rl-leader-stripe" }),
     ),
     ...marks
       .filter(([at]) => time.shows(at))
-      .map(([at, kind]) => svg("path", { class: `rl-mark-${kind}`, d: MARKS[kind], transform: `translate(${time.x(at)} 0)` })),
+      .map(([at, kind]) =>
+        svg("path", {
+          class: `rl-mark-${kind}`,
+          d: MARKS[kind],
+          transform: `translate(${time.x(at)} 0)`,
+        }),
+      ),
   ];
 }
 
-/** The mark next to a moment, if one is so near. @param {OverviewState} overview @param {number} ms @param {number} near_ms */
+/**
+ * The mark next to a moment, if one is so near.
+ * @param {OverviewState} overview @param {number} ms @param {number} near_ms
+ */
 export function nearestMark({ marks }, ms, near_ms) {
   const distance = (/** @type {OverviewState["marks"][0]} */ [at]) => Math.abs(at - ms);
-  const nearest = marks.reduce((best, mark) => (best && distance(best) <= distance(mark) ? best : mark), marks[0]);
+  const nearest = marks.reduce(
+    (best, mark) => (best && distance(best) <= distance(mark) ? best : mark),
+    marks[0],
+  );
   return nearest && distance(nearest) <= near_ms ? nearest : undefined;
 }
 
-/** What there is at a moment, in words. @param {OverviewState} overview @param {number} ms @param {number} near_ms */
+/**
+ * What there is at a moment, in words.
+ * @param {OverviewState} overview @param {number} ms @param {number} near_ms
+ */
 export function momentText(overview, ms, near_ms) {
   const mark = nearestMark(overview, ms, near_ms);
   if (mark) return `${clockText(mark[0])}: ${mark[2]}`;
-  const leaders = overview.terms.filter(([, , , led, until]) => led !== null && led <= ms && ms < (until ?? Infinity));
+  const leaders = overview.terms.filter(
+    ([, , , led, until]) => led !== null && led <= ms && ms < (until ?? Infinity),
+  );
   const said = leaders.map(([, term, leader]) => `${leader} leads term ${term}`).join(", ");
   return `${clockText(ms)}: ${said || "no leader"}`;
 }

@@ -17,7 +17,9 @@ MAX_TERMS = 200
 
 
 class TermSpan(Struct):
-    """A term, which begins when the first server reaches it, and the time in which its leader led; `until_ms` is None while it does."""
+    """A term, which begins when the first server reaches it, and the time in which its leader led;
+    `until_ms` is None while it does.
+    """
 
     begin_ms: float
     term: Term
@@ -55,7 +57,11 @@ class Overview:
             self.terms.append(TermSpan(event.at_ms, event.term))
             if len(self.terms) > MAX_TERMS:
                 self.terms = longest(self.terms, MAX_TERMS // 2)
-        led_term = next((span for span in reversed(self.terms) if span.term == event.term), None) if event.role is Role.LEADER else None
+        led_term = (
+            next((span for span in reversed(self.terms) if span.term == event.term), None)
+            if event.role is Role.LEADER
+            else None
+        )
         if led_term is not None:
             led_term.leader, led_term.led_ms, led_term.until_ms = event.server, event.at_ms, None
             self._leading[event.server] = led_term

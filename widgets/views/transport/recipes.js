@@ -1,4 +1,5 @@
-// Recipes: a menu of situations to start from, and a note that says what to watch in the one that is shown.
+// Recipes: a menu of situations to start from, and a note that says what to watch in the one that
+// is shown.
 
 import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
@@ -15,7 +16,11 @@ export class Recipes {
     this.name = "";
     this.opener = button("Recipes", { "data-do": "recipes", title: RECIPES.title });
     const groups = [...new Set(recipes.map(({ group }) => group))];
-    const menu = html("div", { class: "rl-recipes" }, ...groups.map((group) => this.makeGroup(group)));
+    const menu = html(
+      "div",
+      { class: "rl-recipes" },
+      ...groups.map((group) => this.makeGroup(group)),
+    );
     this.panel = makePopover(this.opener, menu);
     // Not by "autofocus": the panel is hidden until it has its place.
     this.panel.addEventListener("toggle", (/** @type {any} */ event) => {
@@ -24,10 +29,24 @@ export class Recipes {
     shareTabStop(menu, "button")();
     this.title = html("b");
     this.watch = html("span");
-    const close = { class: "rl-plain", "data-do": "recipe-close", "aria-label": RECIPES.close, title: RECIPES.close };
-    const closeNote = button("", { ...close, onclick: () => setHidden(this.note, true) }, icon("close"));
+    const close = {
+      class: "rl-plain",
+      "data-do": "recipe-close",
+      "aria-label": RECIPES.close,
+      title: RECIPES.close,
+    };
+    const closeNote = button(
+      "",
+      { ...close, onclick: () => setHidden(this.note, true) },
+      icon("close"),
+    );
     const attributes = { class: "rl-hint", role: "note", "aria-label": RECIPES.note, hidden: true };
-    this.note = html("div", attributes, html("span", { class: "rl-grow" }, this.title, " ", this.watch), closeNote);
+    this.note = html(
+      "div",
+      attributes,
+      html("span", { class: "rl-grow" }, this.title, " ", this.watch),
+      closeNote,
+    );
   }
 
   /** @param {string} group */
@@ -48,7 +67,12 @@ export class Recipes {
       this.name = ""; // the note returns, also if the same recipe is chosen again
       this.send({ type: "OpenRecipe", name });
     };
-    return button("", { "data-recipe": name, onclick: open }, html("b", {}, name), html("span", {}, watch));
+    return button(
+      "",
+      { "data-recipe": name, onclick: open },
+      html("b", {}, name),
+      html("span", {}, watch),
+    );
   }
 
   /** @param {string} name That of the recipe or the challenge with which the run began, or "". */

@@ -1,4 +1,5 @@
-// The scrubber: the whole run in a strip, and the moment shown. It can be zoomed, since one pixel of a long run is more than a second.
+// The scrubber: the whole run in a strip, and the moment shown. It can be zoomed, since one pixel
+// of a long run is more than a second.
 
 import { button, clockText, html, setAttributes, svg } from "../../js/nodes.js";
 import { SCRUBBER } from "../../text/views.js";
@@ -35,7 +36,11 @@ export class Scrubber {
       onkeydown: (/** @type {KeyboardEvent} */ event) => this.key(event),
       onpointermove: (/** @type {PointerEvent} */ event) => this.showTitle(event),
     });
-    this.clock = html("output", { class: "rl-mono rl-clock", "aria-label": "simulated time", "data-clock": true });
+    this.clock = html("output", {
+      class: "rl-mono rl-clock",
+      "aria-label": "simulated time",
+      "data-clock": true,
+    });
     this.seed = html("small", { class: "rl-seed" });
     this.shapes = svg("g");
     this.future = svg("rect", { class: "rl-future", y: 0, height: HEIGHT });
@@ -47,16 +52,35 @@ export class Scrubber {
       this.slider,
     );
     const byKey = { tabindex: "-1" }; // the slider's keys do the same
-    const zoomOut = button("−", { "data-do": "scrubber-out", ...byKey, ...SCRUBBER.zoomOut, onclick: () => this.zoom(ZOOM_STEP) });
-    const zoomIn = button("+", { "data-do": "scrubber-in", ...byKey, ...SCRUBBER.zoomIn, onclick: () => this.zoom(1 / ZOOM_STEP) });
+    const zoomOut = button("−", {
+      "data-do": "scrubber-out",
+      ...byKey,
+      ...SCRUBBER.zoomOut,
+      onclick: () => this.zoom(ZOOM_STEP),
+    });
+    const zoomIn = button("+", {
+      "data-do": "scrubber-in",
+      ...byKey,
+      ...SCRUBBER.zoomIn,
+      onclick: () => this.zoom(1 / ZOOM_STEP),
+    });
     const zoom = html("span", { class: "rl-zoom" }, zoomOut, zoomIn);
-    this.node = html("div", { class: "rl-scrubber" }, this.track, zoom, html("div", { class: "rl-when" }, this.clock, this.seed));
+    this.node = html(
+      "div",
+      { class: "rl-scrubber" },
+      this.track,
+      zoom,
+      html("div", { class: "rl-when" }, this.clock, this.seed),
+    );
     this.resizes = this.time.measure(this.track, () => this.draw());
   }
 
   // ---- moving
 
-  /** While the slider is dragged, its moments are requested at most every SCRUB_MS; the last one always is. */
+  /**
+   * While the slider is dragged, its moments are requested at most every SCRUB_MS; the last one
+   * always is.
+   */
   scrub() {
     this.showTime(this.wanted);
     if (!this.timer) this.timer = setTimeout(() => this.flush(), SCRUB_MS);
@@ -80,7 +104,11 @@ export class Scrubber {
     this.send(at_ms >= this.state.end_ms ? { type: "GoToEnd" } : { type: "GoToTime", at_ms });
   }
 
-  /** On the slider, the arrows go from event to event, as everywhere in the lab, and Page Up and Down to the notable ones. @param {KeyboardEvent} event */
+  /**
+   * On the slider, the arrows go from event to event, as everywhere in the lab, and Page Up and
+   * Down to the notable ones.
+   * @param {KeyboardEvent} event
+   */
   key(event) {
     /** @type {Record<string, () => void>} */
     const actions = {
@@ -102,12 +130,20 @@ export class Scrubber {
 
   // ---- zoom
 
-  /** The moment at `x` stays there; without one the moment shown does. @param {number} factor @param {number} [x] */
+  /**
+   * The moment at `x` stays there; without one the moment shown does.
+   * @param {number} factor @param {number} [x]
+   */
   zoom(factor, x) {
     const { time, room, state } = this;
     if (time.span * factor >= room) this.isWhole = true;
     else {
-      time.zoom(factor, x ?? time.x(time.shows(state.now_ms) ? state.now_ms : time.begin + time.span / 2), 0, room);
+      time.zoom(
+        factor,
+        x ?? time.x(time.shows(state.now_ms) ? state.now_ms : time.begin + time.span / 2),
+        0,
+        room,
+      );
       this.isWhole = false;
     }
     this.follow(state);
@@ -120,8 +156,10 @@ export class Scrubber {
 
   /** As on a map: Ctrl and the wheel, or two fingers, zoom. @param {WheelEvent} event */
   turnWheel(event) {
-    if (event.ctrlKey || event.metaKey) this.zoom(2 ** (event.deltaY / 200), event.clientX - this.track.getBoundingClientRect().left);
-    else if (!this.isWhole && Math.abs(event.deltaX) > Math.abs(event.deltaY)) this.pan(this.time.ms(event.deltaX));
+    if (event.ctrlKey || event.metaKey)
+      this.zoom(2 ** (event.deltaY / 200), event.clientX - this.track.getBoundingClientRect().left);
+    else if (!this.isWhole && Math.abs(event.deltaX) > Math.abs(event.deltaY))
+      this.pan(this.time.ms(event.deltaX));
     else return;
     event.preventDefault();
   }
@@ -142,7 +180,10 @@ export class Scrubber {
     if (!this.timer && !this.slider.matches(":active")) this.follow(before);
   }
 
-  /** Shows the current moment, unless a person has moved the window away from it. @param {TransportState} before */
+  /**
+   * Shows the current moment, unless a person has moved the window away from it.
+   * @param {TransportState} before
+   */
   follow(before) {
     if (this.isWhole) Object.assign(this.time, { begin: 0, span: this.room });
     else if (this.time.shows(before.now_ms)) this.time.follow(this.state.now_ms, FOLLOW_SHARE, 0);
@@ -166,7 +207,9 @@ export class Scrubber {
   /** @param {number} ms */
   showTime(ms) {
     setAttributes(this.clock, { text: clockText(ms) });
-    setAttributes(this.slider, { "aria-valuetext": `${clockText(ms)} of ${clockText(this.state.end_ms)}` });
+    setAttributes(this.slider, {
+      "aria-valuetext": `${clockText(ms)} of ${clockText(this.state.end_ms)}`,
+    });
   }
 
   /** @returns {OverviewState} */
@@ -178,7 +221,8 @@ export class Scrubber {
     const { time, overview } = this;
     if (!time.width || !this.state) return;
     const inputs = [overview, time.begin, time.span, time.width];
-    if (inputs.some((input, place) => input !== this.drawn[place])) this.shapes.replaceChildren(...drawOverview(time, overview));
+    if (inputs.some((input, place) => input !== this.drawn[place]))
+      this.shapes.replaceChildren(...drawOverview(time, overview));
     this.drawn = inputs;
     const end = Math.min(Math.max(0, time.x(this.state.end_ms)), time.width);
     setAttributes(this.future, { x: end, width: time.width - end });
@@ -191,7 +235,9 @@ export class Scrubber {
   /** @param {PointerEvent} event */
   showTitle(event) {
     const ms = this.time.ms(event.offsetX);
-    setAttributes(this.slider, { title: ms <= this.state.end_ms ? momentText(this.overview, ms, this.near_ms) : "" });
+    setAttributes(this.slider, {
+      title: ms <= this.state.end_ms ? momentText(this.overview, ms, this.near_ms) : "",
+    });
   }
 
   stopTimer() {

@@ -16,18 +16,35 @@ export class ShareMenu {
   /** @param {Send} send */
   constructor(send) {
     this.opener = button("Share", { "data-do": "share", title: SHARE.title });
-    this.text = html("textarea", { class: "rl-mono", readonly: true, rows: "9", "aria-label": "the run as text", hidden: true });
+    this.text = html("textarea", {
+      class: "rl-mono",
+      readonly: true,
+      rows: "9",
+      "aria-label": "the run as text",
+      hidden: true,
+    });
     this.result = html("span", { class: "rl-soft", role: "status" });
     const copies = COPIES.map(({ label, what, title }) =>
-      button(label, { "data-do": `copy-${what}`, title, onclick: () => send({ type: "CopyRun", what }) }),
+      button(label, {
+        "data-do": `copy-${what}`,
+        title,
+        onclick: () => send({ type: "CopyRun", what }),
+      }),
     );
-    const save = button("Save", { "data-do": "save", title: SHARE.save, onclick: () => send({ type: "SaveRun" }) });
+    const save = button("Save", {
+      "data-do": "save",
+      title: SHARE.save,
+      onclick: () => send({ type: "SaveRun" }),
+    });
     const row = html("div", { class: "rl-row" }, ...copies, save, this.result);
     this.panel = makePopover(this.opener, html("div", { class: "rl-share" }, row, this.text));
     this.number = 0; // of the text that was copied last
   }
 
-  /** The text stays visible, since a browser may refuse to copy it. @param {ClipboardState} clipboard */
+  /**
+   * The text stays visible, since a browser may refuse to copy it.
+   * @param {ClipboardState} clipboard
+   */
   update({ text, number }) {
     if (number === this.number) return;
     this.number = number;

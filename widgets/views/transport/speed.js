@@ -5,9 +5,29 @@ import { TRANSPORT } from "../../text/views.js";
 
 /** @import { Attributes } from "../../js/nodes.js" */
 
-const SPEEDS = [1 / 1000, 1 / 500, 1 / 200, 1 / 100, 1 / 50, 1 / 30, 1 / 20, 1 / 10, 1 / 5, 1 / 3, 1 / 2, 1, 2, 3, 5, 10];
+const SPEEDS = [
+  1 / 1000,
+  1 / 500,
+  1 / 200,
+  1 / 100,
+  1 / 50,
+  1 / 30,
+  1 / 20,
+  1 / 10,
+  1 / 5,
+  1 / 3,
+  1 / 2,
+  1,
+  2,
+  3,
+  5,
+  10,
+];
 
-/** A select that does not keep the focus after a choice with the mouse, so that Space plays. @param {Attributes} attributes @param {HTMLElement[]} options */
+/**
+ * A select that does not keep the focus after a choice with the mouse, so that Space plays.
+ * @param {Attributes} attributes @param {HTMLElement[]} options
+ */
 export function makeSelect(attributes, ...options) {
   const select = html("select", attributes, ...options);
   select.addEventListener("change", () => {
@@ -18,7 +38,9 @@ export function makeSelect(attributes, ...options) {
 
 /** The simulated time that passes in one real second. @param {number} speed */
 export function speedText(speed) {
-  return speed < 1 ? `${Number((1000 * speed).toFixed(speed < 0.01 ? 1 : 0))} ms/s` : `${Number(speed.toFixed(1))} s/s`;
+  return speed < 1
+    ? `${Number((1000 * speed).toFixed(speed < 0.01 ? 1 : 0))} ms/s`
+    : `${Number(speed.toFixed(1))} s/s`;
 }
 
 export class PlayButton {
@@ -27,7 +49,12 @@ export class PlayButton {
     this.change = change;
     this.playing = false;
     this.icons = { play: icon("play"), pause: icon("pause") };
-    this.node = button("", { class: "rl-main rl-play", onclick: () => this.toggle() }, this.icons.play, this.icons.pause);
+    this.node = button(
+      "",
+      { class: "rl-main rl-play", onclick: () => this.toggle() },
+      this.icons.play,
+      this.icons.pause,
+    );
   }
 
   toggle() {
@@ -38,7 +65,11 @@ export class PlayButton {
   update(playing) {
     this.playing = playing;
     const name = playing ? TRANSPORT.pause : TRANSPORT.play;
-    setAttributes(this.node, { "data-do": playing ? "pause" : "play", "aria-label": name, title: `${name} (Space)` });
+    setAttributes(this.node, {
+      "data-do": playing ? "pause" : "play",
+      "aria-label": name,
+      title: `${name} (Space)`,
+    });
     setAttributes(this.icons.play, { style: playing ? "display:none" : null });
     setAttributes(this.icons.pause, { style: playing ? null : "display:none" });
   }
@@ -50,7 +81,12 @@ export class SpeedSelect {
     this.other = html("option", { hidden: true }); // a speed that was set in Python
     const options = SPEEDS.map((speed) => html("option", { value: speed }, speedText(speed)));
     const onchange = () => change(Number(this.node.value));
-    const attributes = { "aria-label": "speed", title: TRANSPORT.speedTitle, "data-do": "speed", onchange };
+    const attributes = {
+      "aria-label": "speed",
+      title: TRANSPORT.speedTitle,
+      "data-do": "speed",
+      onchange,
+    };
     this.node = makeSelect(attributes, ...options, this.other);
   }
 

@@ -23,7 +23,8 @@ class RecipeState(TypedDict):
 class TransportState(TypedDict):
     """The moment shown, and the run around it. frame: its number.
 
-    seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run began with, or "".
+    seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run
+    began with, or "".
     """
 
     frame: int
@@ -40,7 +41,10 @@ class TransportState(TypedDict):
 
 
 class OverviewState(TypedDict):
-    """A whole run. terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text)."""
+    """A whole run.
+
+    terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text).
+    """
 
     terms: list[tuple[float, int, str, float | None, float | None]]
     marks: list[tuple[float, Literal["fault", "violation"], str]]

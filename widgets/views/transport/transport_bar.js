@@ -1,4 +1,5 @@
-// The transport bar: play and pause, single events, speed, the scrubber, and what concerns the whole run. It shows the kernel's state, also after a click.
+// The transport bar: play and pause, single events, speed, the scrubber, and what concerns the
+// whole run. It shows the kernel's state, also after a click.
 
 import { button, explainRefusal, html, icon, setAvailability } from "../../js/nodes.js";
 import { keepOnePane } from "../../js/one_pane.js";
@@ -21,9 +22,19 @@ class TransportBar {
   constructor(root, send, model) {
     this.play = new PlayButton((playing) => send({ type: playing ? "PlayRun" : "PauseRun" }));
     // Keys that act everywhere in the lab replace these two, so Tab passes them.
-    const back = { "data-do": "back", tabindex: "-1", "aria-label": "One event back", onclick: () => send({ type: "StepBack" }) };
+    const back = {
+      "data-do": "back",
+      tabindex: "-1",
+      "aria-label": "One event back",
+      onclick: () => send({ type: "StepBack" }),
+    };
     this.back = button("", back, icon("stepback"));
-    const step = { "data-do": "step", tabindex: "-1", "aria-label": "One event forward", onclick: () => send({ type: "StepForward" }) };
+    const step = {
+      "data-do": "step",
+      tabindex: "-1",
+      "aria-label": "One event forward",
+      onclick: () => send({ type: "StepForward" }),
+    };
     this.step = button("", step, icon("step"));
     this.speed = new SpeedSelect((speed) => send({ type: "SetSpeed", speed }));
     this.scrubber = new Scrubber(send, model);
@@ -31,18 +42,41 @@ class TransportBar {
     this.autopilot = new AutopilotSelect(send);
     this.recipes = new Recipes(model.get("recipes") ?? [], send);
     this.help = makeHelp();
-    this.undo = button("Undo", { "data-do": "undo", title: TRANSPORT.undo, onclick: () => send({ type: "Undo" }) });
-    const fork = button("Fork", { "data-do": "fork", title: TRANSPORT.fork, onclick: () => send({ type: "ForkRun" }) });
-    const time = html("div", { class: "rl-time" }, this.play.node, this.back, this.step, this.speed.node);
+    this.undo = button("Undo", {
+      "data-do": "undo",
+      title: TRANSPORT.undo,
+      onclick: () => send({ type: "Undo" }),
+    });
+    const fork = button("Fork", {
+      "data-do": "fork",
+      title: TRANSPORT.fork,
+      onclick: () => send({ type: "ForkRun" }),
+    });
+    const time = html(
+      "div",
+      { class: "rl-time" },
+      this.play.node,
+      this.back,
+      this.step,
+      this.speed.node,
+    );
     // What needs a cluster; an exported page hides it.
     const recipes = [this.recipes.opener, this.recipes.panel];
     const share = [this.shareMenu.opener, this.shareMenu.panel];
-    const run = html("div", { class: "rl-run-buttons" }, ...recipes, fork, ...share, this.autopilot.node);
+    const run = html(
+      "div",
+      { class: "rl-run-buttons" },
+      ...recipes,
+      fork,
+      ...share,
+      this.autopilot.node,
+    );
     const opener = button("More", { "data-do": "more-controls", title: TRANSPORT.more });
     const more = makePopover(opener, run, this.help.opener, this.help.panel);
     this.more = more;
     more.classList.add("rl-more-controls");
-    for (const node of [fork, this.recipes.panel]) node.addEventListener("click", () => more.hidePopover());
+    for (const node of [fork, this.recipes.panel])
+      node.addEventListener("click", () => more.hidePopover());
     const bar = html("div", { class: "rl-bar" }, time, this.scrubber.node, this.undo, opener, more);
     root.append(bar, this.recipes.note);
     shareTabStop(bar, ":is(.rl-bar, .rl-run-buttons, .rl-more-controls) > button")();
@@ -55,8 +89,16 @@ class TransportBar {
   update(state) {
     this.play.update(state.playing);
     const atEnd = !state.can_continue && !state.past;
-    setAvailability(this.step, state.playing ? TRANSPORT.pauseFirst : atEnd ? TRANSPORT.recordingEnds : "", TRANSPORT.forward);
-    setAvailability(this.back, state.playing ? TRANSPORT.pauseFirst : state.now_ms > 0 ? "" : TRANSPORT.atBeginning, TRANSPORT.back);
+    setAvailability(
+      this.step,
+      state.playing ? TRANSPORT.pauseFirst : atEnd ? TRANSPORT.recordingEnds : "",
+      TRANSPORT.forward,
+    );
+    setAvailability(
+      this.back,
+      state.playing ? TRANSPORT.pauseFirst : state.now_ms > 0 ? "" : TRANSPORT.atBeginning,
+      TRANSPORT.back,
+    );
     this.speed.update(state.speed);
     this.autopilot.update(state);
     this.scrubber.update(state);

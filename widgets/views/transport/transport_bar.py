@@ -1,4 +1,6 @@
-"""The transport bar: play, pause, single events, speed, and the scrubber, which shows the whole run."""
+"""The transport bar: play, pause, single events, speed, and the scrubber, which shows the whole
+run.
+"""
 
 from collections.abc import Iterable
 from typing import cast
@@ -28,10 +30,14 @@ MAX_FAULTS = 200
 """Faults that the scrubber marks."""
 
 MAX_SILENCE_S = 10
-"""After so many seconds in which the browser has confirmed no frame, it is gone (confirm_frames.js)."""
+"""After so many seconds in which the browser has confirmed no frame, it is gone
+(confirm_frames.js).
+"""
 
 MAX_UNCONFIRMED = 8
-"""After so many frames that the browser has not confirmed, further ones wait: else a slow browser would show an ever older state."""
+"""After so many frames that the browser has not confirmed, further ones wait: else a slow browser
+would show an ever older state.
+"""
 
 
 def recipe_state(recipe: Recipe) -> RecipeState:
@@ -39,10 +45,15 @@ def recipe_state(recipe: Recipe) -> RecipeState:
 
 
 class TransportBar(View):
-    """Play and pause, steps, speed, the scrubber, recipes, forks and sharing. Its commands are in play/commands.py."""
+    """Play and pause, steps, speed, the scrubber, recipes, forks and sharing.
+
+    Its commands are in play/commands.py.
+    """
 
     overview = json_dict()
-    recipes = traitlets.List([dict(recipe_state(recipe)) for recipe in RECIPES.values()]).tag(sync=True)
+    recipes = traitlets.List([dict(recipe_state(recipe)) for recipe in RECIPES.values()]).tag(
+        sync=True
+    )
     _esm = read_assets("js/dist/transport_bar.js")
     _css = read_assets(
         "views/transport/transport_bar.css",
@@ -51,12 +62,16 @@ class TransportBar(View):
     )
 
     def __init__(self, run: Run | None = None) -> None:
-        """With a run, a cluster or a recording, the bar controls it; without one it shows what it is given."""
-        # Of the runs that it has shown. A WeakKeyDictionary would run code when a run ends, and lose interrupts there.
+        """With a run, a cluster or a recording, the bar controls it; without one it shows what it
+        is given.
+        """
+        # Of the runs that it has shown. A WeakKeyDictionary would run code when a run ends, and
+        # lose interrupts there.
         self._overviews: dict[ref[Trace], Overview] = {}
         self._latest: Overview | None = None  # the one that was sent last
         self._next_number = 0
-        self._confirmed: int | None = None  # the latest frame that the browser has confirmed; None while there is no browser
+        # the latest frame that the browser has confirmed; None while there is no browser
+        self._confirmed: int | None = None
         self._silence_s = 0  # since then
         super().__init__(run)
 
@@ -67,7 +82,9 @@ class TransportBar(View):
             super().show(frame)
 
     def _send_overview(self, frame: Frame) -> None:
-        self._overviews = {trace: known for trace, known in self._overviews.items() if trace() is not None}
+        self._overviews = {
+            trace: known for trace, known in self._overviews.items() if trace() is not None
+        }
         overview = self._overviews.setdefault(ref(frame.trace), Overview())
         overview.follow(frame.trace, frame.end_ms)
         if frame.lab.playing and overview is self._latest and frame.number < self._next_number:
@@ -77,10 +94,18 @@ class TransportBar(View):
         self.overview = dict(overview_state(frame.trace, overview, faults, frame.check_report))
 
     def beat(self, count: int) -> None:
-        """Pause if the browser is gone: its tab was closed, or the connection is lost. Nothing else says so."""
+        """Pause if the browser is gone: its tab was closed, or the connection is lost.
+
+        Nothing else says so.
+        """
         super().beat(count)
         player = self._player
-        if player is None or self._confirmed is None or cell_outputs.is_cell_running() or not (player.playing or self.is_behind):
+        if (
+            player is None
+            or self._confirmed is None
+            or cell_outputs.is_cell_running()
+            or not (player.playing or self.is_behind)
+        ):
             return
         self._silence_s += 1
         if self._silence_s > MAX_SILENCE_S:
@@ -88,15 +113,24 @@ class TransportBar(View):
             player.note_shown(False)
 
     def release(self) -> None:
-        """Leave the player, and pause it unless it has another bar: other views can't stop time, and don't notice a closed tab."""
+        """Leave the player, and pause it unless it has another bar: other views can't stop time,
+        and don't notice a closed tab.
+        """
         player = self._player
         super().release()
-        if player and not player.closed and not any(isinstance(other, TransportBar) for other in player.playhead.observers):
+        if (
+            player
+            and not player.closed
+            and not any(isinstance(other, TransportBar) for other in player.playhead.observers)
+        ):
             player.note_shown(False)
 
     @property
     def is_behind(self) -> bool:
-        """Whether the browser still has to draw many frames. While a cell runs, the kernel may not learn of it."""
+        """Whether the browser still has to draw many frames.
+
+        While a cell runs, the kernel may not learn of it.
+        """
         latest = self._latest_frame
         if latest is None or self._confirmed is None or cell_outputs.is_cell_running():
             return False
@@ -122,7 +156,9 @@ class TransportBar(View):
             "speed": frame.lab.speed,
             "autopilot": frame.lab.autopilot,
             "seed": "" if frame.seed is None else str(frame.seed),
-            "recipe": next((one.recipe for one in frame.lab.branches if one.number == frame.run), ""),
+            "recipe": next(
+                (one.recipe for one in frame.lab.branches if one.number == frame.run), ""
+            ),
             "clipboard": {"text": frame.lab.clipboard.text, "number": frame.lab.clipboard.number},
         }
 
@@ -130,12 +166,23 @@ class TransportBar(View):
         return ""  # the other static pictures show the time
 
 
-def overview_state(trace: Trace, overview: Overview, faults: Iterable[NotableEvent], checked: CheckReport) -> OverviewState:
+def overview_state(
+    trace: Trace, overview: Overview, faults: Iterable[NotableEvent], checked: CheckReport
+) -> OverviewState:
     """The overview for the browser, with these faults and the first violation of each property."""
     return {
-        "terms": [(span.begin_ms, span.term, span.leader, span.led_ms, span.until_ms) for span in overview.terms],
+        "terms": [
+            (span.begin_ms, span.term, span.leader, span.led_ms, span.until_ms)
+            for span in overview.terms
+        ],
         "marks": [
-            *((it.at_ms, "fault", event_text(cast("AnyEvent", trace[it.position]))) for it in faults),
-            *((it.violation.at_ms, "violation", f"{it.violation.property} is violated") for it in checked.first_violations),
+            *(
+                (it.at_ms, "fault", event_text(cast("AnyEvent", trace[it.position])))
+                for it in faults
+            ),
+            *(
+                (it.violation.at_ms, "violation", f"{it.violation.property} is violated")
+                for it in checked.first_violations
+            ),
         ],
     }

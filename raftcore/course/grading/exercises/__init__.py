@@ -7,7 +7,9 @@ from raftcore.course.grading.exercises.answer_install_snapshot import ANSWER_INS
 from raftcore.course.grading.exercises.answer_read import ANSWER_READ
 from raftcore.course.grading.exercises.answer_repeated_command import ANSWER_REPEATED_COMMAND
 from raftcore.course.grading.exercises.answer_request_vote import ANSWER_REQUEST_VOTE
-from raftcore.course.grading.exercises.handle_append_entries_reply import HANDLE_APPEND_ENTRIES_REPLY
+from raftcore.course.grading.exercises.handle_append_entries_reply import (
+    HANDLE_APPEND_ENTRIES_REPLY,
+)
 from raftcore.course.grading.exercises.handle_request_vote_reply import HANDLE_REQUEST_VOTE_REPLY
 from raftcore.course.grading.exercises.start_election import START_ELECTION
 

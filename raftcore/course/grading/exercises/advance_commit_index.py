@@ -8,7 +8,9 @@ from raftcore.vocabulary.quorum import quorum_index
 def stored(call: RecordedCall) -> dict[ServerId, Index]:
     """The last entry that each server is known to have on its disk."""
     me = call.me
-    return {follower: progress.match_index for follower, progress in me.progress.items()} | {me.id: me.synced_index}
+    return {follower: progress.match_index for follower, progress in me.progress.items()} | {
+        me.id: me.synced_index
+    }
 
 
 def majority_has(call: RecordedCall) -> Index:
@@ -23,11 +25,16 @@ def can_commit(call: RecordedCall) -> bool:
 def committed(call: RecordedCall, index: Index) -> Index:
     """The commit index if a majority has stored the entries up to this index."""
     me = call.me
-    return index if index > me.commit_index and me.log.term_at(index) == me.current_term else me.commit_index
+    return (
+        index
+        if index > me.commit_index and me.log.term_at(index) == me.current_term
+        else me.commit_index
+    )
 
 
 def all_count(call: RecordedCall) -> bool:
-    """Whether a majority of all servers that the leader sends to commits the same as a majority of the voters.
+    """Whether a majority of all servers that the leader sends to commits the same as a majority of
+    the voters.
 
     Only then does a call show another mistake than to ignore the configuration.
     """
@@ -57,10 +64,16 @@ def commits(call: RecordedCall) -> bool:
     return all_count(call) and can_commit(call)
 
 
-EARLIER_TERM = "a majority has only entries of terms before {me.current_term}, and a later leader could still replace them"
+EARLIER_TERM = (
+    "a majority has only entries of terms before {me.current_term}, "
+    "and a later leader could still replace them"
+)
 
 VOTERS = "an entry must be stored by a majority of {me.configuration.voter_groups}"
-OWN_DISK = "the leader counts itself only for entries on its disk, which has them up to index {me.synced_index}"
+OWN_DISK = (
+    "the leader counts itself only for entries on its disk, "
+    "which has them up to index {me.synced_index}"
+)
 
 GIVEN = """
 from raftcore.consensus import is_quorum
@@ -78,9 +91,23 @@ ADVANCE_COMMIT_INDEX = Exercise(
     section="§5.3, §5.4.2",
     criteria=(
         Criterion("Count no entries of earlier terms", EARLIER_TERM, "§5.4.2", 4, overwritable),
-        Criterion("Count your own entries once they are on the disk", OWN_DISK, "Figure 2", 2, needs_own_disk),
+        Criterion(
+            "Count your own entries once they are on the disk",
+            OWN_DISK,
+            "Figure 2",
+            2,
+            needs_own_disk,
+        ),
         Criterion("Count the voters of the configuration", VOTERS, "§6", 2, needs_configuration),
-        Criterion("Commit what a majority has stored", "that is the highest index that a majority has stored", "§5.3", 4, commits),
-        Criterion("Wait for a majority", "no later entry is stored by a majority", "§5.3", 3, all_count),
+        Criterion(
+            "Commit what a majority has stored",
+            "that is the highest index that a majority has stored",
+            "§5.3",
+            4,
+            commits,
+        ),
+        Criterion(
+            "Wait for a majority", "no later entry is stored by a majority", "§5.3", 3, all_count
+        ),
     ),
 )

@@ -21,7 +21,9 @@ def has_other_previous_entry(call: RecordedCall) -> bool:
 
 
 def has_conflict(call: RecordedCall) -> bool:
-    """Whether one of the new entries has another term than the entry that the follower has there."""
+    """Whether one of the new entries has another term than the entry that the
+    follower has there.
+    """
     log, request = call.me.log, call.request
     new = enumerate(request.entries, request.prev_log_index + 1)
     return any(index <= log.last_index and not log.has(index, entry.term) for index, entry in new)
@@ -35,13 +37,34 @@ def has_new_entries(call: RecordedCall) -> bool:
     return bool(call.request.prev_log_index + len(call.request.entries) > call.me.log.last_index)
 
 
-GAP = "the log of {me.id} ends at index {me.log.last_index}, and the message continues after index {it.prev_log_index}"
-OTHER = "the leader's entry {it.prev_log_index} is of term {it.prev_log_term}, and that of {me.id} is of another term"
-CONFLICT = "{me.id} has an entry whose term differs from the leader's, so it replaces that entry and all after it"
-LATE = "{me.id} has the entries of this message already, and any later ones in its log may be committed"
-HEARTBEAT = "this heartbeat matches the log of {me.id} and has no entries, so {me.id} accepts it and keeps its log as it is"
-COMMIT = "a follower commits up to leaderCommit, here {it.leader_commit}, but not beyond the last entry that the message confirms"
-NEW = "the message matches the log of {me.id}, which ends at index {me.log.last_index}, and has entries after that"
+GAP = (
+    "the log of {me.id} ends at index {me.log.last_index}, "
+    "and the message continues after index {it.prev_log_index}"
+)
+OTHER = (
+    "the leader's entry {it.prev_log_index} is of term {it.prev_log_term}, "
+    "and that of {me.id} is of another term"
+)
+CONFLICT = (
+    "{me.id} has an entry whose term differs from the leader's, "
+    "so it replaces that entry and all after it"
+)
+LATE = (
+    "{me.id} has the entries of this message already, and any later ones in its log "
+    "may be committed"
+)
+HEARTBEAT = (
+    "this heartbeat matches the log of {me.id} and has no entries, "
+    "so {me.id} accepts it and keeps its log as it is"
+)
+COMMIT = (
+    "a follower commits up to leaderCommit, here {it.leader_commit}, "
+    "but not beyond the last entry that the message confirms"
+)
+NEW = (
+    "the message matches the log of {me.id}, which ends at index {me.log.last_index}, "
+    "and has entries after that"
+)
 EARLIER = "the message is of term {it.term}, and {me.id} is in term {me.current_term}"
 LEADER = "{it.leader_id} leads term {it.term}"
 
@@ -66,12 +89,34 @@ ANSWER_APPEND_ENTRIES = Exercise(
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 1, is_stale),
         Criterion("Refuse entries after a gap", GAP, "§5.3", 2, has_gap),
-        Criterion("Refuse entries after an entry of another term", OTHER, "§5.3", 2, has_other_previous_entry),
+        Criterion(
+            "Refuse entries after an entry of another term",
+            OTHER,
+            "§5.3",
+            2,
+            has_other_previous_entry,
+        ),
         Criterion("Accept heartbeats", HEARTBEAT, "§5.2", 1, is_heartbeat),
-        Criterion("Replace conflicting entries and all that follow", CONFLICT, "§5.3", 2, has_conflict),
+        Criterion(
+            "Replace conflicting entries and all that follow", CONFLICT, "§5.3", 2, has_conflict
+        ),
         Criterion("Append new entries", NEW, "§5.3", 1, has_new_entries),
         Criterion("Keep entries that the message does not contradict", LATE, "§5.3", 2, always),
-        Criterion("Commit as the leader does, up to the last new entry", COMMIT, "§5.3", 2, always, COMMITS),
-        Criterion("Follow the leader, and restart the election timer", LEADER, "§5.2", 2, is_current, FOLLOWS),
+        Criterion(
+            "Commit as the leader does, up to the last new entry",
+            COMMIT,
+            "§5.3",
+            2,
+            always,
+            COMMITS,
+        ),
+        Criterion(
+            "Follow the leader, and restart the election timer",
+            LEADER,
+            "§5.2",
+            2,
+            is_current,
+            FOLLOWS,
+        ),
     ),
 )

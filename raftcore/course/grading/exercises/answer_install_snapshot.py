@@ -2,7 +2,14 @@
 
 from msgspec.structs import replace
 
-from raftcore.course.grading.exercise import PLAIN, PLAIN_FAULTS, Criterion, Exercise, RecordedCall, always
+from raftcore.course.grading.exercise import (
+    PLAIN,
+    PLAIN_FAULTS,
+    Criterion,
+    Exercise,
+    RecordedCall,
+    always,
+)
 from raftcore.custom_rules.difference_text import TIMER
 
 
@@ -19,7 +26,9 @@ def is_committed(call: RecordedCall) -> bool:
 
 
 def has_other_transfer(call: RecordedCall) -> bool:
-    return call.me.incoming_snapshot is not None and not call.me.incoming_snapshot.matches(call.request)
+    return call.me.incoming_snapshot is not None and not call.me.incoming_snapshot.matches(
+        call.request
+    )
 
 
 def received(call: RecordedCall) -> int:
@@ -41,10 +50,16 @@ def is_unfinished(call: RecordedCall) -> bool:
 
 
 EARLIER = "the message is of term {it.term}, and {me.id} is in term {me.current_term}"
-COMMITTED = "{me.id} has committed up to index {me.commit_index}, so it needs no snapshot that ends at index {it.last_included_index}"
+COMMITTED = (
+    "{me.id} has committed up to index {me.commit_index}, "
+    "so it needs no snapshot that ends at index {it.last_included_index}"
+)
 OTHER = "the chunks received before are of another snapshot"
 GAP = "the chunk begins at byte {it.offset}, and {me.id} has lost those before it in a crash"
-REPEATED = "the chunk begins at byte {it.offset}, and {me.id} holds it already; the reply says how many bytes it has"
+REPEATED = (
+    "the chunk begins at byte {it.offset}, and {me.id} holds it already; "
+    "the reply says how many bytes it has"
+)
 UNFINISHED = "the snapshot is not complete yet"
 FINISHED = "this is the last chunk"
 
@@ -82,7 +97,14 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
         Criterion("Write no chunk twice", REPEATED, "§7", 2, is_repeated),
         Criterion("Wait for the last chunk", UNFINISHED, "§7", 2, is_unfinished),
         Criterion("Install the complete snapshot", FINISHED, "§7", 2, always),
-        Criterion("Follow the leader", "{it.leader_id} leads term {it.term}", "§5.2", 1, is_current, ("left me.leader_id =", TIMER)),
+        Criterion(
+            "Follow the leader",
+            "{it.leader_id} leads term {it.term}",
+            "§5.2",
+            1,
+            is_current,
+            ("left me.leader_id =", TIMER),
+        ),
     ),
     config=replace(PLAIN, snapshot_every=5, snapshot_chunk_bytes=10),
     faults=replace(PLAIN_FAULTS, snapshots=1),

@@ -20,9 +20,17 @@ def is_early(call: RecordedCall) -> bool:
     return is_read_index(call) and not has_committed_in_its_term(call.me)
 
 
-NO_LEADER = "only a leader answers reads, and {me.id} is a {me.role.value} that follows {me.leader_id}"
-EARLY = "{me.id} has not committed an entry of term {me.current_term} yet, and may not know the latest commits"
-ROUND = "another leader may have been elected, unless a majority answers a heartbeat that is sent after the read has arrived"
+NO_LEADER = (
+    "only a leader answers reads, and {me.id} is a {me.role.value} that follows {me.leader_id}"
+)
+EARLY = (
+    "{me.id} has not committed an entry of term {me.current_term} yet, "
+    "and may not know the latest commits"
+)
+ROUND = (
+    "another leader may have been elected, unless a majority answers a heartbeat that is sent "
+    "after the read has arrived"
+)
 
 GIVEN = """
 from raftcore import ClientReply, Reason

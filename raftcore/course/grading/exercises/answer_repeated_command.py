@@ -23,9 +23,18 @@ def is_older(call: RecordedCall) -> bool:
 
 
 EXPIRED = "the session has expired, and nobody knows whether the command was applied before"
-LATEST = "{me.client_id} repeats its command {it.sequence_num}, and must get the same result as the first time"
-OLDER = "{me.client_id} has gone on to command {me.sequence_num}, and the result of command {it.sequence_num} is not kept"
-NEW = "the latest command of {me.client_id} had the number {me.sequence_num}, so command {it.sequence_num} is new"
+LATEST = (
+    "{me.client_id} repeats its command {it.sequence_num}, "
+    "and must get the same result as the first time"
+)
+OLDER = (
+    "{me.client_id} has gone on to command {me.sequence_num}, "
+    "and the result of command {it.sequence_num} is not kept"
+)
+NEW = (
+    "the latest command of {me.client_id} had the number {me.sequence_num}, "
+    "so command {it.sequence_num} is new"
+)
 
 GIVEN = """
 from raftcore import Reason, Result
@@ -43,7 +52,9 @@ ANSWER_REPEATED_COMMAND = Exercise(
     section="§8, thesis 6.3",
     config=replace(PLAIN, session_timeout_ms=500.0),
     criteria=(
-        Criterion("Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 3, has_expired),
+        Criterion(
+            "Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 3, has_expired
+        ),
         Criterion("Repeat the value that the latest command has read", LATEST, "§8", 2, has_value),
         Criterion("Repeat the result of the latest command", LATEST, "§8", 3, is_latest),
         Criterion("Refuse a command before the latest", OLDER, "thesis 6.3", 3, is_older),

@@ -17,7 +17,10 @@ def has_earlier_last_term(call: RecordedCall) -> bool:
 
 
 def has_shorter_log(call: RecordedCall) -> bool:
-    return bool(call.request.last_log_term == call.me.log.last_term and call.request.last_log_index < call.me.log.last_index)
+    return bool(
+        call.request.last_log_term == call.me.log.last_term
+        and call.request.last_log_index < call.me.log.last_index
+    )
 
 
 def has_voted_for_it(call: RecordedCall) -> bool:
@@ -25,23 +28,38 @@ def has_voted_for_it(call: RecordedCall) -> bool:
 
 
 def has_shorter_log_of_later_term(call: RecordedCall) -> bool:
-    return bool(call.request.last_log_term > call.me.log.last_term and call.request.last_log_index < call.me.log.last_index)
+    return bool(
+        call.request.last_log_term > call.me.log.last_term
+        and call.request.last_log_index < call.me.log.last_index
+    )
 
 
 def is_granted(call: RecordedCall) -> bool:
-    return not (is_stale(call) or has_voted_for_another(call) or has_earlier_last_term(call) or has_shorter_log(call))
+    return not (
+        is_stale(call)
+        or has_voted_for_another(call)
+        or has_earlier_last_term(call)
+        or has_shorter_log(call)
+    )
 
 
 LOGS = (
-    "{it.candidate_id}'s log ends with index {it.last_log_index}, term {it.last_log_term}, and that of {me.id} with index "
+    "{it.candidate_id}'s log ends with index {it.last_log_index}, term {it.last_log_term}, "
+    "and that of {me.id} with index "
     "{me.log.last_index}, term {me.log.last_term}"
 )
 LATER_TERM = f"{LOGS}; the later term wins"
 LONGER = f"{LOGS}; with equal terms, the longer log wins"
-HAS_NO_VOTE = "{me.id} has not voted in this term, and {it.candidate_id}'s log is at least as up-to-date as that of {me.id}"
+HAS_NO_VOTE = (
+    "{me.id} has not voted in this term, and {it.candidate_id}'s log is at least as up-to-date as "
+    "that of {me.id}"
+)
 VOTED = "{me.id} has voted for {me.voted_for} in this term already"
 EARLIER = "the request is of term {it.term}, and {me.id} is in term {me.current_term}"
-REPEATED = "{me.id} has voted for {it.candidate_id} in this term already, and that answer may have been lost"
+REPEATED = (
+    "{me.id} has voted for {it.candidate_id} in this term already, "
+    "and that answer may have been lost"
+)
 ONE_VOTE = "a server votes for one candidate in a term, and must remember which one has its vote"
 TIMER_RULE = "a server restarts its timer when it grants a vote, and not when it refuses one"
 
@@ -63,12 +81,28 @@ ANSWER_REQUEST_VOTE = Exercise(
     criteria=(
         Criterion("Refuse a candidate of an earlier term", EARLIER, "§5.1", 2, is_stale),
         Criterion("Vote for one candidate in a term", VOTED, "§5.2", 3, has_voted_for_another),
-        Criterion("Refuse a log whose last term is earlier", LATER_TERM, "§5.4.1", 2, has_earlier_last_term),
-        Criterion("Refuse a shorter log with the same last term", LONGER, "§5.4.1", 2, has_shorter_log),
-        Criterion("Vote for a shorter log of a later term", LATER_TERM, "§5.4.1", 2, has_shorter_log_of_later_term),
+        Criterion(
+            "Refuse a log whose last term is earlier",
+            LATER_TERM,
+            "§5.4.1",
+            2,
+            has_earlier_last_term,
+        ),
+        Criterion(
+            "Refuse a shorter log with the same last term", LONGER, "§5.4.1", 2, has_shorter_log
+        ),
+        Criterion(
+            "Vote for a shorter log of a later term",
+            LATER_TERM,
+            "§5.4.1",
+            2,
+            has_shorter_log_of_later_term,
+        ),
         Criterion("Repeat the vote for the same candidate", REPEATED, "§5.2", 1, has_voted_for_it),
         Criterion("Otherwise grant the vote", HAS_NO_VOTE, "§5.2", 1, is_granted),
         Criterion("Remember the vote", ONE_VOTE, "§5.2", 1, is_granted, ("left me.voted_for =",)),
-        Criterion("Restart the election timer only with a vote", TIMER_RULE, "§5.2", 1, always, (TIMER,)),
+        Criterion(
+            "Restart the election timer only with a vote", TIMER_RULE, "§5.2", 1, always, (TIMER,)
+        ),
     ),
 )

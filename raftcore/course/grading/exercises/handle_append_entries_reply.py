@@ -13,7 +13,10 @@ def is_no_leader(call: RecordedCall) -> bool:
 
 
 def is_from_follower(call: RecordedCall) -> bool:
-    """Whether the leader still sends to this server. Figure 2, and so the exercise, has no servers that were removed."""
+    """Whether the leader still sends to this server.
+
+    Figure 2, and so the exercise, has no servers that were removed.
+    """
     return call.request.follower_id in call.me.progress
 
 
@@ -46,8 +49,16 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
     criteria=(
         Criterion("Ignore replies when you do not lead", NO_LEADER, "§5.2", 1, is_no_leader),
         Criterion("Ignore replies of an earlier term", EARLIER, "§5.1", 3, is_stale),
-        Criterion("After a refusal, keep matchIndex, and nextIndex above it", REFUSED, "§5.3", 2, is_refused),
-        Criterion("Try an earlier entry after a refusal", REFUSED, "§5.3", 3, is_refused, (LOWERED,)),
+        Criterion(
+            "After a refusal, keep matchIndex, and nextIndex above it",
+            REFUSED,
+            "§5.3",
+            2,
+            is_refused,
+        ),
+        Criterion(
+            "Try an earlier entry after a refusal", REFUSED, "§5.3", 3, is_refused, (LOWERED,)
+        ),
         Criterion("Never lower matchIndex", KNOWN, "§5.3", 2, is_late),
         Criterion("Raise matchIndex and nextIndex", STORED, "§5.3", 4, is_from_follower),
     ),

@@ -18,7 +18,12 @@ def is_counted(call: RecordedCall) -> bool:
 
 def is_new_vote(call: RecordedCall) -> bool:
     me, reply = call.me, call.request
-    return bool(me.role is CANDIDATE and reply.term == me.current_term and reply.vote_granted and reply.voter_id not in me.votes)
+    return bool(
+        me.role is CANDIDATE
+        and reply.term == me.current_term
+        and reply.vote_granted
+        and reply.voter_id not in me.votes
+    )
 
 
 EARLIER = "{it.voter_id} voted in term {it.term}, and {me.id} is in term {me.current_term}"
@@ -38,10 +43,24 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
     title="Count votes",
     section="§5.2",
     criteria=(
-        Criterion("Count a vote", "{it.voter_id} has voted for {me.id} in term {me.current_term}", "§5.2", 4, is_new_vote),
+        Criterion(
+            "Count a vote",
+            "{it.voter_id} has voted for {me.id} in term {me.current_term}",
+            "§5.2",
+            4,
+            is_new_vote,
+        ),
         Criterion("Ignore a refusal", "{it.voter_id} has refused its vote", "§5.2", 4, is_refused),
         Criterion("Ignore a vote of an earlier term", EARLIER, "§5.2", 4, is_of_earlier_election),
-        Criterion("Count each voter once", "the network may deliver a reply twice", "§5.2", 2, is_counted),
-        Criterion("Ignore votes after the election", "only a candidate counts votes, and {me.id} is a {me.role.value}", "§5.2", 1, always),
+        Criterion(
+            "Count each voter once", "the network may deliver a reply twice", "§5.2", 2, is_counted
+        ),
+        Criterion(
+            "Ignore votes after the election",
+            "only a candidate counts votes, and {me.id} is a {me.role.value}",
+            "§5.2",
+            1,
+            always,
+        ),
     ),
 )

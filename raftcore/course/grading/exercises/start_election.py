@@ -40,12 +40,35 @@ START_ELECTION = Exercise(
     section="§5.2",
     criteria=(
         Criterion("Start the next term", NEXT_TERM, "§5.2", 3, always, ("left me.current_term =",)),
-        Criterion("Become a candidate", "nobody leads the new term yet", "§5.2", 2, always, ("left me.role =", "left me.leader_id =")),
-        Criterion("Vote for yourself", OWN_VOTE, "§5.2", 3, always, ("left me.voted_for =", "left me.votes =")),
+        Criterion(
+            "Become a candidate",
+            "nobody leads the new term yet",
+            "§5.2",
+            2,
+            always,
+            ("left me.role =", "left me.leader_id ="),
+        ),
+        Criterion(
+            "Vote for yourself",
+            OWN_VOTE,
+            "§5.2",
+            3,
+            always,
+            ("left me.voted_for =", "left me.votes ="),
+        ),
         Criterion("Restart the election timer", NEW_TIMEOUT, "§5.2", 2, always, (TIMER,)),
-        Criterion("Request a vote from every other voter", ASKS, "§5.2", 2, has_only_voters, ("sent",)),
+        Criterion(
+            "Request a vote from every other voter", ASKS, "§5.2", 2, has_only_voters, ("sent",)
+        ),
         Criterion("Ask no learners", VOTERS, "thesis 4.2.1", 1, has_learners, ("sent",)),
-        Criterion("Ask both groups of voters in a joint configuration", VOTERS, "§6", 1, is_joint, ("sent",)),
+        Criterion(
+            "Ask both groups of voters in a joint configuration",
+            VOTERS,
+            "§6",
+            1,
+            is_joint,
+            ("sent",),
+        ),
         Criterion("Change nothing else", NOTHING_ELSE, "Figure 2", 1, always),
     ),
 )

@@ -1,7 +1,8 @@
-"""Finds a function in a submission by its name, with the helpers, imports and constants that it needs, in whatever order they are written.
+"""Finds a function in a submission by its name, with the helpers, imports and constants that it
+needs, in whatever order they are written.
 
-Only these statements are executed. The rest of a notebook, such as a lab that it opens, is not. A submitted Python file runs as a whole
-when they import it.
+Only these statements are executed. The rest of a notebook, such as a lab that it opens, is not. A
+submitted Python file runs as a whole when they import it.
 """
 
 import __future__
@@ -38,7 +39,8 @@ class NotFound(Exception):
 class Statement(Struct, frozen=True, eq=False):
     """A statement outside of functions.
 
-    binds, needs: the names that it assigns, and those that it or its functions read. changes: the names whose objects it changes.
+    binds, needs: the names that it assigns, and those that it or its functions read. changes: the
+    names whose objects it changes.
     is_empty: whether it is a function without code, or the one that students are given.
     """
 
@@ -62,17 +64,26 @@ class Statement(Struct, frozen=True, eq=False):
 
 
 def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
-    """The student's function: the last one with the name of the rule that is not empty, or else the last one given to `grade` or `try_it`.
+    """The student's function: the last one with the name of the rule that is not empty, or else the
+    last one given to `grade` or `try_it`.
 
     Raises NotFound.
     """
     if not cells:
         raise NotFound("The submission has no notebook and no Python file.")
     rule, statements = exercise.rule, list(_statements(cells, exercise))
-    written = ((name, statements[at].file) for name in _names_for(cells, rule) if (at := _last(statements, name, written=True)) is not None)
+    written = (
+        (name, statements[at].file)
+        for name in _names_for(cells, rule)
+        if (at := _last(statements, name, written=True)) is not None
+    )
     found = next(written, None)
     if found is None:
-        others = ", ".join(it.node.name for it in statements if isinstance(it.node, ast.FunctionDef) and not it.is_empty)
+        others = ", ".join(
+            it.node.name
+            for it in statements
+            if isinstance(it.node, ast.FunctionDef) and not it.is_empty
+        )
         renamed = f" The submission defines {others}." if others else ""
         errors = "".join(f" {cell.error}." for cell in cells if cell.error)
         raise NotFound(f"The function {rule} is missing or empty.{renamed}{errors}")
@@ -88,32 +99,70 @@ def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
 
 def _names_for(cells: list[Cell], rule: str) -> Iterator[str]:
     yield rule
-    calls = [node for cell in cells if cell.tree for node in ast.walk(cell.tree) if isinstance(node, ast.Call)]
+    calls = [
+        node
+        for cell in cells
+        if cell.tree
+        for node in ast.walk(cell.tree)
+        if isinstance(node, ast.Call)
+    ]
     given = [keyword.value for call in calls for keyword in call.keywords if keyword.arg == rule]
-    yield from (it.id if isinstance(it, ast.Name) else it.attr for it in reversed(given) if isinstance(it, ast.Name | ast.Attribute))
+    yield from (
+        it.id if isinstance(it, ast.Name) else it.attr
+        for it in reversed(given)
+        if isinstance(it, ast.Name | ast.Attribute)
+    )
 
 
 def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
     given = {ast.dump(node) for node in ast.parse(exercise.given).body}
     for cell in cells:
-        linecache.cache[cell.place] = (len(cell.text), None, cell.text.splitlines(keepends=True), cell.place)
+        linecache.cache[cell.place] = (
+            len(cell.text),
+            None,
+            cell.text.splitlines(keepends=True),
+            cell.place,
+        )
         for node in cell.tree.body if cell.tree else ():
             try:
                 code = compile(ast.Module([node], []), cell.place, "exec", LAZY_TYPES)
-            except (SyntaxError, ValueError, RecursionError):  # such as `return` outside of a function
+            except (SyntaxError, ValueError, RecursionError):
+                # such as `return` outside of a function
                 continue
-            is_empty = isinstance(node, ast.FunctionDef) and (ast.dump(node) in given or all(map(_does_nothing, node.body)))
-            stored = {step.argval for step in dis.get_instructions(code) if step.opname in ("STORE_NAME", "STORE_GLOBAL")}
-            read = {step.argval for step in all_instructions(code) if step.opname in ("LOAD_NAME", "LOAD_GLOBAL")}
-            yield Statement(cell.file, node, code, frozenset(stored), frozenset(read), frozenset(_changed(node)), is_empty)
+            is_empty = isinstance(node, ast.FunctionDef) and (
+                ast.dump(node) in given or all(map(_does_nothing, node.body))
+            )
+            stored = {
+                step.argval
+                for step in dis.get_instructions(code)
+                if step.opname in ("STORE_NAME", "STORE_GLOBAL")
+            }
+            read = {
+                step.argval
+                for step in all_instructions(code)
+                if step.opname in ("LOAD_NAME", "LOAD_GLOBAL")
+            }
+            yield Statement(
+                cell.file,
+                node,
+                code,
+                frozenset(stored),
+                frozenset(read),
+                frozenset(_changed(node)),
+                is_empty,
+            )
 
 
 def _changed(node: ast.stmt) -> Iterator[str]:
-    """The names in statements such as `LIMITS["S1"] = 3`, `answer.calls = 0` and `FREE.add("S1")`."""
+    """The names in statements such as `LIMITS["S1"] = 3`, `answer.calls = 0` and
+    `FREE.add("S1")`.
+    """
     if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
         return
     for it in ast.walk(node):
-        part: ast.AST = it.value.func if isinstance(it, ast.Expr) and isinstance(it.value, ast.Call) else it
+        part: ast.AST = (
+            it.value.func if isinstance(it, ast.Expr) and isinstance(it.value, ast.Call) else it
+        )
         is_change = part is not it or isinstance(getattr(it, "ctx", None), ast.Store | ast.Del)
         if is_change and isinstance(part, ast.Attribute | ast.Subscript):
             while isinstance(part, ast.Attribute | ast.Subscript):
@@ -123,18 +172,25 @@ def _changed(node: ast.stmt) -> Iterator[str]:
 
 
 def _does_nothing(node: ast.stmt) -> bool:
-    return isinstance(node, ast.Pass | ast.Raise) or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))
+    return isinstance(node, ast.Pass | ast.Raise) or (
+        isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
+    )
 
 
-def _last(statements: list[Statement], name: str, modules: Container[str] = (), *, written: bool = False) -> int | None:
+def _last(
+    statements: list[Statement], name: str, modules: Container[str] = (), *, written: bool = False
+) -> int | None:
     """The position of the last statement that binds a name, or None.
 
-    A function that is written in the submission comes before an empty one, and before an import, since that file may have been renamed.
-    written: accept nothing else. modules: the submitted ones, whose imports count as written.
+    A function that is written in the submission comes before an empty one, and before an import,
+    since that file may have been renamed. written: accept nothing else. modules: the submitted
+    ones, whose imports count as written.
     """
     found = [position for position, it in enumerate(statements) if name in it.binds]
     filled = [position for position in found if not statements[position].is_empty]
-    best = [position for position in filled if not _is_foreign_import(statements[position], modules)]
+    best = [
+        position for position in filled if not _is_foreign_import(statements[position], modules)
+    ]
     return next(reversed(best if best or written else found), None)
 
 
@@ -151,22 +207,39 @@ def _imported(node: ast.stmt) -> Iterator[str]:
             yield from (it.module, *(f"{it.module}.{alias.name}" for alias in it.names))
 
 
-def _seen_from(file: Path, statements: list[Statement], modules: SubmittedModules) -> list[Statement]:
-    """The statements, with those that count most at the end: of other files, of imported ones, and of the function's own file.
+def _seen_from(
+    file: Path, statements: list[Statement], modules: SubmittedModules
+) -> list[Statement]:
+    """The statements, with those that count most at the end: of other files, of imported ones, and
+    of the function's own file.
 
-    Leaves out what imported files do with names that the own file has too: each module has its own names.
+    Leaves out what imported files do with names that the own file has too: each module has its own
+    names.
     """
     own = [it for it in statements if it.file == file and not it.is_empty]
     names = {name for it in own for name in it.binds}
-    imported = {modules.file_of(module) for it in statements for module in _imported(it.node)} - {file}
-    seen = [it for it in statements if it.file not in imported or names.isdisjoint(it.binds | it.changes)]
+    imported = {modules.file_of(module) for it in statements for module in _imported(it.node)} - {
+        file
+    }
+    seen = [
+        it
+        for it in statements
+        if it.file not in imported or names.isdisjoint(it.binds | it.changes)
+    ]
     return sorted(seen, key=lambda it: (it.file == file, it.file in imported))
 
 
-def _needed(statements: list[Statement], name: str, modules: SubmittedModules) -> Iterable[Statement]:
-    """What defines a name, after everything that it needs, and before what changes it. `from … import *` may be needed, and comes first."""
+def _needed(
+    statements: list[Statement], name: str, modules: SubmittedModules
+) -> Iterable[Statement]:
+    """What defines a name, after everything that it needs, and before what changes it.
+
+    `from … import *` may be needed, and comes first.
+    """
     needed = {
-        position: it for position, it in enumerate(statements) if isinstance(it.node, ast.ImportFrom) and it.node.names[0].name == "*"
+        position: it
+        for position, it in enumerate(statements)
+        if isinstance(it.node, ast.ImportFrom) and it.node.names[0].name == "*"
     }
     visited = {*needed}
 
@@ -185,7 +258,8 @@ def _needed(statements: list[Statement], name: str, modules: SubmittedModules) -
         visited.add(position)
         statement = statements[position]
         for other in sorted(statement.needs):
-            is_earlier = other in statement.binds | statement.changes and not statement.defines  # as in `limit = limit + 1`
+            # as in `limit = limit + 1`
+            is_earlier = other in statement.binds | statement.changes and not statement.defines
             visit(other, position if is_earlier else len(statements))
         needed[position] = statement
 
@@ -198,9 +272,19 @@ def _display(*_objects: object, **_options: object) -> None:
 
 
 def _give_names(module: ModuleType, exercise: Exercise, file: Path) -> dict[str, Any]:
-    """Fill a new module, and return its names. The student may have lost the given imports, and a notebook has `display`."""
+    """Fill a new module, and return its names.
+
+    The student may have lost the given imports, and a notebook has `display`.
+    """
     names = vars(module)
-    names.update({"display": _display, **exercise.given_names(), "__name__": module.__name__, "__file__": file.name})
+    names.update(
+        {
+            "display": _display,
+            **exercise.given_names(),
+            "__name__": module.__name__,
+            "__file__": file.name,
+        }
+    )
     return names
 
 
@@ -210,13 +294,17 @@ def _execute_module(exercise: Exercise, cell: Cell, module: ModuleType) -> None:
         raise ImportError(cell.error)
     names = _give_names(module, exercise, cell.file)
     for statement in _statements([cell], exercise):
-        with suppress(Exception):  # it may need what only the student's computer has, and the function may not need it
+        # it may need what only the student's computer has, and the function may not need it
+        with suppress(Exception):
             exec(statement.code, names)  # noqa: S102  this is what the process was made for
 
 
-def _execute(statements: Iterable[Statement], exercise: Exercise, file: Path, package: str) -> dict[str, Any]:
+def _execute(
+    statements: Iterable[Statement], exercise: Exercise, file: Path, package: str
+) -> dict[str, Any]:
     """The names after these statements. Raises NotFound."""
-    module = sys.modules[MODULE] = ModuleType(MODULE)  # where dataclasses look for the types of their fields
+    # where dataclasses look for the types of their fields
+    module = sys.modules[MODULE] = ModuleType(MODULE)
     module.__package__ = package
     names = _give_names(module, exercise, file)
     for statement in statements:
@@ -227,6 +315,10 @@ def _execute(statements: Iterable[Statement], exercise: Exercise, file: Path, pa
                 continue
             place = f"line {statement.node.lineno} of {statement.code.co_filename}"
             raise NotFound(
-                f"The function needs {place}, which raises {type(error).__name__}: {shortened(error)}".rstrip(": ") + "."
+                (
+                    f"The function needs {place}, which raises {type(error).__name__}: "
+                    f"{shortened(error)}"
+                ).rstrip(": ")
+                + "."
             ) from error
     return names

@@ -11,7 +11,12 @@ from raftcore.course.grading.report import Grade
 def gradescope(grade: Grade) -> str:
     """The contents of results.json for Gradescope's autograder."""
     tests = [
-        {"name": f"{it.name} {it.section}".strip(), "score": it.points, "max_score": it.max_points, "output": it.text}
+        {
+            "name": f"{it.name} {it.section}".strip(),
+            "score": it.points,
+            "max_score": it.max_points,
+            "output": it.text,
+        }
         for it in grade.criteria
     ]
     return _json({"score": grade.points, "output": str(grade), "tests": tests})
@@ -20,11 +25,18 @@ def gradescope(grade: Grade) -> str:
 def github(grade: Grade, environment: Mapping[str, str] = os.environ) -> str:
     """The contents of result.json for Classroom 50, a successor of GitHub Classroom.
 
-    environment: COMMITTED_AT is the time of the commit, as 2026-06-01T14:33:11Z; the rest is set by Classroom 50.
+    environment: COMMITTED_AT is the time of the commit, as 2026-06-01T14:33:11Z; the rest is set by
+    Classroom 50.
     """
     commit = environment.get("COMMIT_URL", "")
     tests = [
-        {"test-name": it.name, "passed": it.points == it.max_points, "score": it.points, "max-score": it.max_points, "output": it.text}
+        {
+            "test-name": it.name,
+            "passed": it.points == it.max_points,
+            "score": it.points,
+            "max-score": it.max_points,
+            "output": it.text,
+        }
         for it in grade.criteria
     ]
     return _json({

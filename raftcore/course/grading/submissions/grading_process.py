@@ -1,4 +1,6 @@
-"""Grades one submission in a process of its own, which leaves a file with the points and a replay of what went wrong."""
+"""Grades one submission in a process of its own, which leaves a file with the points and a replay
+of what went wrong.
+"""
 
 import os
 import signal
@@ -39,7 +41,10 @@ FORK = sys.platform == "linux"
 
 
 class Task(Struct, frozen=True):
-    """What one process does. files: of the submission. replays: whether to make one for a function that is wrong."""
+    """What one process does.
+
+    files: of the submission. replays: whether to make one for a function that is wrong.
+    """
 
     student: str
     files: tuple[Path, ...]
@@ -87,7 +92,8 @@ class GradingProcess:
     def __init__(self, task: Task) -> None:
         for thread in running_threads():
             if FORK and thread is not main_thread():
-                thread.join()  # the watchdog of earlier calls, which ends by itself; a fork would not have it
+                # the watchdog of earlier calls, which ends by itself; a fork would not have it
+                thread.join()
         self._task = task
         self._folder = Path(mkdtemp(prefix="raft-grading-"))
         self._watch = Stopwatch()
@@ -106,9 +112,13 @@ class GradingProcess:
         """What it left, or no points where it left nothing."""
         try:
             points = msgspec.json.decode((self._folder / GRADE).read_bytes(), type=Grade)
-            replay = (self._folder / REPLAY).read_bytes() if (self._folder / REPLAY).is_file() else b""
+            replay = (
+                (self._folder / REPLAY).read_bytes() if (self._folder / REPLAY).is_file() else b""
+            )
         except (OSError, *UNREADABLE):
-            return Outcome(self._task.student, no_points(EXERCISES[self._task.exercise], self._why_nothing()))
+            return Outcome(
+                self._task.student, no_points(EXERCISES[self._task.exercise], self._why_nothing())
+            )
         else:
             return Outcome(self._task.student, points, replay)
         finally:
@@ -144,9 +154,16 @@ def _work(task: Task, folder: Path) -> None:
     try:
         function = find_function(cells, exercise)
         report = grade(task.seed, **{exercise.rule: function})
-    except Exception as error:  # noqa: BLE001  whatever a submission causes, the teacher reads it in the table
-        why = str(error) if isinstance(error, NotFound | ConfigError) else f"it can't be graded: {type(error).__name__} {shortened(error)}"
-        (folder / GRADE).write_bytes(msgspec.json.encode(no_points(exercise, why[:1].upper() + why[1:])))
+    except Exception as error:  # noqa: BLE001
+        # whatever a submission causes, the teacher reads it in the table
+        why = (
+            str(error)
+            if isinstance(error, NotFound | ConfigError)
+            else f"it can't be graded: {type(error).__name__} {shortened(error)}"
+        )
+        (folder / GRADE).write_bytes(
+            msgspec.json.encode(no_points(exercise, why[:1].upper() + why[1:]))
+        )
         return
     (folder / GRADE).write_bytes(msgspec.json.encode(report.grade))
     if task.replays and report.points < report.max_points:

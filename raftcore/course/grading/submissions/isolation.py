@@ -1,7 +1,8 @@
 """Takes rights away from this process, for good, before it runs a student's code.
 
-Everywhere but on Windows: limits on processor time, memory and the size of files. On Linux the kernel also refuses to open files outside
-of the Python installation (Landlock), and to open network connections, start processes or signal others (seccomp). None of this needs root.
+Everywhere but on Windows: limits on processor time, memory and the size of files. On Linux the
+kernel also refuses to open files outside of the Python installation (Landlock), and to open network
+connections, start processes or signal others (seccomp). None of this needs root.
 """
 
 import ctypes
@@ -26,7 +27,10 @@ READ = 0b1100
 """Landlock's rights to read files and to list folders."""
 
 WRITE = READ | 0b1_0010_0010
-"""Also to write, create and remove files. A link or a pipe could deceive the process that reads the results."""
+"""Also to write, create and remove files.
+
+A link or a pipe could deceive the process that reads the results.
+"""
 
 FOLDERS = 0b1001_0000
 """The rights to create and remove folders."""
@@ -57,27 +61,90 @@ X32_CALLS = 0x40000000
 
 
 class Machine:
-    """System calls of a processor. refused: socket, connect, execve, execveat, fork, vfork, kill, tkill, rt_sigqueueinfo,
-    rt_tgsigqueueinfo, ptrace, process_vm_readv, process_vm_writev, chmod, fchmod, fchmodat, pidfd_send_signal, io_uring_setup, fchmodat2,
-    and setxattr in its four forms, since an access control list changes the permissions of a file too.
+    """System calls of a processor. refused: socket, connect, execve, execveat, fork, vfork, kill,
+    tkill, rt_sigqueueinfo, rt_tgsigqueueinfo, ptrace, process_vm_readv, process_vm_writev, chmod,
+    fchmod, fchmodat, pidfd_send_signal, io_uring_setup, fchmodat2, and setxattr in its four forms,
+    since an access control list changes the permissions of a file too.
     """
 
-    def __init__(self, architecture: int, clone: int, tgkill: int, refused: tuple[int, ...]) -> None:
-        self.architecture, self.clone, self.tgkill, self.refused = architecture, clone, tgkill, refused
+    def __init__(
+        self, architecture: int, clone: int, tgkill: int, refused: tuple[int, ...]
+    ) -> None:
+        self.architecture, self.clone, self.tgkill, self.refused = (
+            architecture,
+            clone,
+            tgkill,
+            refused,
+        )
 
 
 MACHINES = {
     "x86_64": Machine(
-        0xC000003E, 56, 234, (41, 42, 59, 322, 57, 58, 62, 200, 129, 297, 101, 310, 311, 90, 91, 268, 424, 425, 452, 188, 189, 190, 463)
+        0xC000003E,
+        56,
+        234,
+        (
+            41,
+            42,
+            59,
+            322,
+            57,
+            58,
+            62,
+            200,
+            129,
+            297,
+            101,
+            310,
+            311,
+            90,
+            91,
+            268,
+            424,
+            425,
+            452,
+            188,
+            189,
+            190,
+            463,
+        ),
     ),
-    "aarch64": Machine(0xC00000B7, 220, 131, (198, 203, 221, 281, 129, 130, 138, 240, 117, 270, 271, 52, 53, 424, 425, 452, 5, 6, 7, 463)),
+    "aarch64": Machine(
+        0xC00000B7,
+        220,
+        131,
+        (
+            198,
+            203,
+            221,
+            281,
+            129,
+            130,
+            138,
+            240,
+            117,
+            270,
+            271,
+            52,
+            53,
+            424,
+            425,
+            452,
+            5,
+            6,
+            7,
+            463,
+        ),
+    ),
 }
 CLONE3 = 435
 
 
 @cache
 def missing_isolation() -> tuple[str, ...]:
-    """What this operating system does not keep from a student's code: some of "files", "network", "processes"."""
+    """What this operating system does not keep from a student's code: some of "files", "network",
+    "processes".
+    """
     if sys.platform != "linux" or platform.machine() not in MACHINES:
         return ("files", "network", "processes")
     files = () if _is_accepted(partial(_restrict_files, {})) else ("files",)
@@ -85,7 +152,10 @@ def missing_isolation() -> tuple[str, ...]:
 
 
 def _is_accepted(restrict: Callable[[], None]) -> bool:
-    """Whether the kernel accepts a restriction. Some containers refuse it. Tried in a process that ends at once."""
+    """Whether the kernel accepts a restriction.
+
+    Some containers refuse it. Tried in a process that ends at once.
+    """
     child = os.fork()
     if child == 0:
         try:
@@ -102,8 +172,13 @@ def limit_resources() -> None:
         return
     import resource  # noqa: PLC0415  Windows has none
 
-    for limit, value in ((resource.RLIMIT_CPU, PROCESSOR_S), (resource.RLIMIT_AS, MEMORY_BYTES), (resource.RLIMIT_FSIZE, FILE_BYTES)):
-        resource.setrlimit(limit, (value, value + 1))  # at the first, a signal tells the reason; the second is enforced
+    for limit, value in (
+        (resource.RLIMIT_CPU, PROCESSOR_S),
+        (resource.RLIMIT_AS, MEMORY_BYTES),
+        (resource.RLIMIT_FSIZE, FILE_BYTES),
+    ):
+        # at the first, a signal tells the reason; the second is enforced
+        resource.setrlimit(limit, (value, value + 1))
 
 
 def isolate(folder: Path, scratch: Path) -> None:
@@ -130,7 +205,9 @@ def _restrict_files(writable: dict[Path, int]) -> None:
     version = _call("syscall", CREATE_RULESET, None, 0, 1)
     truncate = TRUNCATE if version >= 3 else 0
     ruleset = _call("syscall", CREATE_RULESET, struct.pack("Q", ALL_RIGHTS | truncate), 8, 0)
-    rules = [(path, rights | truncate) for path, rights in writable.items()] + [(path, READ) for path in _library_folders()]
+    rules = [(path, rights | truncate) for path, rights in writable.items()] + [
+        (path, READ) for path in _library_folders()
+    ]
     for path, allowed in rules:
         opened = os.open(path, os.O_PATH | os.O_CLOEXEC)
         _call("syscall", ADD_RULE, ruleset, 1, struct.pack("=Qi", allowed, opened), 0)
@@ -141,14 +218,26 @@ def _restrict_files(writable: dict[Path, int]) -> None:
 
 
 def _library_folders() -> Iterable[Path]:
-    """Where Python, this project and shared libraries are installed, since some modules are imported late."""
+    """Where Python, this project and shared libraries are installed, since some modules are
+    imported late.
+    """
     packages = Path(sys.modules["raftcore"].__path__[0]).parent
-    folders = {Path(sys.prefix), Path(sys.base_prefix), packages / "raftcore", packages / "widgets", Path("/usr"), Path("/lib")}
+    folders = {
+        Path(sys.prefix),
+        Path(sys.base_prefix),
+        packages / "raftcore",
+        packages / "widgets",
+        Path("/usr"),
+        Path("/lib"),
+    }
     return (folder for folder in sorted(folders) if folder.is_dir())
 
 
 def _restrict_calls() -> None:
-    """Install a seccomp filter. Threads can still be created, and this process can signal itself."""
+    """Install a seccomp filter.
+
+    Threads can still be created, and this process can signal itself.
+    """
     machine = MACHINES[platform.machine()]
     refuse, allow = _instruction(RETURN, REFUSED | EPERM), _instruction(RETURN, ALLOWED)
     program = [
@@ -163,7 +252,8 @@ def _restrict_calls() -> None:
         program += [_instruction(JUMP_IF_EQUAL, number, 0, 1), refuse]
     program += [
         _instruction(JUMP_IF_EQUAL, CLONE3, 0, 1),
-        _instruction(RETURN, REFUSED | ENOSYS),  # the C library then uses clone, whose arguments a filter can read
+        # the C library then uses clone, whose arguments a filter can read
+        _instruction(RETURN, REFUSED | ENOSYS),
         _instruction(JUMP_IF_EQUAL, machine.clone, 0, 3),
         _instruction(LOAD, FIRST_ARGUMENT),
         _instruction(JUMP_IF_BITS, CLONE_THREAD, 1, 0),

@@ -1,4 +1,6 @@
-"""The results of a class: a folder with the points of each student, a table as CSV and HTML, and a replay for each mistake that has one."""
+"""The results of a class: a folder with the points of each student, a table as CSV and HTML, and a
+replay for each mistake that has one.
+"""
 
 import os
 from collections.abc import Iterator
@@ -21,14 +23,19 @@ from raftcore.vocabulary.errors import UNREADABLE
 FILE_TYPES = (".ipynb", ".py")
 
 NOT_BY_STUDENTS = {"site-packages", "raftcore", "widgets", "tests"}
-"""Folders of installed packages and of this project, which have Raft's own rules. Some students submit all that they have."""
+"""Folders of installed packages and of this project, which have Raft's own rules.
+
+Some students submit all that they have.
+"""
 
 PARTS = "points", "replays"
 """The folders in a folder with results, which may be among the submissions."""
 
 
 def find_submissions(folder: Path) -> dict[str, tuple[Path, ...]]:
-    """The files of each student: all in the student's folder, however deep, or one file for each student. Leaves out results."""
+    """The files of each student: all in the student's folder, however deep, or one file for each
+    student. Leaves out results.
+    """
     submissions: dict[str, tuple[Path, ...]] = {}
     for entry in sorted(folder.iterdir()):
         if is_hidden(Path(entry.name)):
@@ -41,24 +48,45 @@ def find_submissions(folder: Path) -> dict[str, tuple[Path, ...]]:
 
 
 def find_files(work: Path) -> tuple[Path, ...]:
-    """The notebooks and Python files in a folder, or a single one. Leaves out hidden files, installed packages, and this project's."""
-    places = ((file, file.relative_to(work)) for file in (sorted(work.rglob("*")) if work.is_dir() else [work]))
-    return tuple(file for file, place in places if is_submitted(file) and not is_hidden(place) and NOT_BY_STUDENTS.isdisjoint(place.parts))
+    """The notebooks and Python files in a folder, or a single one.
+
+    Leaves out hidden files, installed packages, and this project's.
+    """
+    places = (
+        (file, file.relative_to(work))
+        for file in (sorted(work.rglob("*")) if work.is_dir() else [work])
+    )
+    return tuple(
+        file
+        for file, place in places
+        if is_submitted(file) and not is_hidden(place) and NOT_BY_STUDENTS.isdisjoint(place.parts)
+    )
 
 
 def other_files(folder: Path) -> list[str]:
-    """The names of files beside the submissions that can't be graded, such as an archive that a student has submitted."""
-    files = (entry for entry in sorted(folder.iterdir()) if entry.is_file() and not is_hidden(Path(entry.name)))
+    """The names of files beside the submissions that can't be graded, such as an archive that a
+    student has submitted.
+    """
+    files = (
+        entry
+        for entry in sorted(folder.iterdir())
+        if entry.is_file() and not is_hidden(Path(entry.name))
+    )
     return [file.name for file in files if not is_submitted(file)]
 
 
 def is_submitted(file: Path) -> bool:
-    """Whether it is a notebook or a Python file, and no link, which could lead to a file of somebody else."""
+    """Whether it is a notebook or a Python file, and no link, which could lead to a file of
+    somebody else.
+    """
     return file.suffix in FILE_TYPES and file.is_file() and not file.is_symlink()
 
 
 class Saved(Struct, frozen=True):
-    """The points of a student as they are saved. digest: of what was graded, to see whether it is still the same."""
+    """The points of a student as they are saved.
+
+    digest: of what was graded, to see whether it is still the same.
+    """
 
     digest: str
     grade: Grade
@@ -76,7 +104,9 @@ class Results:
     def grade_of(self, task: Task) -> Grade | None:
         """The points from an earlier run, if the same files were graded."""
         try:
-            saved = msgspec.json.decode((self._points / f"{task.student}.json").read_bytes(), type=Saved)
+            saved = msgspec.json.decode(
+                (self._points / f"{task.student}.json").read_bytes(), type=Saved
+            )
         except (OSError, *UNREADABLE):
             return None
         return saved.grade if saved.digest == _digest(task) else None
@@ -94,15 +124,24 @@ class Results:
     def write_tables(self, grades: dict[str, Grade]) -> None:
         """Write grades.csv and grades.html."""
         write_csv(self.folder / "grades.csv", _csv_rows(grades))
-        (self.folder / "grades.html").write_text("".join(self._html(grades)), encoding="utf-8", errors=WITHOUT_ENCODING)
+        (self.folder / "grades.html").write_text(
+            "".join(self._html(grades)), encoding="utf-8", errors=WITHOUT_ENCODING
+        )
 
     def _html(self, grades: dict[str, Grade]) -> Iterator[str]:
         yield PAGE_START
         for student, grade in grades.items():
             replay = f"replays/{student}.html"
-            link = f'<a href="{escape(quote(os.fsencode(replay)))}">Watch it</a>' if (self.folder / replay).exists() else ""
+            link = (
+                f'<a href="{escape(quote(os.fsencode(replay)))}">Watch it</a>'
+                if (self.folder / replay).exists()
+                else ""
+            )
             text = f"<details><summary>{escape(grade.first_difference or 'No mistake found')}</summary>{grade.criteria_table()}</details>"
-            yield f"<tr><th>{escape(student)}</th><td>{grade.points} of {grade.max_points}</td><td>{text}</td><td>{link}</td></tr>\n"
+            yield (
+                f"<tr><th>{escape(student)}</th><td>{grade.points} of "
+                f"{grade.max_points}</td><td>{text}</td><td>{link}</td></tr>\n"
+            )
         yield "</tbody></table>\n"
 
 
@@ -119,10 +158,18 @@ PAGE_START = """<!DOCTYPE html>
 
 
 def _csv_rows(grades: dict[str, Grade]) -> Iterator[list[str | int]]:
-    criteria = [criterion.name for criterion in next(iter(grades.values())).criteria] if grades else []
+    criteria = (
+        [criterion.name for criterion in next(iter(grades.values())).criteria] if grades else []
+    )
     yield ["student", "points", "max_points", "first_difference", *criteria]
     for student, grade in grades.items():
-        yield [student, grade.points, grade.max_points, grade.first_difference, *(criterion.points for criterion in grade.criteria)]
+        yield [
+            student,
+            grade.points,
+            grade.max_points,
+            grade.first_difference,
+            *(criterion.points for criterion in grade.criteria),
+        ]
 
 
 def _digest(task: Task) -> str:

@@ -10,11 +10,17 @@ from pathlib import Path
 from typing import IO, Any
 
 SCRATCH = "scratch"
-"""Its name in the folder of a grading process. It keeps a student's files apart from the results."""
+"""Its name in the folder of a grading process.
+
+It keeps a student's files apart from the results.
+"""
 
 
 def work_in(scratch: Path) -> None:
-    """Make it this process's working, home and temporary folder. It also takes the files that can't be written elsewhere."""
+    """Make it this process's working, home and temporary folder.
+
+    It also takes the files that can't be written elsewhere.
+    """
     os.chdir(scratch)
     os.environ["HOME"] = os.environ["USERPROFILE"] = tempfile.tempdir = str(scratch)
     plain_open = open
@@ -29,11 +35,15 @@ def work_in(scratch: Path) -> None:
             opened = plain_open(scratch / Path(os.fsdecode(file)).name, mode, *values, **named)
         return opened
 
-    builtins.open = io.open = open_here  # type: ignore[assignment]  # it passes on all forms of the call
+    # it passes on all forms of the call
+    builtins.open = io.open = open_here  # type: ignore[assignment]
 
 
 def remove_folder(top: Path) -> None:
-    """Remove the folder of a process that has ended, as far as that is possible. Raises nothing, and follows no link."""
+    """Remove the folder of a process that has ended, as far as that is possible.
+
+    Raises nothing, and follows no link.
+    """
     with suppress(OSError, RecursionError):
         if not top.is_symlink():
             _flatten(top)
@@ -41,7 +51,10 @@ def remove_folder(top: Path) -> None:
 
 
 def _flatten(top: Path) -> None:
-    """Unlock all nested folders and move them to the top. Python removes folders by recursion, which fails if there are thousands."""
+    """Unlock all nested folders and move them to the top.
+
+    Python removes folders by recursion, which fails if there are thousands.
+    """
     top.chmod(0o700)
     waiting = [top]
     while waiting:

@@ -1,4 +1,7 @@
-"""Reads the source text of a submission, cell by cell. It does not matter whether a cell was split, or became Markdown by a wrong key."""
+"""Reads the source text of a submission, cell by cell.
+
+It does not matter whether a cell was split, or became Markdown by a wrong key.
+"""
 
 import ast
 import json
@@ -14,13 +17,17 @@ MAGIC = re.compile(r"^[ \t]*([%!].*|\w+ *= *[%!].*|[\w.]*\?\??[\w.]*[ \t]*)$", r
 """A line for IPython, such as `%time`, `!ls`, `files = !ls` or `grade?`."""
 
 MAX_PARTS = 20
-"""With so many earlier cells the rest of a split cell is joined. With all of them, a long text that is no Python would take hours."""
+"""With so many earlier cells the rest of a split cell is joined.
+
+With all of them, a long text that is no Python would take hours.
+"""
 
 
 class Cell(Struct, frozen=True):
     """A cell of a notebook, or a whole Python file.
 
-    place: its name in messages, such as "cell 3 of 01.ipynb". tree: its parsed text; None for a syntax error, which `error` describes.
+    place: its name in messages, such as "cell 3 of 01.ipynb". tree: its parsed text; None for a
+    syntax error, which `error` describes.
     """
 
     file: Path
@@ -39,7 +46,14 @@ def read_submission(files: Iterable[Path]) -> list[Cell]:
             for cell in _cells_of(file):
                 _add(cells, cell)
         except OSError as error:
-            cells.append(Cell(file, file.name, "", error=f"The file {file.name} can't be read: {error.strerror}"))
+            cells.append(
+                Cell(
+                    file,
+                    file.name,
+                    "",
+                    error=f"The file {file.name} can't be read: {error.strerror}",
+                )
+            )
         except (ValueError, LookupError, TypeError, RecursionError):
             cells.append(Cell(file, file.name, "", error=f"The file {file.name} is not a notebook"))
     return cells
@@ -48,17 +62,26 @@ def read_submission(files: Iterable[Path]) -> list[Cell]:
 def _cells_of(file: Path) -> Iterator[Cell]:
     with file.open("rb") as begin:
         is_wide = begin.read(2) in (BOM_UTF16_LE, BOM_UTF16_BE)  # as PowerShell writes files
-    text = file.read_text(encoding="utf-16" if is_wide else "utf-8-sig", errors="replace")  # an é in a comment may have another encoding
+    # an é in a comment may have another encoding
+    text = file.read_text(encoding="utf-16" if is_wide else "utf-8-sig", errors="replace")
     if file.suffix == ".py":
         yield Cell(file, file.name, text)
         return
     notebook: dict[str, Any] = json.loads(text)
     for number, cell in enumerate(notebook["cells"], start=1):
-        yield Cell(file, f"cell {number} of {file.name}", "".join(cell["source"]), cell["cell_type"] == "code")
+        yield Cell(
+            file,
+            f"cell {number} of {file.name}",
+            "".join(cell["source"]),
+            cell["cell_type"] == "code",
+        )
 
 
 def _add(cells: list[Cell], new: Cell) -> None:
-    """Add a cell, or join it with the parts before it if it is the rest of a split cell. What is no code may stand between them."""
+    """Add a cell, or join it with the parts before it if it is the rest of a split cell.
+
+    What is no code may stand between them.
+    """
     cell = _parsed(new)
     if not _is_code(cell):
         return
@@ -68,7 +91,10 @@ def _add(cells: list[Cell], new: Cell) -> None:
 
 
 def _join(cells: list[Cell], rest: Cell) -> bool:
-    """Join the rest of a split cell with its other parts, which are the last cells. False if that makes no sense."""
+    """Join the rest of a split cell with its other parts, which are the last cells.
+
+    False if that makes no sense.
+    """
     text = rest.text
     for start in reversed(range(len(cells))[-MAX_PARTS:]):
         text = f"{cells[start].text}\n{text}"
@@ -82,7 +108,9 @@ def _join(cells: list[Cell], rest: Cell) -> bool:
 
 
 def _is_code(cell: Cell) -> bool:
-    """Whether a cell may matter: it has more than comments, and is no prose that Python can parse, such as "Answer"."""
+    """Whether a cell may matter: it has more than comments, and is no prose that Python can parse,
+    such as "Answer".
+    """
     if not cell.tree:
         return cell.is_code
     prose = () if cell.is_code else (ast.Expr, ast.AnnAssign)
@@ -96,18 +124,26 @@ def _parsed(cell: Cell) -> Cell:
             return Cell(cell.file, cell.place, text, cell.is_code, ast.parse(text))
         except (SyntaxError, ValueError, RecursionError, MemoryError) as problem:
             line = getattr(problem, "lineno", None) or 1
-            error = f"Line {line} of {cell.place} has a syntax error: {getattr(problem, 'msg', type(problem).__name__)}"
+            error = (
+                f"Line {line} of {cell.place} has a syntax error: "
+                f"{getattr(problem, 'msg', type(problem).__name__)}"
+            )
     tree = _parse_indented(text) if cell.is_code else None
     return Cell(cell.file, cell.place, cell.text, cell.is_code, tree, "" if tree else error)
 
 
 def _parse_indented(text: str) -> ast.Module | None:
-    """Functions that were pasted with their whole text indented. None for other text, such as the rest of a split function."""
+    """Functions that were pasted with their whole text indented.
+
+    None for other text, such as the rest of a split function.
+    """
     try:
         block = ast.parse(f"if True:\n{text}").body
     except (SyntaxError, ValueError, RecursionError, MemoryError):
         return None
     body = block[0].body if len(block) == 1 and isinstance(block[0], ast.If) else []
-    if not any(isinstance(node, ast.FunctionDef) for node in body) or any(isinstance(node, ast.Return) for node in body):
+    if not any(isinstance(node, ast.FunctionDef) for node in body) or any(
+        isinstance(node, ast.Return) for node in body
+    ):
         return None
     return ast.increment_lineno(ast.Module(body, []), -1)

@@ -1,4 +1,7 @@
-"""Lets a submission import its own Python files. Their text was read before the process lost its right to read them."""
+"""Lets a submission import its own Python files.
+
+Their text was read before the process lost its right to read them.
+"""
 
 import os
 import sys
@@ -12,12 +15,15 @@ from raftcore.course.grading.submissions.source_text import Cell
 
 
 class SubmittedModules(MetaPathFinder, Loader):
-    """Finds a file in any folder of the submission, since the student may have changed `sys.path`, and first beside `importer`.
+    """Finds a file in any folder of the submission, since the student may have changed `sys.path`,
+    and first beside `importer`.
 
     execute: runs the text of a file in its new module.
     """
 
-    def __init__(self, cells: list[Cell], importer: Path, execute: Callable[[Cell, ModuleType], None]) -> None:
+    def __init__(
+        self, cells: list[Cell], importer: Path, execute: Callable[[Cell, ModuleType], None]
+    ) -> None:
         self._execute = execute
         self._files: dict[str, Cell] = {}
         self._packages: set[str] = set()
@@ -42,10 +48,14 @@ class SubmittedModules(MetaPathFinder, Loader):
 
     def package_of(self, file: Path) -> str:
         """The package at which the relative imports of a file begin; "" if there is none."""
-        name = max((name for name, cell in self._files.items() if cell.file == file), key=len, default="")
+        name = max(
+            (name for name, cell in self._files.items() if cell.file == file), key=len, default=""
+        )
         return name if name in self._packages else name.rpartition(".")[0]
 
-    def find_spec(self, name: str, _path: object = None, _target: object = None) -> ModuleSpec | None:
+    def find_spec(
+        self, name: str, _path: object = None, _target: object = None
+    ) -> ModuleSpec | None:
         """How to load a submitted module; None for all others."""
         return ModuleSpec(name, self, is_package=name in self._packages) if name in self else None
 
@@ -60,4 +70,11 @@ def _import_roots(files: Iterable[Path], importer: Path) -> Iterator[Path]:
     folders = {file.parent for file in files}
     top = Path(os.path.commonpath(folders))
     yield importer.parent
-    yield from sorted({above for folder in folders for above in (folder, *folder.parents) if above.is_relative_to(top)})
+    yield from sorted(
+        {
+            above
+            for folder in folders
+            for above in (folder, *folder.parents)
+            if above.is_relative_to(top)
+        }
+    )

@@ -36,20 +36,35 @@ HARM = {
 
 def with_bug(seed: int) -> Cluster:
     """A cluster whose servers all have the same mistake."""
-    return Random(seed).choice([bug for bug in PLANTED_BUGS.values() if bug.number != "9"]).cluster()  # 9 invents voters
+    # 9 invents voters
+    return (
+        Random(seed).choice([bug for bug in PLANTED_BUGS.values() if bug.number != "9"]).cluster()
+    )
 
 
 def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
-    """The planted bug of this cluster, what it leads to first, and the sentence of the check that finds it. Raises ControlError."""
+    """The planted bug of this cluster, what it leads to first, and the sentence of the check that
+    finds it. Raises ControlError.
+    """
     rules = run.scenario.rules
-    bug = next((bug for bug in PLANTED_BUGS.values() if rules and Rulebook.of(bug.rules).names() == rules), None)
+    bug = next(
+        (bug for bug in PLANTED_BUGS.values() if rules and Rulebook.of(bug.rules).names() == rules),
+        None,
+    )
     if bug is None:
-        raise UnsuitableRun('this question needs a new cluster with a planted bug: raftcore.bugs.PLANTED_BUGS["1"].cluster()')
+        raise UnsuitableRun(
+            "this question needs a new cluster with a planted bug: "
+            'raftcore.bugs.PLANTED_BUGS["1"].cluster()'
+        )
     bug.trigger(run)
-    found = next(((HARM[it.property], it.sentence) for it in run.violations if it.property in HARM), None)
+    found = next(
+        ((HARM[it.property], it.sentence) for it in run.violations if it.property in HARM), None
+    )
     harm, sentence = found or (HARM[bug.property], bug.symptom(run))
     if not sentence:
-        raise UnsuitableRun("this bug does not show in this cluster; take the one that it comes with: bug.cluster()")
+        raise UnsuitableRun(
+            "this bug does not show in this cluster; take the one that it comes with: bug.cluster()"
+        )
     return bug, harm, sentence
 
 
@@ -59,13 +74,20 @@ def harm_of_bug(run: Cluster) -> Answer:
     bug, right, found = first_harm(run)
     return Choice(
         right=right,
-        why={harm: f"Not at first: {right}." for harm in dict.fromkeys(HARM.values()) if harm != right},
+        why={
+            harm: f"Not at first: {right}."
+            for harm in dict.fromkeys(HARM.values())
+            if harm != right
+        },
         reason=f"In this run, {found}. Figure 3",
         facts=bug.description,
     )
 
 
-SAFETY, AVAILABILITY = "safety: something wrong happens", "only availability: nothing happens any more"
+SAFETY, AVAILABILITY = (
+    "safety: something wrong happens",
+    "only availability: nothing happens any more",
+)
 
 
 @question("Does this mistake break safety, or only availability?", lab=10, start=with_bug)
@@ -73,11 +95,17 @@ def safety_or_availability(run: Cluster) -> Answer:
     """Every mistake is dangerous, or a cluster that stops has lost data."""
     bug, harm, found = first_harm(run)
     right = AVAILABILITY if harm == STOPS else SAFETY
-    why = {SAFETY: "No answer is wrong and nothing is lost. Somebody waits.", AVAILABILITY: f"It does not just stop: {harm}."}
+    why = {
+        SAFETY: "No answer is wrong and nothing is lost. Somebody waits.",
+        AVAILABILITY: f"It does not just stop: {harm}.",
+    }
     return Choice(
         right=right,
         why={option: said for option, said in why.items() if option != right},
-        reason=f"In this run, {found}. Raft must be safe always, and available while a majority works. §2",
+        reason=(
+            f"In this run, {found}. Raft must be safe always, "
+            "and available while a majority works. §2"
+        ),
         facts=bug.description,
     )
 
@@ -92,7 +120,10 @@ def is_violation(run: Cluster) -> Answer:
     """There must never be two leaders at the same time."""
     leaders = run.view.leaders
     if len(leaders) < 2:
-        raise UnsuitableRun("this question needs two leaders: cut off the leader, and wait until the others elect a new one")
+        raise UnsuitableRun(
+            "this question needs two leaders: cut off the leader, "
+            "and wait until the others elect a new one"
+        )
     run.run_for(100)
     broken = next((it.sentence for it in run.violations if it.property == "Election Safety"), "")
     terms = join_with_and(f"{leader.id} leads term {leader.current_term}" for leader in leaders)

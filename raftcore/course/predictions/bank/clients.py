@@ -8,15 +8,26 @@ from raftcore.checks.linearizability import KEY_VALUE, Operation, Verdict, check
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import UnsuitableRun, free_client, latest_leader, leader_of, led_cluster
+from raftcore.course.predictions.situations import (
+    UnsuitableRun,
+    free_client,
+    latest_leader,
+    leader_of,
+    led_cluster,
+)
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import FIGURE_2, Config
 
 HOW = {
     ReadMode.LOG: "Reads go through the log, like writes.",
-    ReadMode.READ_INDEX: "Before a leader answers a read, it asks a majority whether it still leads (ReadIndex).",
-    ReadMode.LEASE: "A leader answers a read alone as long as a majority has answered it within the last 136 ms (lease).",
+    ReadMode.READ_INDEX: (
+        "Before a leader answers a read, it asks a majority whether it still leads (ReadIndex)."
+    ),
+    ReadMode.LEASE: (
+        "A leader answers a read alone as long as a majority has answered it within the last "
+        "136 ms (lease)."
+    ),
     ReadMode.STALE: "Every server answers reads from its own store.",
 }
 NOTHING = "no answer"
@@ -32,7 +43,9 @@ def old_leader_asked(seed: int) -> Cluster:
         cluster.client(client).set("x", str(old))
     leader = leader_of(cluster).id
     cluster.run_for(100)
-    cluster.partition([leader, "C1"], [*(name for name in cluster.server_ids if name != leader), "C2"])
+    cluster.partition(
+        [leader, "C1"], [*(name for name in cluster.server_ids if name != leader), "C2"]
+    )
     cluster.client("C2").set("x", str(new))
     return cluster
 
@@ -42,21 +55,28 @@ def stale_read(run: Cluster) -> Answer:
     """A leader always knows the latest value."""
     leaders = sorted(run.view.leaders, key=lambda server: server.current_term)
     if len(leaders) < 2 or leaders[0].kv_store.get("x") == leaders[-1].kv_store.get("x"):
-        raise UnsuitableRun("this question needs an old leader that has missed a write of x by the next one")
+        raise UnsuitableRun(
+            "this question needs an old leader that has missed a write of x by the next one"
+        )
     old, new = leaders[0], leaders[-1]
     read = run.submit("C1", Get("x"), through=old.id)
     run.run_for(250)
     right = read.answer.value or NOTHING if read.answer else NOTHING
     values = {"old": old.kv_store["x"], "new": new.kv_store["x"]}
     why = {
-        values["old"]: f"{old.id} finds no majority that says it still leads, so it does not answer.",
+        values[
+            "old"
+        ]: f"{old.id} finds no majority that says it still leads, so it does not answer.",
         values["new"]: f"{old.id} is cut off from {new.id}, and does not know this value.",
         NOTHING: f"{old.id} answers from its own store, without asking anybody.",
     }
     return Choice(
         right=right,
         why={value: said for value, said in why.items() if value != right},
-        reason="An old leader does not know that it was replaced. Only a majority can confirm that it still leads. §8, thesis 6.4",
+        reason=(
+            "An old leader does not know that it was replaced. "
+            "Only a majority can confirm that it still leads. §8, thesis 6.4"
+        ),
         facts=f"{_two_values(old, new)} {HOW[run.config.reads]}",
     )
 
@@ -74,7 +94,9 @@ def answer_lost(seed: int) -> Cluster:
     cluster.client("C1").append("log", "a")
     cluster.submit("C1", "APPEND log b")
     cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
-    cluster.drop_message(next(number for number, sent in cluster.view.messages.items() if sent.target == "C1"))
+    cluster.drop_message(
+        next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
+    )
     return cluster
 
 
@@ -87,22 +109,36 @@ def retried_append(run: Cluster) -> Answer:
     run.run_for(600)
     right, sessions = run.view.servers[leader.id].kv_store["log"], run.config.client_sessions
     why = {
-        "ab": "Nothing tells the servers that this is the same command, so they carry it out again.",
-        "abb": "The command has the same number as before, so the servers know that they have carried it out.",
+        "ab": (
+            "Nothing tells the servers that this is the same command, so they carry it out again."
+        ),
+        "abb": (
+            "The command has the same number as before, so the servers know that they have "
+            "carried it out."
+        ),
         "a": "The command was carried out. Only the answer was lost.",
     }
     return Choice(
         right=right,
         why={value: said for value, said in why.items() if value != right},
-        reason="A client without an answer can't know whether its command was carried out, and repeats it. Sessions make that safe. §8",
-        facts=f"C1 sent APPEND log b. It was carried out, but the answer was lost. The servers {'' if sessions else 'do not '}"
-        "remember the latest command of each client (sessions).",
+        reason=(
+            "A client without an answer can't know whether its command was carried out, "
+            "and repeats it. Sessions make that safe. §8"
+        ),
+        facts=(
+            "C1 sent APPEND log b. It was carried out, but the answer was lost. "
+            f"The servers {'' if sessions else 'do not '}"
+            "remember the latest command of each client (sessions)."
+        ),
     )
 
 
 def reading(seed: int) -> Cluster:
     """A cluster that reads through the log, or not."""
-    return led_cluster(seed, config=replace(FIGURE_2, reads=Random(seed).choice([ReadMode.LOG, ReadMode.READ_INDEX])))
+    return led_cluster(
+        seed,
+        config=replace(FIGURE_2, reads=Random(seed).choice([ReadMode.LOG, ReadMode.READ_INDEX])),
+    )
 
 
 @question("How many entries will the log have after three more reads?", lab=9, start=reading)
@@ -122,7 +158,11 @@ def entries_of_reads(run: Cluster) -> Answer:
         right=right,
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"{HOW[mode]} {'Each one adds an entry.' if right > before else 'So they add no entry.'} §8, thesis 6.4",
+        reason=(
+            f"{HOW[mode]} "
+            f"{'Each one adds an entry.' if right > before else 'So they add no entry.'} §8, "
+            "thesis 6.4"
+        ),
         facts=f"The log has {before} entries. {HOW[mode]}",
     )
 
@@ -136,7 +176,9 @@ def skewed_lease(seed: int) -> Cluster:
         cluster.client(client).set("x", str(old))
     leader = leader_of(cluster).id
     cluster.set_clock_rate(leader, random.choice([1.0, 1.05, 0.08, 0.05]))
-    cluster.partition([leader, "C1"], [*(name for name in cluster.server_ids if name != leader), "C2"])
+    cluster.partition(
+        [leader, "C1"], [*(name for name in cluster.server_ids if name != leader), "C2"]
+    )
     cluster.client("C2").set("x", str(new))
     return cluster
 
@@ -145,8 +187,14 @@ def skewed_lease(seed: int) -> Cluster:
 def slow_clock(run: Cluster) -> Answer:
     """A lease is safe whatever the clocks do, or a wrong clock always breaks it."""
     new, view = latest_leader(run), run.view
-    old = next((server for server in view.servers.values() if (new.id, server.id) in view.cut_ms), None)
-    if run.config.reads is not ReadMode.LEASE or old is None or old.kv_store.get("x") == new.kv_store.get("x"):
+    old = next(
+        (server for server in view.servers.values() if (new.id, server.id) in view.cut_ms), None
+    )
+    if (
+        run.config.reads is not ReadMode.LEASE
+        or old is None
+        or old.kv_store.get("x") == new.kv_store.get("x")
+    ):
         raise UnsuitableRun("this question makes its own cluster; call it with a seed")
     read = run.submit("C1", Get("x"), through=old.id)
     run.run_for(100)
@@ -154,9 +202,18 @@ def slow_clock(run: Cluster) -> Answer:
     return yes_or_no(
         is_old,
         not_yes=f"By its own clock, the lease of {old.id} has ended, so it does not answer alone.",
-        not_no=f"By the slow clock of {old.id}, its lease has not ended yet, although another server was elected.",
-        reason="A lease is safe only if all clocks run at nearly the same speed. ReadIndex needs no clocks. Thesis 6.4.1",
-        facts=f"{_two_values(old, new)} The clock of {old.id} counts {old.clock_rate:g} ms for each millisecond. {HOW[ReadMode.LEASE]}",
+        not_no=(
+            f"By the slow clock of {old.id}, its lease has not ended yet, "
+            "although another server was elected."
+        ),
+        reason=(
+            "A lease is safe only if all clocks run at nearly the same speed. "
+            "ReadIndex needs no clocks. Thesis 6.4.1"
+        ),
+        facts=(
+            f"{_two_values(old, new)} The clock of {old.id} counts {old.clock_rate:g} ms for each "
+            f"millisecond. {HOW[ReadMode.LEASE]}"
+        ),
     )
 
 
@@ -172,9 +229,15 @@ def random_history(random: Random) -> list[Operation]:
     for number, (one, other) in enumerate(times):
         client, began, ended = f"C{number + 1}", float(min(one, other)), float(max(one, other))
         if number in writes:
-            operations.append(Operation(client, Set("x", str(writes.index(number) + 1)), began, ended, ok=True))
+            operations.append(
+                Operation(client, Set("x", str(writes.index(number) + 1)), began, ended, ok=True)
+            )
         else:
-            operations.append(Operation(client, Get("x"), began, ended, ok=True, value=random.choice([None, "1", "2"])))
+            operations.append(
+                Operation(
+                    client, Get("x"), began, ended, ok=True, value=random.choice([None, "1", "2"])
+                )
+            )
     return sorted(operations, key=lambda operation: operation.began)
 
 
@@ -190,7 +253,15 @@ def linearizable(run: Cluster) -> Answer:
         wanted is Verdict.LINEARIZABLE,
         not_yes=f"{result.sentence}.",
         not_no=f"This order explains all answers: {order}.",
-        reason="Each operation must seem to happen at one moment between its call and its answer, so those that overlap may happen in any "
-        "order. §8",
-        facts="\n".join(["x is absent at first.", *(f"{it}, from {it.began:g} to {it.ended:g} ms" for it in operations)]),
+        reason=(
+            "Each operation must seem to happen at one moment between its call and its answer, "
+            "so those that overlap may happen in any "
+            "order. §8"
+        ),
+        facts="\n".join(
+            [
+                "x is absent at first.",
+                *(f"{it}, from {it.began:g} to {it.ended:g} ms" for it in operations),
+            ]
+        ),
     )

@@ -28,11 +28,15 @@ NOBODY = "nobody in this term"
 
 
 def leader_crashed(seed: int) -> Cluster:
-    """The leader has crashed, and one to three timers run out sooner after the first than any message takes. The others do so later."""
+    """The leader has crashed, and one to three timers run out sooner after the first than any
+    message takes. The others do so later.
+    """
     cluster, random = just_crashed(seed), Random(seed)
     followers, close = running(cluster.view), random.randint(1, 3)
     random.shuffle(followers)
-    cluster.set_timers({name: 50.0 + place * (4 if place < close else 30) for place, name in enumerate(followers)})
+    cluster.set_timers(
+        {name: 50.0 + place * (4 if place < close else 30) for place, name in enumerate(followers)}
+    )
     return cluster
 
 
@@ -67,15 +71,29 @@ def next_candidates(run: Cluster) -> Answer:
     term, begin = max(run.view.servers[name].current_term for name in names) + 1, len(run.trace)
     run.run_until(lambda view: any(server.current_term >= term for server in view.servers.values()))
     run.run_for(100)
-    votes = {event.server: event.candidate for event in run.trace[begin:] if isinstance(event, VoteGranted) and event.term == term}
+    votes = {
+        event.server: event.candidate
+        for event in run.trace[begin:]
+        if isinstance(event, VoteGranted) and event.term == term
+    }
     why = {name: f"{name} takes no part in the election of term {term}." for name in names}
     for name, candidate in votes.items():
-        asked_first = f"The request of {candidate} reaches {name} first. {name} votes, and that restarts its timer."
-        why[name] = f"The timer of {name} runs out before it hears of term {term}." if candidate == name else asked_first
+        asked_first = (
+            f"The request of {candidate} reaches {name} first. {name} votes, "
+            "and that restarts its timer."
+        )
+        why[name] = (
+            f"The timer of {name} runs out before it hears of term {term}."
+            if candidate == name
+            else asked_first
+        )
     return Several(
         right=tuple(name for name in names if votes.get(name) == name),
         why=why,
-        reason="A server becomes a candidate if its timer runs out before another candidate's request arrives. §5.2",
+        reason=(
+            "A server becomes a candidate if its timer runs out before another candidate's "
+            "request arrives. §5.2"
+        ),
         facts=facts,
     )
 
@@ -92,16 +110,24 @@ def next_election(run: Cluster) -> Answer:
     run.run_for(100)
     shortest = min(length for _, length in lengths.values())
     mistakes = {
-        round(now_ms + shortest): "The timers do not start now. They have run since the leader's last message.",
+        round(
+            now_ms + shortest
+        ): "The timers do not start now. They have run since the leader's last message.",
         round(shortest): "That is how long the shortest timer runs, not when it ends.",
     }
-    started = [f"{name}: started at {start:,.0f} ms, runs for {length:,.0f} ms" for name, (start, length) in lengths.items()]
+    started = [
+        f"{name}: started at {start:,.0f} ms, runs for {length:,.0f} ms"
+        for name, (start, length) in lengths.items()
+    ]
     return Number(
         right=right,
         unit="ms",
         tolerance=2,
         why={wrong: why for wrong, why in mistakes.items() if abs(wrong - right) > 2},
-        reason=f"Every message from the leader starts a follower's timer again. That of {first} runs out first. §5.2",
+        reason=(
+            "Every message from the leader starts a follower's timer again. "
+            f"That of {first} runs out first. §5.2"
+        ),
         facts="\n".join([f"It is {now_ms:,.0f} ms. The election timers:", *started]),
     )
 
@@ -112,11 +138,23 @@ def votes_needed(run: Cluster) -> Answer:
     require_no_leader(run)
     size, alive = len(run.view.configuration.all_voters), len(running(run.view))
     winner = elect_next(run)
-    counted = [event for event in run.trace if isinstance(event, VoteCounted) and not event.pre_vote]
-    right = len({winner.id} | {event.voter for event in counted if (event.server, event.term) == (winner.id, winner.current_term)})
+    counted = [
+        event for event in run.trace if isinstance(event, VoteCounted) and not event.pre_vote
+    ]
+    right = len(
+        {winner.id}
+        | {
+            event.voter
+            for event in counted
+            if (event.server, event.term) == (winner.id, winner.current_term)
+        }
+    )
     run.run_for(100)
     mistakes = {
-        majority(alive): f"That is a majority of the {alive} running servers. Crashed servers still count as members.",
+        majority(alive): (
+            f"That is a majority of the {alive} running servers. "
+            "Crashed servers still count as members."
+        ),
         right - 1: "A candidate votes for itself, but that vote is one of those it needs.",
         alive: "It need not wait for all running servers.",
     }
@@ -124,7 +162,10 @@ def votes_needed(run: Cluster) -> Answer:
         right=right,
         unit=f"of {size} votes",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"{winner.id} led as soon as it had {right} votes, its own included: a majority of all {size} servers, running or not. §5.2",
+        reason=(
+            f"{winner.id} led as soon as it had {right} votes, its own included: "
+            f"a majority of all {size} servers, running or not. §5.2"
+        ),
     )
 
 
@@ -135,7 +176,9 @@ def voters_of(view: ClusterView) -> dict[ServerId, ServerId | None]:
     """For whom each running server has voted in the latest term."""
     term = max(view.servers[name].current_term for name in running(view))
     servers = [view.servers[name] for name in running(view)]
-    return {server.id: server.voted_for if server.current_term == term else None for server in servers}
+    return {
+        server.id: server.voted_for if server.current_term == term else None for server in servers
+    }
 
 
 def votes_cast(seed: int) -> Cluster:
@@ -148,7 +191,9 @@ def votes_left(seed: int) -> Cluster:
     return _two_candidates(seed, lambda votes: 1 <= [*votes.values()].count(None) < len(votes) - 2)
 
 
-def _two_candidates(seed: int, wanted: Callable[[Mapping[ServerId, ServerId | None]], bool]) -> Cluster:
+def _two_candidates(
+    seed: int, wanted: Callable[[Mapping[ServerId, ServerId | None]], bool]
+) -> Cluster:
     random = Random(seed)
     while True:
         cluster = Cluster(random.choice((4, 5, 6)), random.randrange(10**6), FIGURE_2)
@@ -169,18 +214,43 @@ def winner_of_term(run: Cluster) -> Answer:
     candidates = sorted({name for name in votes.values() if name})
     counts = {name: [*votes.values()].count(name) for name in candidates}
     if len(candidates) < 2 or None in votes.values():
-        raise UnsuitableRun("this question needs two candidates, and all votes cast; without a cluster, it makes its own one")
+        raise UnsuitableRun(
+            "this question needs two candidates, and all votes cast; without a cluster, "
+            "it makes its own one"
+        )
     run.run_for(100)
     changes = [event for event in run.trace if isinstance(event, RoleChanged)]
-    right = next((event.server for event in changes if event.role is Role.LEADER and event.term == term), NOBODY)
-    why = {name: f"{name} has {count} of {size} votes, and needs {majority(size)}." for name, count in counts.items() if name != right}
-    split = "No candidate has that many: the vote is split. A timer runs out again, and the next term begins."
-    outcome = split if right == NOBODY else f"{right} has them, and each server votes only once, so nobody else can."
+    right = next(
+        (event.server for event in changes if event.role is Role.LEADER and event.term == term),
+        NOBODY,
+    )
+    why = {
+        name: f"{name} has {count} of {size} votes, and needs {majority(size)}."
+        for name, count in counts.items()
+        if name != right
+    }
+    split = (
+        "No candidate has that many: the vote is split. A timer runs out again, "
+        "and the next term begins."
+    )
+    outcome = (
+        split
+        if right == NOBODY
+        else f"{right} has them, and each server votes only once, so nobody else can."
+    )
     return Choice(
         right=right,
-        why=why | ({} if right == NOBODY else {NOBODY: f"{right} has {counts[right]} of {size} votes, which is a majority."}),
+        why=why
+        | (
+            {}
+            if right == NOBODY
+            else {NOBODY: f"{right} has {counts[right]} of {size} votes, which is a majority."}
+        ),
         reason=f"A leader needs {majority(size)} of {size} votes. {outcome} §5.2",
-        facts=f"Term {term}: {join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items())}.",
+        facts=(
+            f"Term {term}: "
+            f"{join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items())}."
+        ),
     )
 
 
@@ -194,9 +264,17 @@ def free_votes(run: Cluster) -> Answer:
     return Several(
         right=tuple(name for name, candidate in votes.items() if candidate is None),
         why={
-            name: f"{name} has voted for {'itself' if candidate == name else candidate}." if candidate else f"{name} has not voted yet."
+            name: f"{name} has voted for {'itself' if candidate == name else candidate}."
+            if candidate
+            else f"{name} has not voted yet."
             for name, candidate in votes.items()
         },
-        reason="A server votes once in each term, for the first up-to-date candidate that asks, and never takes its vote back. §5.2",
-        facts=f"Term {term}: {join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items() if candidate)}.",
+        reason=(
+            "A server votes once in each term, for the first up-to-date candidate that asks, "
+            "and never takes its vote back. §5.2"
+        ),
+        facts=(
+            f"Term {term}: "
+            f"{join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items() if candidate)}."
+        ),
     )

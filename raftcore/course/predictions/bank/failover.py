@@ -47,8 +47,14 @@ def next_leader(run: Cluster) -> Answer:
     why = {name: votes_text(before, name) for name in running(before) if name != right}
     return Choice(
         right=right,
-        why={name: f"{said} But {right} was elected before it." if "can win" in said else said for name, said in why.items()},
-        reason=f"{right} is the first candidate whose log is at least as up to date as those of a majority. §5.2, §5.4.1",
+        why={
+            name: f"{said} But {right} was elected before it." if "can win" in said else said
+            for name, said in why.items()
+        },
+        reason=(
+            f"{right} is the first candidate whose log is at least as up to date as those of a "
+            "majority. §5.2, §5.4.1"
+        ),
         facts=facts,
     )
 
@@ -57,8 +63,15 @@ def next_leader(run: Cluster) -> Answer:
 def next_term(run: Cluster) -> Answer:
     """The term grows by one for each leader, not for each election."""
     require_no_leader(run)
-    facts, latest = timers_text(run.view), max(server.current_term for server in run.view.servers.values())
-    begun = [server for server in run.view.servers.values() if server.role is Role.CANDIDATE and server.current_term == latest]
+    facts, latest = (
+        timers_text(run.view),
+        max(server.current_term for server in run.view.servers.values()),
+    )
+    begun = [
+        server
+        for server in run.view.servers.values()
+        if server.role is Role.CANDIDATE and server.current_term == latest
+    ]
     leader = elect_next(run)
     run.run_for(100)
     right = leader.current_term
@@ -72,7 +85,10 @@ def next_term(run: Cluster) -> Answer:
         right=right,
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"Each candidate begins a new term, also if it loses. Lost elections before {leader.id} won: {lost}. §5.2",
+        reason=(
+            "Each candidate begins a new term, also if it loses. "
+            f"Lost elections before {leader.id} won: {lost}. §5.2"
+        ),
         facts=f"The latest term so far is {latest}. {facts}",
     )
 
@@ -92,9 +108,16 @@ def outage(run: Cluster) -> Answer:
         right=right,
         unit="ms",
         tolerance=15,
-        why={early: "Then the election only starts. The votes take a while."} if right - early > 15 else {},
-        reason=f"After {early} ms a timer runs out, and {right - early} ms later a majority of the votes has arrived. §5.2",
-        facts=f"{facts} A message takes {run.config.delay_ms[0]:g} to {run.config.delay_ms[1]:g} ms.",
+        why={early: "Then the election only starts. The votes take a while."}
+        if right - early > 15
+        else {},
+        reason=(
+            f"After {early} ms a timer runs out, and {right - early} ms later a majority of the "
+            "votes has arrived. §5.2"
+        ),
+        facts=(
+            f"{facts} A message takes {run.config.delay_ms[0]:g} to {run.config.delay_ms[1]:g} ms."
+        ),
     )
 
 
@@ -113,7 +136,9 @@ def half_replicated(seed: int) -> Cluster:
     return cluster
 
 
-@question("Will the next leader have the newest entry of the old one?", lab=3, start=half_replicated)
+@question(
+    "Will the next leader have the newest entry of the old one?", lab=3, start=half_replicated
+)
 def newest_entry(run: Cluster) -> Answer:
     """A crash loses whatever the leader had not committed, or never loses anything."""
     require_no_leader(run)
@@ -123,13 +148,19 @@ def newest_entry(run: Cluster) -> Answer:
     facts = timers_text(run.view)
     leader = elect_next(run)
     run.run_for(100)
-    is_there = leader.log.last_index >= newest.last_index and leader.log.term_at(newest.last_index) == newest.end[0]
+    is_there = (
+        leader.log.last_index >= newest.last_index
+        and leader.log.term_at(newest.last_index) == newest.end[0]
+    )
     stored = f"{len(holders)} of the {len(running(run.view))} running servers have it"
     return yes_or_no(
         is_there,
         not_yes=f"{stored}, and {leader.id}, which wins, does not.",
         not_no=f"{stored}, and {leader.id}, which wins, is one of them.",
-        reason="An entry on a majority is in the log of every later leader. With fewer copies, it depends on who wins the election. §5.4",
+        reason=(
+            "An entry on a majority is in the log of every later leader. With fewer copies, "
+            "it depends on who wins the election. §5.4"
+        ),
         facts=f"The newest entry has index {newest.last_index}. {facts}",
     )
 
@@ -156,11 +187,15 @@ def after_restart(run: Cluster) -> Answer:
     return Choice(
         right=right,
         why={
-            name: f"{name} restarts as a follower." if name in down else f"{name} hears the leader, so it starts no election."
+            name: f"{name} restarts as a follower."
+            if name in down
+            else f"{name} hears the leader, so it starts no election."
             for name in run.server_ids
             if name != right
         },
-        reason=f"A server always restarts as a follower. It hears from {right}, and follows it. §5.2",
+        reason=(
+            f"A server always restarts as a follower. It hears from {right}, and follows it. §5.2"
+        ),
         facts=f"{' and '.join(down)} restart{'s' if len(down) == 1 else ''} now.",
     )
 
@@ -184,15 +219,25 @@ def accepting(run: Cluster) -> Answer:
         trial.submit(free_client(trial.view), command, through=name)
         trial.run_for(2 * trial.config.delay_ms[1])
         added = [event for event in trial.trace[begin:] if isinstance(event, EntriesAppended)]
-        accepted += [name] if any(event.server == name and event.entries[-1].command == command for event in added) else []
+        accepted += (
+            [name]
+            if any(event.server == name and event.entries[-1].command == command for event in added)
+            else []
+        )
     run.run_for(100)
     return Several(
         right=tuple(accepted),
         why={
-            name: f"{name} believes that it leads term {leaders[name]}, so it adds the command, even if it can't commit it."
+            name: (
+                f"{name} believes that it leads term {leaders[name]}, so it adds the command, "
+                "even if it can't commit it."
+            )
             if name in leaders
             else f"{name} does not lead. It tells the client which leader it knows."
             for name in run.server_ids
         },
-        reason="Only leaders accept commands, and a leader that lost its majority does not know that it was replaced. §8",
+        reason=(
+            "Only leaders accept commands, and a leader that lost its majority does not know that "
+            "it was replaced. §8"
+        ),
     )

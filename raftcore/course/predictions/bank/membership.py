@@ -6,10 +6,24 @@ from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import SETTLED_MS, UnsuitableRun, commit_command, leader_of, led_cluster, running
+from raftcore.course.predictions.situations import (
+    SETTLED_MS,
+    UnsuitableRun,
+    commit_command,
+    leader_of,
+    led_cluster,
+    running,
+)
 from raftcore.vocabulary.actions import ChangeMembership
 from raftcore.vocabulary.basic_types import LEADER
-from raftcore.vocabulary.events import Committed, EntriesAppended, RoleChanged, ServerEvent, TransferEnded, TransferStarted
+from raftcore.vocabulary.events import (
+    Committed,
+    EntriesAppended,
+    RoleChanged,
+    ServerEvent,
+    TransferEnded,
+    TransferStarted,
+)
 from raftcore.vocabulary.quorum import majority
 
 
@@ -23,7 +37,9 @@ def grown(seed: int) -> Cluster:
             cluster.add_server()
             cluster.run_for(600)
     else:
-        cluster.remove_server(random.choice([name for name in cluster.server_ids if name != leader]))
+        cluster.remove_server(
+            random.choice([name for name in cluster.server_ids if name != leader])
+        )
         cluster.run_for(600)
     return cluster
 
@@ -34,13 +50,22 @@ def new_majority(run: Cluster) -> Answer:
     leader_of(run)
     now, first = run.view.configuration, run.scenario.size
     if now.is_joint or len(now.voters) == first:
-        raise UnsuitableRun("this question needs a completed change of the membership: cluster.add_server(), and then some time")
+        raise UnsuitableRun(
+            "this question needs a completed change of the membership: cluster.add_server(), "
+            "and then some time"
+        )
     committed = commit_command(run)
     if committed is None:
-        raise UnsuitableRun("in this cluster no command can be committed; restart servers or heal links first")
+        raise UnsuitableRun(
+            "in this cluster no command can be committed; restart servers or heal links first"
+        )
     name, index = committed
     leader = run.view.servers[name]
-    holders = [other for other in now.voters if other == name or leader.progress[other].match_index >= index]
+    holders = [
+        other
+        for other in now.voters
+        if other == name or leader.progress[other].match_index >= index
+    ]
     run.run_for(100)
     right, size = len(holders), len(now.voters)
     mistakes = {
@@ -52,8 +77,14 @@ def new_majority(run: Cluster) -> Answer:
         right=right,
         unit="servers",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"The cluster now has {size} voters, and {name} committed the command when {join_with_and(holders)} had it. §6",
-        facts=f"The cluster began with {first} servers. Its members are now {join_with_and(now.voters)}.",
+        reason=(
+            f"The cluster now has {size} voters, and {name} committed the command when "
+            f"{join_with_and(holders)} had it. §6"
+        ),
+        facts=(
+            f"The cluster began with {first} servers. Its members are now "
+            f"{join_with_and(now.voters)}."
+        ),
     )
 
 
@@ -61,12 +92,18 @@ def crashes_tolerated(cluster: Cluster) -> int:
     """How many servers can crash, one after the other, until no command can be committed."""
     trial, crashed = cluster.fork(), 0
     while commit_command(trial) is not None:
-        trial.crash(next(name for name in running(trial.view) if name in trial.view.configuration.voters))
+        trial.crash(
+            next(name for name in running(trial.view) if name in trial.view.configuration.voters)
+        )
         crashed += 1
     return crashed - 1
 
 
-@question("With one more server, how many crashes are tolerated?", lab=8, start=lambda seed: led_cluster(seed, sizes=(2, 3, 4, 5)))
+@question(
+    "With one more server, how many crashes are tolerated?",
+    lab=8,
+    start=lambda seed: led_cluster(seed, sizes=(2, 3, 4, 5)),
+)
 def one_more_server(run: Cluster) -> Answer:
     """Each additional server makes the cluster survive one more crash."""
     leader_of(run)
@@ -75,16 +112,25 @@ def one_more_server(run: Cluster) -> Answer:
     run.run_for(700)
     right = crashes_tolerated(run)
     mistakes = {
-        before + 1: f"{size + 1} servers need a majority of {majority(size + 1)}, which is one more than before.",
-        before: f"{size + 1} servers need a majority of {majority(size + 1)}, as {size} do. So one more may be missing.",
+        before + 1: (
+            f"{size + 1} servers need a majority of {majority(size + 1)}, "
+            "which is one more than before."
+        ),
+        before: (
+            f"{size + 1} servers need a majority of {majority(size + 1)}, as {size} do. "
+            "So one more may be missing."
+        ),
         size: "One server alone can't commit anything.",
     }
     return Number(
         right=right,
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"{size + 1} servers need a majority of {majority(size + 1)}, so {right} may fail. An even number of servers survives no "
-        "more crashes than the odd one below it. §5.3, §6",
+        reason=(
+            f"{size + 1} servers need a majority of {majority(size + 1)}, so {right} may fail. "
+            "An even number of servers survives no "
+            "more crashes than the odd one below it. §5.3, §6"
+        ),
         facts=f"The cluster has {size} servers now.",
     )
 
@@ -98,7 +144,9 @@ def joint_change(seed: int) -> Cluster:
     cluster.change_membership(["S3", "S4", "S5"])
     cluster.run_until(lambda view: view.configuration.is_joint)
     leader = leader_of(cluster).id
-    for name in random.sample([name for name in cluster.server_ids if name != leader], random.randint(1, 2)):
+    for name in random.sample(
+        [name for name in cluster.server_ids if name != leader], random.randint(1, 2)
+    ):
         cluster.crash(name)
     return cluster
 
@@ -109,30 +157,50 @@ def completes(run: Cluster) -> Answer:
     configuration = run.view.configuration
     if not configuration.is_joint:
         raise UnsuitableRun(
-            "this question needs a change of the membership that is in its joint phase: run until view.configuration.is_joint"
+            "this question needs a change of the membership that is in its joint phase: "
+            "run until view.configuration.is_joint"
         )
-    alive, down = running(run.view), [name for name, server in run.view.servers.items() if not server.alive]
+    alive, down = (
+        running(run.view),
+        [name for name, server in run.view.servers.items() if not server.alive],
+    )
     groups = {"the old voters": configuration.voters, "the new ones": configuration.next_voters}
-    lacking = [text for text, voters in groups.items() if len(set(voters) & set(alive)) < majority(len(voters))]
+    lacking = [
+        text
+        for text, voters in groups.items()
+        if len(set(voters) & set(alive)) < majority(len(voters))
+    ]
     run.run_for(2 * SETTLED_MS)
     return yes_or_no(
         not run.view.configuration.is_joint,
         not_yes=f"Of {' and '.join(lacking)}, no majority runs.",
         not_no="A majority of the old voters runs, and a majority of the new ones.",
-        reason="During the change, everything needs two majorities: one of the old voters and one of the new ones. §6",
-        facts=f"The voters change from {join_with_and(configuration.voters)} to {join_with_and(configuration.next_voters)}. "
-        f"{join_with_and(down)} {'is' if len(down) == 1 else 'are'} crashed.",
+        reason=(
+            "During the change, everything needs two majorities: "
+            "one of the old voters and one of the new ones. §6"
+        ),
+        facts=(
+            f"The voters change from {join_with_and(configuration.voters)} to "
+            f"{join_with_and(configuration.next_voters)}. "
+            f"{join_with_and(down)} {'is' if len(down) == 1 else 'are'} crashed."
+        ),
     )
 
 
 def change_begun(seed: int) -> Cluster:
-    """The leader has added the new configuration to its log, and maybe some followers have it too."""
+    """The leader has added the new configuration to its log, and maybe some followers
+    have it too.
+    """
     random = Random(seed)
     cluster = led_cluster(seed, sizes=(3, 5))
     leader = leader_of(cluster).id
     cluster.remove_server(random.choice([name for name in cluster.server_ids if name != leader]))
     users = random.randint(1, 3)
-    cluster.run_until(lambda view: sum(server.configuration_index > 0 for server in view.servers.values()) >= users)
+    cluster.run_until(
+        lambda view: (
+            sum(server.configuration_index > 0 for server in view.servers.values()) >= users
+        )
+    )
     return cluster
 
 
@@ -142,8 +210,15 @@ def new_configuration(run: Cluster) -> Answer:
     leader = leader_of(run)
     index = leader.configuration_index
     if leader.commit_index >= index:
-        raise UnsuitableRun("this question needs a change of the membership that has just begun, and is not committed")
-    users = tuple(name for name, server in run.view.servers.items() if server.configuration == leader.configuration)
+        raise UnsuitableRun(
+            "this question needs a change of the membership that has just begun, "
+            "and is not committed"
+        )
+    users = tuple(
+        name
+        for name, server in run.view.servers.items()
+        if server.configuration == leader.configuration
+    )
     run.run_for(100)
     return Several(
         right=users,
@@ -153,8 +228,14 @@ def new_configuration(run: Cluster) -> Answer:
             else f"{name} has not received entry {index} yet."
             for name in run.view.servers
         },
-        reason="A server uses the latest configuration in its log, whether or not that is committed. §6",
-        facts=f"{leader.id} leads. Its entry {index} has the new configuration, and is not committed yet.",
+        reason=(
+            "A server uses the latest configuration in its log, whether or not that is committed. "
+            "§6"
+        ),
+        facts=(
+            f"{leader.id} leads. Its entry {index} has the new configuration, "
+            "and is not committed yet."
+        ),
     )
 
 
@@ -167,29 +248,59 @@ def leaves(seed: int) -> Cluster:
     return cluster
 
 
-@question("Will the cluster have another leader after this change of the membership?", lab=8, start=leaves)
+@question(
+    "Will the cluster have another leader after this change of the membership?", lab=8, start=leaves
+)
 def removed_leader(run: Cluster) -> Answer:
-    """Every change of the membership needs an election, or a leader can stay without being a member."""
+    """Every change of the membership needs an election, or a leader can stay without being a
+    member.
+    """
     leader = leader_of(run)
-    new = next((action for action in reversed(run.scenario.actions) if isinstance(action, ChangeMembership)), None)
+    new = next(
+        (
+            action
+            for action in reversed(run.scenario.actions)
+            if isinstance(action, ChangeMembership)
+        ),
+        None,
+    )
     if new is None:
-        raise UnsuitableRun("this question needs a change of the membership that has just begun: cluster.remove_server(…)")
+        raise UnsuitableRun(
+            "this question needs a change of the membership that has just begun: "
+            "cluster.remove_server(…)"
+        )
     run.run_for(SETTLED_MS)
     return yes_or_no(
         run.leader != leader.id,
         not_yes=f"{leader.id} stays a member, and goes on leading.",
-        not_no=f"{leader.id} is not among the new members. It steps down when the change is committed.",
-        reason="A leader manages the change also if it removes itself, and steps down only after that. §6",
+        not_no=(
+            f"{leader.id} is not among the new members. It steps down when the change is committed."
+        ),
+        reason=(
+            "A leader manages the change also if it removes itself, "
+            "and steps down only after that. §6"
+        ),
         facts=f"{leader.id} leads. The new members are {join_with_and(new.voters)}.",
     )
 
 
-WITHOUT = ("it adds the new configuration to its log", "the new configuration is committed", "it steps down", "another server leads")
+WITHOUT = (
+    "it adds the new configuration to its log",
+    "the new configuration is committed",
+    "it steps down",
+    "another server leads",
+)
 
 
-@question("A leader removes itself. In which order does this happen?", lab=8, start=lambda seed: led_cluster(seed, sizes=(3, 4, 5)))
+@question(
+    "A leader removes itself. In which order does this happen?",
+    lab=8,
+    start=lambda seed: led_cluster(seed, sizes=(3, 4, 5)),
+)
 def removes_itself(run: Cluster) -> Answer:
-    """A leader that is not in the new configuration steps down as soon as it has this configuration."""
+    """A leader that is not in the new configuration steps down as soon as it has this
+    configuration.
+    """
     leader = leader_of(run).id
     if len(run.view.configuration.voters) < 2:
         raise UnsuitableRun("this question needs a cluster with at least two voters")
@@ -199,22 +310,35 @@ def removes_itself(run: Cluster) -> Answer:
     events, index = run.trace[begin:], run.view.servers[leader].configuration_index
     own = [event for event in events if isinstance(event, ServerEvent) and event.server == leader]
     times = {
-        WITHOUT[0]: next(it.at_ms for it in own if isinstance(it, EntriesAppended) and it.first_index + len(it.entries) > index),
+        WITHOUT[0]: next(
+            it.at_ms
+            for it in own
+            if isinstance(it, EntriesAppended) and it.first_index + len(it.entries) > index
+        ),
         WITHOUT[1]: next(it.at_ms for it in own if isinstance(it, Committed) and it.index >= index),
         WITHOUT[2]: next(it.at_ms for it in own if isinstance(it, RoleChanged)),
-        WITHOUT[3]: next(it.at_ms for it in events if isinstance(it, RoleChanged) and it.role is LEADER),
+        WITHOUT[3]: next(
+            it.at_ms for it in events if isinstance(it, RoleChanged) and it.role is LEADER
+        ),
     }
     return Order(
         right=tuple(sorted(WITHOUT, key=lambda what: (times[what], WITHOUT.index(what)))),
         why={
             WITHOUT[0]: f"{leader} begins the change, as with any other server.",
-            WITHOUT[1]: f"{leader} must still bring the entry to a majority of the others, in which it does not count itself.",
-            WITHOUT[
-                2
-            ]: f"{leader} steps down only when the new configuration is committed. Before that, it could be elected again at once.",
+            WITHOUT[1]: (
+                f"{leader} must still bring the entry to a majority of the others, "
+                "in which it does not count itself."
+            ),
+            WITHOUT[2]: (
+                f"{leader} steps down only when the new configuration is committed. Before that, "
+                "it could be elected again at once."
+            ),
             WITHOUT[3]: f"The others start an election when they hear no more from {leader}.",
         },
-        reason=f"{leader} leads a cluster to which it does not belong until the new configuration is committed. §6",
+        reason=(
+            f"{leader} leads a cluster to which it does not belong until the new configuration "
+            "is committed. §6"
+        ),
         facts=f"{leader} leads.",
     )
 
@@ -239,7 +363,9 @@ def maybe_reachable(seed: int) -> Cluster:
 @question("Will this transfer of the leadership succeed?", lab=8, start=maybe_reachable)
 def transfer(run: Cluster) -> Answer:
     """A server whose log is behind can't take over."""
-    started = next((event for event in reversed(run.trace) if isinstance(event, TransferStarted)), None)
+    started = next(
+        (event for event in reversed(run.trace) if isinstance(event, TransferStarted)), None
+    )
     if started is None or leader_of(run).transfer is None:
         raise UnsuitableRun("no transfer is in progress; start one: cluster.transfer_leadership(…)")
     target, leader = run.view.servers[started.target], leader_of(run)
@@ -247,11 +373,21 @@ def transfer(run: Cluster) -> Answer:
     run.run_for(700)
     done = any(isinstance(event, TransferEnded) and event.done for event in run.trace[begin:])
     behind = leader.log.last_index - target.log.last_index
-    state = f"lacks entries, and {leader.id} sends them first" if behind else "has the whole log, and starts an election at once"
+    state = (
+        f"lacks entries, and {leader.id} sends them first"
+        if behind
+        else "has the whole log, and starts an election at once"
+    )
     return yes_or_no(
         done,
-        not_yes=f"{leader.id} can't reach {target.id}. After an election timeout it gives up, and accepts commands again.",
+        not_yes=(
+            f"{leader.id} can't reach {target.id}. After an election timeout it gives up, "
+            "and accepts commands again."
+        ),
         not_no=f"{target.id} {state}.",
-        reason="The old leader brings the log of its successor up to date, and then tells it to start an election at once. Thesis 3.10",
+        reason=(
+            "The old leader brings the log of its successor up to date, "
+            "and then tells it to start an election at once. Thesis 3.10"
+        ),
         facts=f"{leader.id} leads, and hands its leadership over to {target.id}.",
     )

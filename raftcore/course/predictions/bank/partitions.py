@@ -42,7 +42,13 @@ def connected_groups(view: ClusterView) -> list[list[ServerId]]:
     """The running servers, in groups that can communicate."""
     groups: list[list[ServerId]] = []
     for name in running(view):
-        linked = [group for group in groups if any((one, name) not in view.cut_ms and (name, one) not in view.cut_ms for one in group)]
+        linked = [
+            group
+            for group in groups
+            if any(
+                (one, name) not in view.cut_ms and (name, one) not in view.cut_ms for one in group
+            )
+        ]
         groups = [group for group in groups if group not in linked]
         groups.append(sorted([name, *(one for group in linked for one in group)]))
     return sorted(groups)
@@ -53,14 +59,21 @@ def working_group(run: Cluster) -> Answer:
     """The group with the leader does, or every group does."""
     groups = connected_groups(run.view)
     if len(groups) < 2:
-        raise UnsuitableRun("all running servers can communicate; split them first: cluster.partition(…)")
+        raise UnsuitableRun(
+            "all running servers can communicate; split them first: cluster.partition(…)"
+        )
     size, leader = len(run.view.configuration.all_voters), run.leader
     run.run_for(700)
     committed = commit_command(run)
     texts = {join_with_and(group): group for group in groups}
-    right = next((text for text, group in texts.items() if committed and committed[0] in group), NONE)
+    right = next(
+        (text for text, group in texts.items() if committed and committed[0] in group), NONE
+    )
     why = {
-        text: f"{text}: {len(group)} of {size} are no majority{', even with the leader' if leader in group else ''}."
+        text: (
+            f"{text}: {len(group)} of {size} are no "
+            f"majority{', even with the leader' if leader in group else ''}."
+        )
         for text, group in texts.items()
     }
     none = (
@@ -71,7 +84,10 @@ def working_group(run: Cluster) -> Answer:
     return Choice(
         right=right,
         why=why | {NONE: none},
-        reason=f"Only a group with a majority, {majority(size)} of {size}, can commit, and there is never more than one. §5.3",
+        reason=(
+            f"Only a group with a majority, {majority(size)} of {size}, can commit, "
+            "and there is never more than one. §5.3"
+        ),
     )
 
 
@@ -101,7 +117,10 @@ STORES, COMMITS, REFUSES = "it is stored, but not committed", "it is committed",
 
 
 def leader_partitioned(seed: int) -> Cluster:
-    """The leader was cut off with none, some or most of the others. With check quorum, it steps down if they are too few."""
+    """The leader was cut off with none, some or most of the others.
+
+    With check quorum, it steps down if they are too few.
+    """
     random = Random(seed)
     cluster = led_cluster(seed, config=replace(FIGURE_2, check_quorum=random.random() < 0.5))
     leader = leader_of(cluster).id
@@ -111,19 +130,34 @@ def leader_partitioned(seed: int) -> Cluster:
     return cluster
 
 
-@question("What happens to a command that the first leader gets now?", lab=4, start=leader_partitioned)
+@question(
+    "What happens to a command that the first leader gets now?", lab=4, start=leader_partitioned
+)
 def command_for_old_leader(run: Cluster) -> Answer:
     """A leader that lost its majority refuses commands, or commits them in its own group."""
     view, command = run.view, Set("asked", "1")
-    first = next((event.server for event in run.trace if isinstance(event, RoleChanged) and event.role is Role.LEADER), None)
+    first = next(
+        (
+            event.server
+            for event in run.trace
+            if isinstance(event, RoleChanged) and event.role is Role.LEADER
+        ),
+        None,
+    )
     if first is None or not view.servers[first].alive:
         raise UnsuitableRun("this question needs a cluster whose first leader still runs")
     group = next(group for group in connected_groups(view) if first in group)
     begin = len(run.trace)
     run.submit(free_client(view), command, through=first)
     run.run_for(200)
-    added = [event for event in run.trace[begin:] if isinstance(event, EntriesAppended) and event.server == first]
-    stored = next((event.first_index for event in added if event.entries[-1].command == command), None)
+    added = [
+        event
+        for event in run.trace[begin:]
+        if isinstance(event, EntriesAppended) and event.server == first
+    ]
+    stored = next(
+        (event.first_index for event in added if event.entries[-1].command == command), None
+    )
     server, size = run.view.servers[first], len(view.configuration.all_voters)
     right = REFUSES if stored is None else COMMITS if server.commit_index >= stored else STORES
     reach = f"{first} reaches {len(group)} of {size} servers, itself included"
@@ -136,8 +170,14 @@ def command_for_old_leader(run: Cluster) -> Answer:
     return Choice(
         right=right,
         why={option: sentence for option, sentence in why.items() if option != right},
-        reason=f"{reach}. Here, a leader without a majority {'steps down' if steps_down else 'goes on as before'}. §5.3, thesis 6.2",
-        facts=f"{first} was the first leader. Leaders that hear from no majority {'' if steps_down else 'do not '}step down.",
+        reason=(
+            f"{reach}. Here, a leader without a majority "
+            f"{'steps down' if steps_down else 'goes on as before'}. §5.3, thesis 6.2"
+        ),
+        facts=(
+            f"{first} was the first leader. Leaders that hear from no majority "
+            f"{'' if steps_down else 'do not '}step down."
+        ),
     )
 
 
@@ -159,12 +199,19 @@ def removed_entries(run: Cluster) -> Answer:
     """The logs of both sides are merged, or the old leader loses everything."""
     leaders = sorted(run.view.leaders, key=lambda server: server.current_term)
     if len(leaders) < 2:
-        raise UnsuitableRun("this question needs two leaders: cut off the leader, and wait until the others elect a new one")
+        raise UnsuitableRun(
+            "this question needs two leaders: cut off the leader, "
+            "and wait until the others elect a new one"
+        )
     old, new = leaders[0], leaders[-1]
     run.heal()
     begin = len(run.trace)
     run.run_for(400)
-    cuts = [event.last_index for event in run.trace[begin:] if isinstance(event, LogTruncated) and event.server == old.id]
+    cuts = [
+        event.last_index
+        for event in run.trace[begin:]
+        if isinstance(event, LogTruncated) and event.server == old.id
+    ]
     right = old.log.last_index - min(cuts, default=old.log.last_index)
     mistakes = {
         0: f"{new.id} never takes entries of other servers. {old.id} must make place for its log.",
@@ -174,9 +221,14 @@ def removed_entries(run: Cluster) -> Answer:
         right=right,
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"{old.id} follows {new.id}, which leads a later term, and removes what it could not commit. Its clients got no answer. "
-        "§5.3",
-        facts=f"{old.id} leads term {old.current_term}, and {new.id} leads term {new.current_term}.",
+        reason=(
+            f"{old.id} follows {new.id}, which leads a later term, "
+            "and removes what it could not commit. Its clients got no answer. "
+            "§5.3"
+        ),
+        facts=(
+            f"{old.id} leads term {old.current_term}, and {new.id} leads term {new.current_term}."
+        ),
     )
 
 
@@ -185,30 +237,47 @@ def leader_after_healing(run: Cluster) -> Answer:
     """The old leader does, because it was first or because its log is longer."""
     terms = {server.id: server.current_term for server in run.view.leaders}
     if len(terms) < 2:
-        raise UnsuitableRun("this question needs two leaders: cut off the leader, and wait until the others elect a new one")
+        raise UnsuitableRun(
+            "this question needs two leaders: cut off the leader, "
+            "and wait until the others elect a new one"
+        )
     run.heal()
     run.run_for(400)
     right = leader_of(run).id
     return Choice(
         right=right,
         why={
-            name: f"{name} leads term {term}, and steps down when it hears of a later one." for name, term in terms.items() if name != right
+            name: f"{name} leads term {term}, and steps down when it hears of a later one."
+            for name, term in terms.items()
+            if name != right
         },
-        reason=f"{right} leads the latest term, {terms.get(right, 0)}. The lengths of the logs do not matter now. §5.1",
+        reason=(
+            f"{right} leads the latest term, {terms.get(right, 0)}. "
+            "The lengths of the logs do not matter now. §5.1"
+        ),
     )
 
 
 def overtaken(seed: int) -> Cluster:
-    """A leader lacks one copy for a majority of its newest entry, and can reach one more server. The others have elected a new leader."""
+    """A leader lacks one copy for a majority of its newest entry, and can reach one more server.
+
+    The others have elected a new leader.
+    """
     cluster, random = led_cluster(seed), Random(seed)
     leader, length = leader_of(cluster).id, leader_of(cluster).log.last_index
-    receiver, late, *others = random.sample([name for name in cluster.server_ids if name != leader], 4)
+    receiver, late, *others = random.sample(
+        [name for name in cluster.server_ids if name != leader], 4
+    )
     cluster.partition([leader, receiver])
     cluster.submit("C1", f"SET z {random.randint(10, 99)}", through=leader)
     cluster.run_until(lambda view: view.servers[leader].progress[receiver].match_index > length)
     hears_candidate = random.random() < 0.5
-    cluster.partition([receiver, *others, *[late] * hears_candidate], [leader], *[[late]] * (not hears_candidate))
-    cluster.set_timers({name: 10.0 if name == receiver else 300.0 for name in (receiver, late, *others)})
+    cluster.partition(
+        [receiver, *others, *[late] * hears_candidate], [leader], *[[late]] * (not hears_candidate)
+    )
+    cluster.set_timers(
+        {name: 10.0 if name == receiver else 300.0 for name in (receiver, late, *others)}
+    )
     cluster.run_until(lambda view: len(view.leaders) == 2)
     cluster.run_for(2 * cluster.view.config.delay_ms[1])
     cluster.partition([leader, late])
@@ -220,18 +289,39 @@ def late_commitment(run: Cluster) -> Answer:
     """An old leader commits nothing after the next election, or does harm if it does."""
     leaders = sorted(run.view.leaders, key=lambda server: server.current_term)
     if len(leaders) < 2 or leaders[0].log.last_index <= leaders[0].commit_index:
-        raise UnsuitableRun("this question needs two leaders, and an entry that the old one has not committed")
+        raise UnsuitableRun(
+            "this question needs two leaders, and an entry that the old one has not committed"
+        )
     old, new = leaders[0], leaders[-1]
-    reached = join_with_and(name for group in connected_groups(run.view) if old.id in group for name in group if name != old.id)
+    reached = join_with_and(
+        name
+        for group in connected_groups(run.view)
+        if old.id in group
+        for name in group
+        if name != old.id
+    )
     run.run_for(4 * run.config.heartbeat_ms)
     later = run.view.servers[old.id]
     return yes_or_no(
         later.role is Role.LEADER and later.commit_index >= old.log.last_index,
-        not_yes=f"Nobody whom {old.id} reaches is still in term {old.current_term}, so its messages are refused.",
-        not_no=f"{old.id} reaches a server that has not heard of the election, and stores the entry. Now a majority has it.",
-        reason="An old leader can complete a majority only with servers that have not heard of the next term. That does no harm: another "
-        "server stored the entry before it voted for the new leader, which therefore has the entry too. §5.4.3",
-        facts=f"{old.id} leads term {old.current_term} and reaches only {reached}. {new.id} was elected in term {new.current_term}.",
+        not_yes=(
+            f"Nobody whom {old.id} reaches is still in term {old.current_term}, "
+            "so its messages are refused."
+        ),
+        not_no=(
+            f"{old.id} reaches a server that has not heard of the election, and stores the entry. "
+            "Now a majority has it."
+        ),
+        reason=(
+            "An old leader can complete a majority only with servers that have not heard of the "
+            "next term. That does no harm: another "
+            "server stored the entry before it voted for the new leader, "
+            "which therefore has the entry too. §5.4.3"
+        ),
+        facts=(
+            f"{old.id} leads term {old.current_term} and reaches only {reached}. "
+            f"{new.id} was elected in term {new.current_term}."
+        ),
     )
 
 
@@ -239,7 +329,9 @@ def returning(seed: int) -> Cluster:
     """One follower was cut off for a while, and its link is about to work again."""
     random = Random(seed)
     asks_first = random.random() < 0.5
-    cluster = led_cluster(seed, config=replace(FIGURE_2, pre_vote=asks_first, leader_guard=asks_first))
+    cluster = led_cluster(
+        seed, config=replace(FIGURE_2, pre_vote=asks_first, leader_guard=asks_first)
+    )
     leader = leader_of(cluster).id
     cluster.isolate(random.choice([name for name in cluster.server_ids if name != leader]))
     cluster.run_for(900)
@@ -257,12 +349,20 @@ def disruption(run: Cluster) -> Answer:
     pre_vote = run.config.pre_vote
     return yes_or_no(
         keeps,
-        not_yes=f"{latest.id} has started elections all the time, and is in term {latest.current_term}.",
+        not_yes=(
+            f"{latest.id} has started elections all the time, and is in term {latest.current_term}."
+        ),
         not_no=f"No server has begun a later term than that of {leader.id}.",
-        reason="With pre-vote, a server begins a new term only if a majority would vote for it. Otherwise, its later term deposes the "
-        "leader. §5.1, thesis 9.6",
-        facts=f"{leader.id} leads term {leader.current_term}. A server asks for votes {'only if it would win' if pre_vote else 'at once'} "
-        f"when its timer runs out ({'' if pre_vote else 'no '}pre-vote).",
+        reason=(
+            "With pre-vote, a server begins a new term only if a majority would vote for it. "
+            "Otherwise, its later term deposes the "
+            "leader. §5.1, thesis 9.6"
+        ),
+        facts=(
+            f"{leader.id} leads term {leader.current_term}. A server asks for votes "
+            f"{'only if it would win' if pre_vote else 'at once'} "
+            f"when its timer runs out ({'' if pre_vote else 'no '}pre-vote)."
+        ),
     )
 
 
@@ -287,8 +387,17 @@ def one_way_partition(run: Cluster) -> Answer:
     latest = latest_leader(run)
     return yes_or_no(
         latest.id != leader.id,
-        not_yes=f"The others still hear {leader.id}, so their timers never run out, although it can't commit anything.",
+        not_yes=(
+            f"The others still hear {leader.id}, so their timers never run out, "
+            "although it can't commit anything."
+        ),
         not_no=f"The others do not hear {leader.id} any more, so a timer runs out.",
-        reason="Followers start an election if they hear no leader, whether or not the leader hears them. §5.2, thesis 6.2",
-        facts=f"{leader.id} leads. Its messages {'arrive, but no answer reaches it' if sends else 'are lost, but it still receives some'}.",
+        reason=(
+            "Followers start an election if they hear no leader, "
+            "whether or not the leader hears them. §5.2, thesis 6.2"
+        ),
+        facts=(
+            f"{leader.id} leads. Its messages "
+            f"{'arrive, but no answer reaches it' if sends else 'are lost, but it still receives some'}."
+        ),
     )

@@ -7,7 +7,15 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.bank.safety import can_win
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import UnsuitableRun, commit_command, latest_leader, leader_of, led_cluster, running, set_order
+from raftcore.course.predictions.situations import (
+    UnsuitableRun,
+    commit_command,
+    latest_leader,
+    leader_of,
+    led_cluster,
+    running,
+    set_order,
+)
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import Applied, MessageDelivered, MessageSent, Synced
@@ -31,7 +39,9 @@ def persistent_state(run: Cluster) -> Answer:
     """A restarted server still leads, or still knows what is committed."""
     leader = leader_of(run)
     if leader.snapshot or not leader.kv_store:
-        raise UnsuitableRun("this question needs a leader that has carried out commands and has no snapshot")
+        raise UnsuitableRun(
+            "this question needs a leader that has carried out commands and has no snapshot"
+        )
     before = memory_of(leader)
     run.crash(leader.id)
     run.restart(leader.id)
@@ -41,7 +51,9 @@ def persistent_state(run: Cluster) -> Answer:
     why = {
         "its term": "The term must survive, or the server could vote twice in it.",
         "its vote": "The vote must survive, or the server could vote twice in a term.",
-        "its log": "The log must survive: the server has told the leader that it has these entries.",
+        "its log": (
+            "The log must survive: the server has told the leader that it has these entries."
+        ),
         "its role": "Every server restarts as a follower.",
         "its commit index": "The commit index is not on disk. The next leader tells the server.",
         "its key–value store": "The store was in memory. The server makes it again from the log.",
@@ -49,7 +61,10 @@ def persistent_state(run: Cluster) -> Answer:
     return Several(
         right=kept,
         why=why,
-        reason=f"Raft saves the term, the vote and the log before it answers. {leader.id} finds out everything else again. Figure 2",
+        reason=(
+            "Raft saves the term, the vote and the log before it answers. "
+            f"{leader.id} finds out everything else again. Figure 2"
+        ),
     )
 
 
@@ -64,7 +79,11 @@ def maybe_compacted(seed: int) -> Cluster:
     return cluster
 
 
-@question("What is the leader's commit index right after a crash and a restart?", lab=6, start=maybe_compacted)
+@question(
+    "What is the leader's commit index right after a crash and a restart?",
+    lab=6,
+    start=maybe_compacted,
+)
 def volatile_commit_index(run: Cluster) -> Answer:
     """The commit index is on disk."""
     leader = leader_of(run)
@@ -75,11 +94,16 @@ def volatile_commit_index(run: Cluster) -> Answer:
     covered = leader.snapshot.last_included_index if leader.snapshot else 0
     mistakes = {
         leader.commit_index: "That was its commit index before the crash. It is not on disk.",
-        leader.log.last_index: "That is the end of its log. It does not know any more which of these entries are committed.",
+        leader.log.last_index: (
+            "That is the end of its log. It does not know any more which of these "
+            "entries are committed."
+        ),
         0: "Its snapshot is still there, and covers only committed entries.",
     }
     saved = (
-        f"Its snapshot covers the entries up to {covered}, which were committed." if covered else "It has no snapshot, so it starts at 0."
+        f"Its snapshot covers the entries up to {covered}, which were committed."
+        if covered
+        else "It has no snapshot, so it starts at 0."
     )
     return Number(
         right=right,
@@ -99,7 +123,9 @@ def still_writing(seed: int) -> Cluster:
     for number in range(random.randint(1, 4)):
         cluster.submit(f"C{number + 2}", f"SET w {number}", through=leader.id)
         cluster.run_for(random.choice([5, 30]))
-    cluster.run_until(lambda view: view.servers[leader.id].log.last_index > view.servers[leader.id].synced_index)
+    cluster.run_until(
+        lambda view: view.servers[leader.id].log.last_index > view.servers[leader.id].synced_index
+    )
     return cluster
 
 
@@ -115,14 +141,20 @@ def synced_entries(run: Cluster) -> Answer:
     run.run_for(300)
     mistakes = {
         length: "The last of them are not synced yet. The disk may lose them.",
-        leader.commit_index: "Committed is not the same as synced: entries are also on the disk before they are committed.",
+        leader.commit_index: (
+            "Committed is not the same as synced: entries are also on the disk before "
+            "they are committed."
+        ),
     }
     return Number(
         right=right,
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"Only what a sync has confirmed survives for sure: the entries up to {right}. In this run, {kept} of {length} were left. "
-        "Figure 2",
+        reason=(
+            f"Only what a sync has confirmed survives for sure: the entries up to {right}. "
+            f"In this run, {kept} of {length} were left. "
+            "Figure 2"
+        ),
         facts=f"{leader.id} leads, and its log has {length} entries. "
         f"{'All of them are synced' if length == right else f'Its disk is still writing those from index {right + 1} on'}.",
     )
@@ -143,30 +175,50 @@ def slow_disks(seed: int) -> Cluster:
 def slow_disk(run: Cluster) -> Answer:
     """The slowest disk decides, or at least that of the leader."""
     leader = leader_of(run)
-    slow = [name for name, server in run.view.servers.items() if server.disk and server.disk.sync_ms >= SLOW_MS]
+    slow = [
+        name
+        for name, server in run.view.servers.items()
+        if server.disk and server.disk.sync_ms >= SLOW_MS
+    ]
     if not slow:
         raise UnsuitableRun("no disk is slow; make one slow: cluster.set_disk(…, sync_ms=100)")
     begin_ms = run.now_ms
     if commit_command(run) is None:
-        raise UnsuitableRun("in this cluster no command can be committed; restart servers or heal links first")
+        raise UnsuitableRun(
+            "in this cluster no command can be committed; restart servers or heal links first"
+        )
     waited = run.now_ms - begin_ms >= SLOW_MS
     run.run_for(50)
     quick = [name for name in running(run.view) if name not in slow]
-    too_few = f"Only {join_with_and(quick)} {'is' if len(quick) == 1 else 'are'} quick, and that is no majority."
+    too_few = (
+        f"Only {join_with_and(quick)} {'is' if len(quick) == 1 else 'are'} quick, "
+        "and that is no majority."
+    )
     return yes_or_no(
         waited,
         not_yes=f"{join_with_and(quick)} are quick, and a majority.",
-        not_no=f"The slow disk of {leader.id} delays everything: a leader here stores entries before it sends them."
+        not_no=(
+            f"The slow disk of {leader.id} delays everything: "
+            "a leader here stores entries before it sends them."
+        )
         if leader.id in slow
         else too_few,
-        reason="A command is committed when any majority has it on disk, so a few slow followers do not matter. A leader could send "
-        "entries while it writes them, but this one does not. Thesis 10.2.1",
-        facts=f"{leader.id} leads. These servers need {SLOW_MS:g} ms for each write to their disk: {join_with_and(slow)}.",
+        reason=(
+            "A command is committed when any majority has it on disk, "
+            "so a few slow followers do not matter. A leader could send "
+            "entries while it writes them, but this one does not. Thesis 10.2.1"
+        ),
+        facts=(
+            f"{leader.id} leads. These servers need {SLOW_MS:g} ms for each write to their disk: "
+            f"{join_with_and(slow)}."
+        ),
     )
 
 
 def forgetful_disks(seed: int) -> Cluster:
-    """Some disks have reported writes as done that are still in a cache, and all servers have committed x."""
+    """Some disks have reported writes as done that are still in a cache, and all servers have
+    committed x.
+    """
     random = Random(seed)
     cluster = Cluster(5, seed, FIGURE_2)
     for name in random.sample(cluster.server_ids, random.randint(1, 4)):
@@ -180,7 +232,11 @@ def forgetful_disks(seed: int) -> Cluster:
 def lost_by_disks(run: Cluster) -> Answer:
     """A committed entry survives whatever the disks do, or one bad disk is enough to lose it."""
     leader_of(run)
-    bad = [name for name, server in run.view.servers.items() if server.disk and server.disk.loses_writes]
+    bad = [
+        name
+        for name, server in run.view.servers.items()
+        if server.disk and server.disk.loses_writes
+    ]
     names = running(run.view)
     for name in names:
         run.crash(name)
@@ -192,37 +248,64 @@ def lost_by_disks(run: Cluster) -> Answer:
     run.run_for(300)
     return yes_or_no(
         bool(winners),
-        not_yes=f"{join_with_and(name for name in names if name not in empty)} still have it, and nobody can win without a vote of theirs.",
+        not_yes=(
+            f"{join_with_and(name for name in names if name not in empty)} still have it, "
+            "and nobody can win without a vote of theirs."
+        ),
         not_no=f"{join_with_and(empty)} are a majority without it, so one of them can win.",
-        reason="Raft relies on a majority that keeps what it has stored. Servers that forget can elect a leader without it. §5.4",
-        facts=f"x is committed. These servers lose at a power failure what their disks had reported as written: {join_with_and(bad)}."
+        reason=(
+            "Raft relies on a majority that keeps what it has stored. "
+            "Servers that forget can elect a leader without it. §5.4"
+        ),
+        facts=(
+            "x is committed. These servers lose at a power failure what their disks had reported "
+            f"as written: {join_with_and(bad)}."
+        )
         if bad
         else "x is committed, and all disks keep what they report as written.",
     )
 
 
-STEPS = ("the entries arrive", "they are on its disk", "it answers the leader", "it carries them out")
+STEPS = (
+    "the entries arrive",
+    "they are on its disk",
+    "it answers the leader",
+    "it carries them out",
+)
 
 
 @question("In which order does a follower do this with new entries?", lab=6, start=led_cluster)
 def follower_steps(run: Cluster) -> Answer:
     """A follower answers at once, and writes to its disk when it has time."""
     leader = leader_of(run)
-    name = next((name for name in running(run.view) if name != leader.id and (leader.id, name) not in run.view.cut_ms), None)
+    name = next(
+        (
+            name
+            for name in running(run.view)
+            if name != leader.id and (leader.id, name) not in run.view.cut_ms
+        ),
+        None,
+    )
     begin = len(run.trace)
     committed = commit_command(run)
     if name is None or committed is None:
-        raise UnsuitableRun("this question needs a cluster that commits commands, with a follower that runs")
+        raise UnsuitableRun(
+            "this question needs a cluster that commits commands, with a follower that runs"
+        )
     index = committed[1]
     run.run_for(4 * run.config.heartbeat_ms)
     times: dict[str, int] = {}
     for place, event in enumerate(run.trace[begin:]):
         match event:
-            case MessageDelivered(target=target, message=AppendEntries(entries=entries)) if target == name and entries:
+            case MessageDelivered(target=target, message=AppendEntries(entries=entries)) if (
+                target == name and entries
+            ):
                 times.setdefault(STEPS[0], place)
             case Synced(server=server, last_index=last) if server == name and last >= index:
                 times.setdefault(STEPS[1], place)
-            case MessageSent(source=source, message=AppendEntriesReply(match_index=match)) if source == name and match >= index:
+            case MessageSent(source=source, message=AppendEntriesReply(match_index=match)) if (
+                source == name and match >= index
+            ):
                 times.setdefault(STEPS[2], place)
             case Applied(server=server, index=applied) if server == name and applied == index:
                 times.setdefault(STEPS[3], place)
@@ -230,9 +313,18 @@ def follower_steps(run: Cluster) -> Answer:
         right=tuple(sorted(STEPS, key=lambda step: times.get(step, len(run.trace)))),
         why={
             STEPS[0]: "Nothing happens before the entries arrive.",
-            STEPS[1]: "The entries must be on the disk before the follower says that it has them. The leader counts on that.",
-            STEPS[2]: "The answer comes before the entries are carried out: the leader needs it to commit them.",
+            STEPS[1]: (
+                "The entries must be on the disk before the follower says that it has them. "
+                "The leader counts on that."
+            ),
+            STEPS[2]: (
+                "The answer comes before the entries are carried out: "
+                "the leader needs it to commit them."
+            ),
             STEPS[3]: f"{name} carries entries out when it knows that they are committed.",
         },
-        reason=f"{name} saves, then answers, and learns from a later message that the entries are committed. Figure 2",
+        reason=(
+            f"{name} saves, then answers, and learns from a later message that the entries are "
+            "committed. Figure 2"
+        ),
     )

@@ -37,24 +37,38 @@ def latency(run: Cluster) -> Answer:
     leader_of(run)
     delay_ms, longest_ms = run.config.delay_ms
     if delay_ms != longest_ms:
-        raise UnsuitableRun("this question needs a cluster with a constant delay: Config(delay_ms=(10, 10))")
+        raise UnsuitableRun(
+            "this question needs a cluster with a constant delay: Config(delay_ms=(10, 10))"
+        )
     client = free_client(run.view)
     run.client(client).set("w", "1")  # so that the client knows the leader
     run.client(client).set("w", "2")
     right = float(run.recording.operations["latency_ms"].iloc[-1])
     mistakes = {
         delay_ms: "That is the time of one message.",
-        2 * delay_ms: "That is the time from the client to the leader and back. Meanwhile the leader asks its followers.",
-        3 * delay_ms: "You left out one message: the followers' answer to the leader, or the leader's answer to the client.",
+        2 * delay_ms: (
+            "That is the time from the client to the leader and back. "
+            "Meanwhile the leader asks its followers."
+        ),
+        3 * delay_ms: (
+            "You left out one message: the followers' answer to the leader, "
+            "or the leader's answer to the client."
+        ),
     }
     return Number(
         right=round(right),
         unit="ms",
         tolerance=4,
         why={wrong: why for wrong, why in mistakes.items() if abs(wrong - round(right)) > 4},
-        reason=f"Four messages follow each other: client, leader, followers, leader, client. That takes 4 × {delay_ms:g} ms, and the disks "
-        "need a little more. §5.3",
-        facts=f"Each message takes {delay_ms:g} ms, and each write to a disk {run.config.sync_ms:g} ms. The client knows the leader.",
+        reason=(
+            "Four messages follow each other: client, leader, followers, leader, client. "
+            f"That takes 4 × {delay_ms:g} ms, and the disks "
+            "need a little more. §5.3"
+        ),
+        facts=(
+            f"Each message takes {delay_ms:g} ms, and each write to a disk {run.config.sync_ms:g} "
+            "ms. The client knows the leader."
+        ),
     )
 
 
@@ -63,7 +77,11 @@ def any_size(seed: int) -> Cluster:
     return led_cluster(seed, sizes=(3, 4, 5, 6, 7))
 
 
-@question("How many messages between servers will the next command need in the table messages?", lab=11, start=any_size)
+@question(
+    "How many messages between servers will the next command need in the table messages?",
+    lab=11,
+    start=any_size,
+)
 def messages_of_command(run: Cluster) -> Answer:
     """One message for each server is enough."""
     leader, size = leader_of(run), len(run.view.servers)
@@ -74,7 +92,11 @@ def messages_of_command(run: Cluster) -> Answer:
     sent = [event for event in run.trace[begin:] if isinstance(event, MessageSent)]
     index = committed[1] if committed else 0
     asked = [it for it in sent if isinstance(it.message, AppendEntries) and it.message.entries]
-    answered = [it for it in sent if isinstance(it.message, AppendEntriesReply) and it.message.match_index >= index]
+    answered = [
+        it
+        for it in sent
+        if isinstance(it.message, AppendEntriesReply) and it.message.match_index >= index
+    ]
     right = len(asked) + min(len(answered), len(asked))
     mistakes = {
         size - 1: f"{leader.id} sends that many, and each is answered.",
@@ -85,7 +107,10 @@ def messages_of_command(run: Cluster) -> Answer:
         right=right,
         unit="messages",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"{leader.id} sends an AppendEntries to {size - 1} followers, and each one answers. Heartbeats come on top. §5.3",
+        reason=(
+            f"{leader.id} sends an AppendEntries to {size - 1} followers, and each one answers. "
+            "Heartbeats come on top. §5.3"
+        ),
         facts=f"The cluster has {size} servers. Heartbeats do not count.",
     )
 
@@ -102,17 +127,27 @@ def idle_messages(run: Cluster) -> Answer:
     leader, size, interval_ms = leader_of(run), len(run.view.servers), run.config.heartbeat_ms
     begin = len(run.trace)
     run.run_for(1_000)
-    right = sum(isinstance(event, MessageSent) and event.source == leader.id for event in run.trace[begin:])
+    right = sum(
+        isinstance(event, MessageSent) and event.source == leader.id for event in run.trace[begin:]
+    )
     mistakes = {
-        0: f"Then the followers would start an election: their timers run for {run.config.election_timeout_ms[0]:g} ms or more.",
-        round(1_000 / interval_ms): "That is the number of heartbeats. Each one goes to every follower.",
+        0: (
+            "Then the followers would start an election: their timers run for "
+            f"{run.config.election_timeout_ms[0]:g} ms or more."
+        ),
+        round(
+            1_000 / interval_ms
+        ): "That is the number of heartbeats. Each one goes to every follower.",
     }
     return Number(
         right=right,
         unit="messages",
         tolerance=size - 1,
         why={wrong: why for wrong, why in mistakes.items() if abs(wrong - right) > size - 1},
-        reason=f"{leader.id} sends a heartbeat to each of {size - 1} followers every {interval_ms:g} ms. §5.2",
+        reason=(
+            f"{leader.id} sends a heartbeat to each of {size - 1} followers every "
+            f"{interval_ms:g} ms. §5.2"
+        ),
         facts=f"The cluster has {size} servers, and a heartbeat every {interval_ms:g} ms.",
     )
 
@@ -130,7 +165,9 @@ def rows_in_log(run: Cluster) -> Answer:
     leader_of(run)
     alive, size, committed = len(running(run.view)), len(run.view.servers), commit_command(run)
     if committed is None:
-        raise UnsuitableRun("in this cluster no command can be committed; restart servers or heal links first")
+        raise UnsuitableRun(
+            "in this cluster no command can be committed; restart servers or heal links first"
+        )
     run.run_for(200)
     right = int((run.recording.log["index"] == committed[1]).sum())
     mistakes = {
@@ -142,12 +179,19 @@ def rows_in_log(run: Cluster) -> Answer:
         right=right,
         unit="rows",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"Each of the {alive} running servers adds the command to its own log, and each entry has a row. §5.3",
+        reason=(
+            f"Each of the {alive} running servers adds the command to its own log, "
+            "and each entry has a row. §5.3"
+        ),
         facts=f"{size - alive} of {size} servers are crashed.",
     )
 
 
-@question("How many rows will the table elections have as soon as there is a leader?", lab=11, start=timers_and_logs)
+@question(
+    "How many rows will the table elections have as soon as there is a leader?",
+    lab=11,
+    start=timers_and_logs,
+)
 def rows_in_elections(run: Cluster) -> Answer:
     """Only elections with a winner count, or each vote does."""
     require_no_leader(run)
@@ -165,6 +209,9 @@ def rows_in_elections(run: Cluster) -> Answer:
         right=right,
         unit="rows",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"Each election begins a new term and has a row, with or without a winner. Without a winner: {lost}. §5.2",
+        reason=(
+            "Each election begins a new term and has a row, with or without a winner. "
+            f"Without a winner: {lost}. §5.2"
+        ),
         facts=f"The run begins with these logs and in a late term. {facts}",
     )

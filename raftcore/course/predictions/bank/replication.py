@@ -42,19 +42,28 @@ def many_crashed(seed: int) -> Cluster:
     return cluster
 
 
-@question("How many servers must store the next command before it is committed?", lab=2, start=some_crashed)
+@question(
+    "How many servers must store the next command before it is committed?",
+    lab=2,
+    start=some_crashed,
+)
 def copies_needed(run: Cluster) -> Answer:
     """All servers must store it, or a majority of those that run."""
     leader_of(run)
     size, alive = len(run.view.configuration.all_voters), len(running(run.view))
     committed = commit_command(run)
     if committed is None:
-        raise UnsuitableRun("in this cluster no command can be committed; restart servers or heal links first")
+        raise UnsuitableRun(
+            "in this cluster no command can be committed; restart servers or heal links first"
+        )
     name, index = committed
     leader = run.view.servers[name]
-    right = (leader.synced_index >= index) + sum(it.match_index >= index for it in leader.progress.values())
+    right = (leader.synced_index >= index) + sum(
+        it.match_index >= index for it in leader.progress.values()
+    )
     wrong = {
-        alive // 2 + 1: f"That is a majority of the {alive} running servers. Crashed servers count too.",
+        alive // 2
+        + 1: f"That is a majority of the {alive} running servers. Crashed servers count too.",
         alive: "The leader does not wait for all running servers.",
         right - 1: "That is too few. Or did you leave out the leader? It counts itself.",
         size: "If all had to store it, one crash would stop the cluster.",
@@ -63,13 +72,18 @@ def copies_needed(run: Cluster) -> Answer:
         right=right,
         unit=f"of {size} servers",
         why={number: why for number, why in wrong.items() if number != right},
-        reason=f"{name} committed it when {right} of {size} servers had it, itself included: a majority of all, running or not. §5.3",
+        reason=(
+            f"{name} committed it when {right} of {size} servers had it, itself included: "
+            "a majority of all, running or not. §5.3"
+        ),
     )
 
 
 @question("How many more servers may crash without stopping commits?", lab=2, start=some_crashed)
 def crashes_left(run: Cluster) -> Answer:
-    """A cluster works until the last server fails, or each crash makes the needed majority smaller."""
+    """A cluster works until the last server fails, or each crash makes the needed
+    majority smaller.
+    """
     leader = leader_of(run).id
     size, alive = len(run.view.configuration.all_voters), running(run.view)
     right = -1
@@ -79,10 +93,16 @@ def crashes_left(run: Cluster) -> Answer:
         right += 1
         run.crash(name)
     if right < 0:
-        raise UnsuitableRun("in this cluster no command can be committed already; restart servers or heal links first")
+        raise UnsuitableRun(
+            "in this cluster no command can be committed already; "
+            "restart servers or heal links first"
+        )
     tolerated = (size - 1) // 2
     wrong = {
-        tolerated: f"{size} servers tolerate {tolerated} crashes, but {size - len(alive)} of them are crashed already.",
+        tolerated: (
+            f"{size} servers tolerate {tolerated} crashes, but {size - len(alive)} of them are "
+            "crashed already."
+        ),
         len(alive) - 1: "One server alone can't commit anything.",
         right + 1: "That is one too many: it leaves no majority.",
     }
@@ -90,11 +110,16 @@ def crashes_left(run: Cluster) -> Answer:
         right=right,
         unit="servers",
         why={number: why for number, why in wrong.items() if number != right},
-        reason=f"{len(alive)} servers run, and a majority of all {size} must store each command: {size // 2 + 1}. §5.3",
+        reason=(
+            f"{len(alive)} servers run, and a majority of all {size} must store each command: "
+            f"{size // 2 + 1}. §5.3"
+        ),
     )
 
 
-@question("Does the client get an answer while these servers are crashed?", lab=2, start=many_crashed)
+@question(
+    "Does the client get an answer while these servers are crashed?", lab=2, start=many_crashed
+)
 def is_answered(run: Cluster) -> Answer:
     """One missing server stops the cluster, or a single leader can go on alone."""
     latest_leader(run)
@@ -102,9 +127,14 @@ def is_answered(run: Cluster) -> Answer:
     is_committed = commit_command(run) is not None
     return yes_or_no(
         is_committed,
-        not_yes=f"{alive} of {size} servers are no majority, so the command waits until others return.",
+        not_yes=(
+            f"{alive} of {size} servers are no majority, so the command waits until others return."
+        ),
         not_no="The leader does not wait for all others. They receive the command later.",
-        reason=f"{alive} of {size} servers run, and {majority(size)} must store a command before the client gets an answer. §5.3",
+        reason=(
+            f"{alive} of {size} servers run, and {majority(size)} must store a command before the "
+            "client gets an answer. §5.3"
+        ),
         facts=f"A client sends a command now. {size - alive} of {size} servers are crashed.",
     )
 
@@ -115,8 +145,12 @@ def who_knows(run: Cluster) -> Answer:
     leader = leader_of(run).id
     committed = commit_command(run)
     if committed is None:
-        raise UnsuitableRun("in this cluster no command can be committed; restart servers or heal links first")
-    informed = tuple(name for name, server in run.view.servers.items() if server.commit_index >= committed[1])
+        raise UnsuitableRun(
+            "in this cluster no command can be committed; restart servers or heal links first"
+        )
+    informed = tuple(
+        name for name, server in run.view.servers.items() if server.commit_index >= committed[1]
+    )
     run.run_for(100)
     return Several(
         right=informed,
@@ -126,27 +160,45 @@ def who_knows(run: Cluster) -> Answer:
             else f"{name} learns it from the leader's next message."
             for name in run.view.servers
         },
-        reason=f"{leader} commits the command when a majority has stored it. Only its next messages tell the others, so their commit index "
-        "is behind. §5.3",
+        reason=(
+            f"{leader} commits the command when a majority has stored it. "
+            "Only its next messages tell the others, so their commit index "
+            "is behind. §5.3"
+        ),
     )
 
 
-FATE = ("the leader stores the command", "a majority stores it", "the leader commits it", "all followers know that it is committed")
+FATE = (
+    "the leader stores the command",
+    "a majority stores it",
+    "the leader commits it",
+    "all followers know that it is committed",
+)
 
 
 @question("In which order does this happen to the next command?", lab=2, start=led_cluster)
 def fate_of_a_command(run: Cluster) -> Answer:
-    """The leader commits a command when it stores it, or the followers commit it before the leader."""
+    """The leader commits a command when it stores it, or the followers commit it
+    before the leader.
+    """
     leader = leader_of(run)
     begin = len(run.trace)
     committed = commit_command(run)
-    if committed is None or not len(running(run.view)) == len(run.view.configuration.voters) == len(run.view.servers):
-        raise UnsuitableRun("this question needs a cluster in which all servers run, vote and can communicate")
+    if committed is None or not len(running(run.view)) == len(run.view.configuration.voters) == len(
+        run.view.servers
+    ):
+        raise UnsuitableRun(
+            "this question needs a cluster in which all servers run, vote and can communicate"
+        )
     _, index = committed
     run.run_for(3 * run.config.heartbeat_ms)
     needed, events = majority(len(run.view.servers)), run.trace[begin:]
-    stored = [event.at_ms for event in events if isinstance(event, Synced) and event.last_index >= index]
-    known = [event.at_ms for event in events if isinstance(event, Committed) and event.index >= index]
+    stored = [
+        event.at_ms for event in events if isinstance(event, Synced) and event.last_index >= index
+    ]
+    known = [
+        event.at_ms for event in events if isinstance(event, Committed) and event.index >= index
+    ]
     times = dict(zip(FATE, (stored[0], stored[needed - 1], known[0], known[-1]), strict=True))
     return Order(
         right=tuple(sorted(FATE, key=lambda what: times[what])),
@@ -156,7 +208,9 @@ def fate_of_a_command(run: Cluster) -> Answer:
             FATE[2]: f"{leader.id} commits the command as soon as it knows that a majority has it.",
             FATE[3]: "The followers learn from a later message that the command is committed.",
         },
-        reason="The times were " + ", ".join(f"{at_ms:,.0f} ms" for at_ms in sorted(times.values())) + ". §5.3",
+        reason="The times were "
+        + ", ".join(f"{at_ms:,.0f} ms" for at_ms in sorted(times.values()))
+        + ". §5.3",
     )
 
 
@@ -167,7 +221,9 @@ def two_writes(seed: int) -> Cluster:
     one, other = random.sample(range(10, 100), 2)
     for client, value in random.sample([("C1", one), ("C2", other)], 2):
         cluster.submit(client, f"SET x {value}", through=leader.id)
-    cluster.run_until(lambda view: view.servers[leader.id].log.last_index == leader.log.last_index + 2)
+    cluster.run_until(
+        lambda view: view.servers[leader.id].log.last_index == leader.log.last_index + 2
+    )
     return cluster
 
 
@@ -176,16 +232,30 @@ def last_write(run: Cluster) -> Answer:
     """The command that was sent last wins, or each server may keep another value."""
     leader = leader_of(run)
     waiting = leader.log.window(leader.commit_index + 1, leader.log.last_index)
-    writes = [entry.command for entry in waiting if isinstance(entry.command, Set) and entry.command.key == "x"]
+    writes = [
+        entry.command
+        for entry in waiting
+        if isinstance(entry.command, Set) and entry.command.key == "x"
+    ]
     if len({write.value for write in writes}) < 2:
-        raise UnsuitableRun('this question needs two writes of x that are not committed: cluster.submit("C1", "SET x 1") and another one')
+        raise UnsuitableRun(
+            'this question needs two writes of x that are not committed: cluster.submit("C1", '
+            '"SET x 1") and another one'
+        )
     run.run_for(300)
     right = run.view.servers[leader.id].kv_store["x"]
     order = " and then ".join(f"x = {write.value}" for write in writes)
     return Choice(
         right=right,
-        why={write.value: f"x = {write.value} is carried out too, but then replaced." for write in writes if write.value != right},
-        reason=f"The log has {order}, and every server carries out the commands in the order of the log. §5.3",
+        why={
+            write.value: f"x = {write.value} is carried out too, but then replaced."
+            for write in writes
+            if write.value != right
+        },
+        reason=(
+            f"The log has {order}, and every server carries out the commands in the order "
+            "of the log. §5.3"
+        ),
     )
 
 
@@ -197,7 +267,10 @@ def leader_to_be(seed: int) -> Cluster:
         terms = {name: [*map(int, log.split())] for name, log in logs.items()}
         winner = random.choice(electable(terms))
         losers = [
-            name for name, log in terms.items() if log[: len(terms[winner])] != terms[winner][: len(log)] or len(log) > len(terms[winner])
+            name
+            for name, log in terms.items()
+            if log[: len(terms[winner])] != terms[winner][: len(log)]
+            or len(log) > len(terms[winner])
         ]
         if 1 <= len(losers) <= 3:
             cluster = Cluster(5, seed, FIGURE_2, logs=logs)
@@ -213,16 +286,24 @@ def losers(run: Cluster) -> Answer:
     leader = elect_next(run).id
     reader = run.trace.subscribe(len(run.trace))
     run.run_for(400)
-    cut = {event.server: event.last_index for event in reader.take() if isinstance(event, LogTruncated)}
+    cut = {
+        event.server: event.last_index for event in reader.take() if isinstance(event, LogTruncated)
+    }
     return Several(
         right=tuple(name for name in before if name in cut),
         why={
-            name: f"{name} removes its entries from index {cut[name] + 1} on, where its log differs from that of {leader}."
+            name: (
+                f"{name} removes its entries from index {cut[name] + 1} on, "
+                f"where its log differs from that of {leader}."
+            )
             if name in cut
             else f"{name} has no entry that {leader} lacks."
             for name in before
         },
-        reason=f"{leader} never changes its own log. Followers remove what conflicts with it, and then receive what they lack. §5.3",
+        reason=(
+            f"{leader} never changes its own log. Followers remove what conflicts with it, "
+            "and then receive what they lack. §5.3"
+        ),
         facts=f"{leader} is about to win the election.",
     )
 
@@ -234,7 +315,9 @@ def held_copy(seed: int) -> Cluster:
     follower = random.choice([name for name in cluster.server_ids if name != leader])
     cluster.submit("C1", f"SET x {random.randint(10, 99)}", through=leader)
     cluster.run_until(lambda view: any(sent.target == follower for sent in _sent_entries(view)))
-    cluster.duplicate_message(next(sent.id for sent in _sent_entries(cluster.view) if sent.target == follower))
+    cluster.duplicate_message(
+        next(sent.id for sent in _sent_entries(cluster.view) if sent.target == follower)
+    )
     cluster.hold_message(max(cluster.view.messages))
     for number in range(random.randint(1, 4)):
         cluster.client("C2").set("y", str(number))
@@ -243,32 +326,51 @@ def held_copy(seed: int) -> Cluster:
 
 
 def _sent_entries(view: ClusterView) -> list[MessageSent]:
-    return [sent for sent in view.messages.values() if isinstance(sent.message, AppendEntries) and sent.message.entries]
+    return [
+        sent
+        for sent in view.messages.values()
+        if isinstance(sent.message, AppendEntries) and sent.message.entries
+    ]
 
 
 @question("Where will the follower's log end after the old message?", lab=2, start=held_copy)
 def after_old_message(run: Cluster) -> Answer:
-    """A follower removes what comes after the entries of a message, or a nextIndex that is too low does harm."""
+    """A follower removes what comes after the entries of a message, or a nextIndex that is too low
+    does harm.
+    """
     sent = next((sent for sent in _sent_entries(run.view) if sent.id in run.view.held_ms), None)
     if sent is None:
-        raise UnsuitableRun("this question needs an AppendEntries with entries that is held: cluster.hold_message(…)")
+        raise UnsuitableRun(
+            "this question needs an AppendEntries with entries that is held: "
+            "cluster.hold_message(…)"
+        )
     message, target = sent.message, sent.target
     assert isinstance(message, AppendEntries)
-    before, last = run.view.servers[target].log.last_index, message.prev_log_index + len(message.entries)
+    before, last = (
+        run.view.servers[target].log.last_index,
+        message.prev_log_index + len(message.entries),
+    )
     run.release_message(sent.id)
     run.run_for(1)
     right = run.view.servers[target].log.last_index
     run.run_for(100)
     mistakes = {
         last: f"{target} would lose entries that it has confirmed, and that may be committed.",
-        before + len(message.entries): f"{target} has these entries already, and does not add them twice.",
+        before
+        + len(message.entries): f"{target} has these entries already, and does not add them twice.",
     }
     return Number(
         right=right,
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason="A follower removes entries only where their terms conflict with the message. So it does no harm if entries are sent "
-        "twice, by the network or because the leader's nextIndex was too low. §5.3",
-        facts=f"The log of {target} ends at index {before}. An old message of {sent.source}, with the entries up to index {last}, arrives "
-        "only now.",
+        reason=(
+            "A follower removes entries only where their terms conflict with the message. "
+            "So it does no harm if entries are sent "
+            "twice, by the network or because the leader's nextIndex was too low. §5.3"
+        ),
+        facts=(
+            f"The log of {target} ends at index {before}. An old message of {sent.source}, "
+            f"with the entries up to index {last}, arrives "
+            "only now."
+        ),
     )

@@ -10,7 +10,15 @@ from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import UnsuitableRun, campaigning, electable, random_logs, require_no_leader, running, set_order
+from raftcore.course.predictions.situations import (
+    UnsuitableRun,
+    campaigning,
+    electable,
+    random_logs,
+    require_no_leader,
+    running,
+    set_order,
+)
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.config import FIGURE_2
@@ -21,7 +29,9 @@ from raftcore.vocabulary.quorum import majority
 
 
 def different_logs(seed: int) -> Cluster:
-    """All servers have just started, with logs of which some are too old to win, and the longest one is not the best."""
+    """All servers have just started, with logs of which some are too old to win, and the longest
+    one is not the best.
+    """
     random = Random(seed)
     while True:
         logs = random_logs(random)
@@ -32,19 +42,32 @@ def different_logs(seed: int) -> Cluster:
 
 
 def elected(run: Cluster, name: ServerId) -> Cluster:
-    """A fork in which the election timer of this server runs out long before all others. It becomes the leader if it can."""
+    """A fork in which the election timer of this server runs out long before all others.
+
+    It becomes the leader if it can.
+    """
     trial, longest_ms = run.fork(), run.config.election_timeout_ms[1]
-    for _ in range(3):  # until nobody believes any more that a leader may still be alive (thesis 4.2.3)
+    # until nobody believes any more that a leader may still be alive (thesis 4.2.3)
+    for _ in range(3):
         trial.set_timers(dict.fromkeys(with_timer(trial.view), longest_ms))
         trial.run_for(longest_ms / 2)
-    trial.set_timers({other: 0.0 if other == name else longest_ms for other in with_timer(trial.view)})
+    trial.set_timers(
+        {other: 0.0 if other == name else longest_ms for other in with_timer(trial.view)}
+    )
     trial.run_for(longest_ms * 0.9)
     return trial
 
 
 def with_timer(view: ClusterView) -> list[ServerId]:
-    """The servers whose election timer runs. A leader has none, also if nobody follows it any more."""
-    return [name for name, server in view.servers.items() if server.alive and not server.paused and server.role is not Role.LEADER]
+    """The servers whose election timer runs.
+
+    A leader has none, also if nobody follows it any more.
+    """
+    return [
+        name
+        for name, server in view.servers.items()
+        if server.alive and not server.paused and server.role is not Role.LEADER
+    ]
 
 
 def can_win(run: Cluster, name: ServerId) -> bool:
@@ -56,16 +79,30 @@ def votes_text(view: ClusterView, name: ServerId) -> str:
     """Who would vote for this server, and who would not."""
     candidate, voters = view.servers[name], view.configuration.all_voters
     if not candidate.alive or candidate.paused:
-        return f"{name} is {'paused' if candidate.alive else 'crashed'}, so it can't become a candidate."
+        return (
+            f"{name} is {'paused' if candidate.alive else 'crashed'}, "
+            "so it can't become a candidate."
+        )
     ahead = [other for other in voters if view.servers[other].log.end > candidate.log.end]
-    silent = [other for other in voters if other != name and other not in ahead and why_unreachable(view, candidate, other)]
+    silent = [
+        other
+        for other in voters
+        if other != name and other not in ahead and why_unreachable(view, candidate, other)
+    ]
     votes = len(voters) - len(ahead) - len(silent)
     if votes >= majority(len(voters)):
         return f"{name} can win: {votes} of {len(voters)} servers would vote for it."
-    refusals = f"{join_with_and(ahead)} {'has' if len(ahead) == 1 else 'have'} a more up-to-date log" if ahead else ""
+    refusals = (
+        f"{join_with_and(ahead)} {'has' if len(ahead) == 1 else 'have'} a more up-to-date log"
+        if ahead
+        else ""
+    )
     silence = f"{join_with_and(silent)} can't answer" if silent else ""
     because = " and ".join(part for part in (refusals, silence) if part)
-    return f"{name} can't win: at most {votes} of {len(voters)} servers would vote for it, since {because}."
+    return (
+        f"{name} can't win: at most {votes} of {len(voters)} servers would vote for it, "
+        f"since {because}."
+    )
 
 
 @question("Who can win the election?", lab=5, start=different_logs)
@@ -80,8 +117,11 @@ def possible_leaders(run: Cluster) -> Answer:
     return Several(
         right=winners,
         why={name: votes_text(view, name) for name in view.servers},
-        reason=f"A winner needs {needed} votes, and servers vote only for a log that is at least as up to date as their own: the later "
-        "term of the last entry counts first, and only then the length. §5.4.1",
+        reason=(
+            f"A winner needs {needed} votes, and servers vote only for a log that is at least as "
+            "up to date as their own: the later "
+            "term of the last entry counts first, and only then the length. §5.4.1"
+        ),
     )
 
 
@@ -101,18 +141,29 @@ def voters(run: Cluster) -> Answer:
     candidate = campaigning(run.view)[0]
     begin = len(run.trace)
     run.run_for(60)
-    granted = {event.server for event in run.trace[begin:] if isinstance(event, VoteGranted) and event.candidate == candidate}
+    granted = {
+        event.server
+        for event in run.trace[begin:]
+        if isinstance(event, VoteGranted) and event.candidate == candidate
+    }
     others = [name for name in logs if name != candidate]
     return Several(
         right=tuple(name for name in others if name in granted),
         why={name: _vote_text(name, candidate, logs) for name in others},
-        reason="A server refuses if its own log is more up to date: if its last entry has a later term, or the same term and a higher "
-        f"index. That of {candidate} has term {logs[candidate][0]} and index {logs[candidate][1]}. §5.4.1",
+        reason=(
+            "A server refuses if its own log is more up to date: "
+            "if its last entry has a later term, or the same term and a higher "
+            f"index. That of {candidate} has term {logs[candidate][0]} and index "
+            f"{logs[candidate][1]}. "
+            "§5.4.1"
+        ),
         facts=f"{candidate} is about to ask for votes.",
     )
 
 
-def _vote_text(name: ServerId, candidate: ServerId, logs: Mapping[ServerId, tuple[Term, Index]]) -> str:
+def _vote_text(
+    name: ServerId, candidate: ServerId, logs: Mapping[ServerId, tuple[Term, Index]]
+) -> str:
     (term, index), (other_term, other_index) = logs[name], logs[candidate]
     if not index:
         return f"The log of {name} is empty, so no log is behind it."
@@ -120,7 +171,9 @@ def _vote_text(name: ServerId, candidate: ServerId, logs: Mapping[ServerId, tupl
         than = "later" if term > other_term else "earlier"
         return f"The last entry of {name} has term {term}, which is {than} than {other_term}."
     than = "longer" if index > other_index else "shorter" if index < other_index else "as long"
-    return f"The last entry of {name} has the same term as that of {candidate}, and its log is {than}."
+    return (
+        f"The last entry of {name} has the same term as that of {candidate}, and its log is {than}."
+    )
 
 
 def final_logs(run: Cluster) -> list[tuple[Term, ...]]:
@@ -136,13 +189,20 @@ def final_logs(run: Cluster) -> list[tuple[Term, ...]]:
 def safe_index(run: Cluster) -> Index:
     """Up to which index every possible leader has the same entries that there are now."""
     latest = max(server.current_term for server in run.view.servers.values())
-    columns = takewhile(lambda terms: len(set(terms)) == 1 and terms[0] <= latest, zip(*final_logs(run), strict=False))
+    columns = takewhile(
+        lambda terms: len(set(terms)) == 1 and terms[0] <= latest,
+        zip(*final_logs(run), strict=False),
+    )
     return len(list(columns))
 
 
 def holders(view: ClusterView, index: Index) -> list[ServerId]:
     """The servers that have the most frequent entry at this index."""
-    terms = {name: server.log.term_at(index) for name, server in view.servers.items() if index <= server.log.last_index}
+    terms = {
+        name: server.log.term_at(index)
+        for name, server in view.servers.items()
+        if index <= server.log.last_index
+    }
     frequent = max(sorted(set(terms.values())), key=[*terms.values()].count, default=0)
     return [name for name, term in terms.items() if term == frequent]
 
@@ -150,11 +210,16 @@ def holders(view: ClusterView, index: Index) -> list[ServerId]:
 def majority_index(view: ClusterView) -> Index:
     """The highest index at which a majority has the same entry."""
     indexes = range(max(server.log.last_index for server in view.servers.values()), 0, -1)
-    return next((index for index in indexes if len(holders(view, index)) >= majority(len(view.servers))), 0)
+    return next(
+        (index for index in indexes if len(holders(view, index)) >= majority(len(view.servers))), 0
+    )
 
 
 def on_a_majority(seed: int) -> Cluster:
-    """A majority has an entry of an earlier term, as in Figure 8. In half of these situations it can be lost."""
+    """A majority has an entry of an earlier term, as in Figure 8.
+
+    In half of these situations it can be lost.
+    """
     return _with_majority(seed, can_be_lost=Random(seed).random() < 0.5)
 
 
@@ -169,7 +234,11 @@ def _with_majority(seed: int, can_be_lost: bool) -> Cluster:
             return cluster
 
 
-@question("Up to which index can no entry be lost any more?", lab=5, start=partial(_with_majority, can_be_lost=True))
+@question(
+    "Up to which index can no entry be lost any more?",
+    lab=5,
+    start=partial(_with_majority, can_be_lost=True),
+)
 def lasting_entries(run: Cluster) -> Answer:
     """An entry that a majority has is safe."""
     require_no_leader(run)
@@ -178,14 +247,19 @@ def lasting_entries(run: Cluster) -> Answer:
     run.run_for(600)
     mistakes = {
         longest: "That is the end of the longest log. Entries of a few servers only can be lost.",
-        on_majority: "A majority has that entry. But a server without it can still win, and replace it.",
+        on_majority: (
+            "A majority has that entry. But a server without it can still win, and replace it."
+        ),
         0: "Every server that can win has the same first entries.",
     }
     return Number(
         right=right,
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason="An entry is safe if every server that can win the election has it, since the next leader's log replaces all others. §5.4",
+        reason=(
+            "An entry is safe if every server that can win the election has it, "
+            "since the next leader's log replaces all others. §5.4"
+        ),
         facts="All servers have just started, and none knows which entries are committed.",
     )
 
@@ -197,7 +271,10 @@ def figure_8(run: Cluster) -> Answer:
     index = majority_index(run.view)
     if not index:
         raise UnsuitableRun("in this cluster no entry is on a majority of the logs")
-    owners, winners = holders(run.view, index), [name for name in running(run.view) if can_win(run, name)]
+    owners, winners = (
+        holders(run.view, index),
+        [name for name in running(run.view) if can_win(run, name)],
+    )
     if not winners:
         raise UnsuitableRun("in this cluster nobody can win an election")
     can_be_lost = safe_index(run) < index
@@ -207,10 +284,18 @@ def figure_8(run: Cluster) -> Answer:
     return yes_or_no(
         can_be_lost,
         not_yes=f"Only {join_with_and(winners)} can win the next election, with this entry.",
-        not_no=f"{join_with_and(rivals)} can win the next election without it, and then replace it.",
-        reason="An entry on a majority is safe only if no server without it can win. So leaders count servers only for entries of their "
-        "own term, and commit earlier ones together with them. §5.4.2, Figure 8",
-        facts=f"The entry has index {index}, and {join_with_and(owners)} have it. All servers have just started.",
+        not_no=(
+            f"{join_with_and(rivals)} can win the next election without it, and then replace it."
+        ),
+        reason=(
+            "An entry on a majority is safe only if no server without it can win. "
+            "So leaders count servers only for entries of their "
+            "own term, and commit earlier ones together with them. §5.4.2, Figure 8"
+        ),
+        facts=(
+            f"The entry has index {index}, and {join_with_and(owners)} have it. "
+            "All servers have just started."
+        ),
     )
 
 
@@ -228,7 +313,9 @@ def impossible(logs: Mapping[ServerId, str]) -> bool:
 
 def any_log(random: Random) -> str:
     """A log with entries of at least two terms."""
-    return next(log for log in iter(lambda: random_logs(random)["S1"], None) if len(set(log.split())) > 1)
+    return next(
+        log for log in iter(lambda: random_logs(random)["S1"], None) if len(set(log.split())) > 1
+    )
 
 
 def one_log(seed: int) -> Cluster:
@@ -238,7 +325,12 @@ def one_log(seed: int) -> Cluster:
     return Cluster(5, seed, FIGURE_2, logs={"S1": log})
 
 
-@question("Which of these logs is impossible in Raft?", lab=5, start=lambda seed: Cluster(5, seed, FIGURE_2), in_words=True)
+@question(
+    "Which of these logs is impossible in Raft?",
+    lab=5,
+    start=lambda seed: Cluster(5, seed, FIGURE_2),
+    in_words=True,
+)
 def impossible_log(run: Cluster) -> Answer:
     """Every term must appear in a log, or terms may come in any order."""
     random, options = Random(run.scenario.seed), set[str]()
@@ -249,8 +341,17 @@ def impossible_log(run: Cluster) -> Answer:
         wrong = " ".join(random.sample(words := any_log(random).split(), len(words)))
     return Choice(
         right=wrong,
-        why={log: f"In {log}, the terms never decrease. Leaders of terms that are missing stored nothing in this log." for log in options},
-        reason="A leader appends entries of its own term, which is later than all in its log, so terms never decrease along a log. §5.3",
+        why={
+            log: (
+                f"In {log}, the terms never decrease. Leaders of terms that are missing stored "
+                "nothing in this log."
+            )
+            for log in options
+        },
+        reason=(
+            "A leader appends entries of its own term, which is later than all in its log, "
+            "so terms never decrease along a log. §5.3"
+        ),
         facts="Each log is given by the terms of its entries.",
     )
 
@@ -268,11 +369,20 @@ def unmatched_log(run: Cluster) -> Answer:
         if wrong and len(options) == 3:
             break
     else:
-        raise UnsuitableRun("this question needs a short log of S1, with entries of at least two of the terms 1 to 4")
+        raise UnsuitableRun(
+            "this question needs a short log of S1, with entries of at least two of "
+            "the terms 1 to 4"
+        )
     return Choice(
         right=wrong,
-        why={log: f"{log} is possible: before a term that both logs have, they are equal." for log in options},
-        reason="One leader appends all entries of a term, after its own log. So whoever has one of them has the same entries before the "
-        "first of them. §5.2, §5.3",
+        why={
+            log: f"{log} is possible: before a term that both logs have, they are equal."
+            for log in options
+        },
+        reason=(
+            "One leader appends all entries of a term, after its own log. "
+            "So whoever has one of them has the same entries before the "
+            "first of them. §5.2, §5.3"
+        ),
         facts=f"The log of S1 has the terms {own}.",
     )

@@ -6,7 +6,13 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.bank.safety import can_win
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import UnsuitableRun, leader_of, led_cluster, running, set_order
+from raftcore.course.predictions.situations import (
+    UnsuitableRun,
+    leader_of,
+    led_cluster,
+    running,
+    set_order,
+)
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.messages import InstallSnapshot
 
@@ -41,22 +47,39 @@ def entries_or_snapshot(run: Cluster) -> Answer:
     last, covered = run.view.servers[behind].log.last_index, leader.log.base_index
     begin = len(run.trace)
     run.run_for(400)
-    received = [event.message for event in run.trace[begin:] if isinstance(event, MessageDelivered) and event.target == behind]
-    right = SNAPSHOT if any(isinstance(message, InstallSnapshot) for message in received) else ENTRIES
+    received = [
+        event.message
+        for event in run.trace[begin:]
+        if isinstance(event, MessageDelivered) and event.target == behind
+    ]
+    right = (
+        SNAPSHOT if any(isinstance(message, InstallSnapshot) for message in received) else ENTRIES
+    )
     deleted = covered - covered // 2
     if last >= covered or (right == SNAPSHOT) != (last < deleted):
         raise UnsuitableRun(
-            "this question needs a leader with one snapshot, and a follower that has just restarted and lacks entries in it"
+            "this question needs a leader with one snapshot, "
+            "and a follower that has just restarted and lacks entries in it"
         )
     return Choice(
         right=right,
         why={
-            ENTRIES: f"{behind} needs entry {last + 1} next, and {leader.id} has deleted the entries up to {deleted}.",
+            ENTRIES: (
+                f"{behind} needs entry {last + 1} next, and {leader.id} has deleted the entries "
+                f"up to {deleted}."
+            ),
             SNAPSHOT: f"{leader.id} still has entry {last + 1}, which {behind} needs next.",
         },
-        reason="A leader sends its snapshot only if it has deleted the next entry that the follower needs: the snapshot is larger. §7",
-        facts=f"The log of {behind} ends at index {last}. {leader.id}, the leader, has a snapshot of the entries up to {covered}. It has "
-        f"deleted those up to {deleted}, and keeps the others for followers that are a little behind.",
+        reason=(
+            "A leader sends its snapshot only if it has deleted the next entry that the follower "
+            "needs: the snapshot is larger. §7"
+        ),
+        facts=(
+            f"The log of {behind} ends at index {last}. {leader.id}, the leader, "
+            f"has a snapshot of the entries up to {covered}. It has "
+            f"deleted those up to {deleted}, and keeps the others for followers that are "
+            "a little behind."
+        ),
     )
 
 
@@ -73,25 +96,37 @@ def uncompacted(seed: int) -> Cluster:
     return cluster
 
 
-@question("How many entries of the leader's log will its next snapshot not cover?", lab=7, start=uncompacted)
+@question(
+    "How many entries of the leader's log will its next snapshot not cover?",
+    lab=7,
+    start=uncompacted,
+)
 def entries_left(run: Cluster) -> Answer:
     """A snapshot covers the whole log."""
     leader = leader_of(run)
     if not leader.last_applied > leader.log.base_index:
-        raise UnsuitableRun("this question needs a leader with committed entries that are in no snapshot yet")
+        raise UnsuitableRun(
+            "this question needs a leader with committed entries that are in no snapshot yet"
+        )
     run.take_snapshot(leader.id)
     right = len(run.view.servers[leader.id].log)
     run.run_for(50)
     mistakes = {
-        0: "The snapshot has only what was carried out. Entries that are not committed may still be replaced.",
+        0: (
+            "The snapshot has only what was carried out. Entries that are not committed may "
+            "still be replaced."
+        ),
         leader.last_applied: "That is how many it covers.",
     }
     return Number(
         right=right,
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"The snapshot covers the entries up to {leader.last_applied}, which are carried out, and the log ends at "
-        f"{leader.log.last_index}. §7",
+        reason=(
+            f"The snapshot covers the entries up to {leader.last_applied}, which are carried out, "
+            "and the log ends at "
+            f"{leader.log.last_index}. §7"
+        ),
         facts=f"{leader.id} leads.",
     )
 
@@ -103,7 +138,9 @@ def who_compacts(run: Cluster) -> Answer:
     before = {name: server.snapshot for name, server in run.view.servers.items()}
     run.take_snapshot(leader.id)
     run.run_for(300)
-    changed = tuple(name for name, server in run.view.servers.items() if server.snapshot != before[name])
+    changed = tuple(
+        name for name, server in run.view.servers.items() if server.snapshot != before[name]
+    )
     return Several(
         right=changed,
         why={
@@ -112,7 +149,10 @@ def who_compacts(run: Cluster) -> Answer:
             else f"{name} has its own log, and decides itself when to compact it."
             for name in before
         },
-        reason="Each server takes its own snapshots, whenever it wants to. They cover only committed entries, so nobody must agree. §7",
+        reason=(
+            "Each server takes its own snapshots, whenever it wants to. "
+            "They cover only committed entries, so nobody must agree. §7"
+        ),
         facts=f"{leader.id} leads.",
     )
 
@@ -122,7 +162,15 @@ def overwritten_keys(seed: int) -> Cluster:
     cluster, random = led_cluster(seed), Random(seed)
     for _ in range(random.randint(4, 7)):
         key = random.choice("abc")
-        cluster.client("C1").run(random.choice([f"SET {key} {random.randint(1, 9)}", f"SET {key} {random.randint(1, 9)}", f"DEL {key}"]))
+        cluster.client("C1").run(
+            random.choice(
+                [
+                    f"SET {key} {random.randint(1, 9)}",
+                    f"SET {key} {random.randint(1, 9)}",
+                    f"DEL {key}",
+                ]
+            )
+        )
     return cluster
 
 
@@ -133,9 +181,14 @@ def keys_in_snapshot(run: Cluster) -> Answer:
     run.take_snapshot(leader.id)
     snapshot = run.view.servers[leader.id].snapshot
     if snapshot is None or not snapshot.kv_store:
-        raise UnsuitableRun('this question needs a cluster with a few keys: cluster.client("C1").set("x", "1")')
+        raise UnsuitableRun(
+            'this question needs a cluster with a few keys: cluster.client("C1").set("x", "1")'
+        )
     run.run_for(50)
-    right, commands = len(snapshot.kv_store), [entry.command for entry in leader.log if entry.command is not None]
+    right, commands = (
+        len(snapshot.kv_store),
+        [entry.command for entry in leader.log if entry.command is not None],
+    )
     keys = {getattr(command, "key", None) for command in commands} - {None}
     mistakes = {
         len(commands): "That is the number of commands. Only their result is saved.",
@@ -146,12 +199,18 @@ def keys_in_snapshot(run: Cluster) -> Answer:
         right=right,
         unit="keys",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"A snapshot is the state after the commands, and not the commands: {', '.join(sorted(snapshot.kv_store))}. §7",
+        reason=(
+            "A snapshot is the state after the commands, and not the commands: "
+            f"{', '.join(sorted(snapshot.kv_store))}. §7"
+        ),
     )
 
 
 def compacted_server(seed: int) -> Cluster:
-    """A follower has compacted its whole log. Then it was cut off, and maybe missed a command. The leader has crashed."""
+    """A follower has compacted its whole log.
+
+    Then it was cut off, and maybe missed a command. The leader has crashed.
+    """
     cluster, random = led_cluster(seed), Random(seed)
     leader = leader_of(cluster).id
     compacted = random.choice([name for name in cluster.server_ids if name != leader])
@@ -170,18 +229,31 @@ def compacted_server(seed: int) -> Cluster:
 def empty_log_wins(run: Cluster) -> Answer:
     """A server without entries in its log is behind all others."""
     servers = [run.view.servers[name] for name in running(run.view)]
-    compacted = next((server for server in servers if server.snapshot and not len(server.log)), None)
+    compacted = next(
+        (server for server in servers if server.snapshot and not len(server.log)), None
+    )
     if compacted is None or run.leader is not None:
-        raise UnsuitableRun("this question needs a server whose snapshot covers its whole log, and no leader")
+        raise UnsuitableRun(
+            "this question needs a server whose snapshot covers its whole log, and no leader"
+        )
     wins = can_win(run, compacted.id)
     set_order(run, [compacted.id])
     run.run_for(300)
     covered, longest = compacted.log.last_index, max(server.log.last_index for server in servers)
     return yes_or_no(
         wins,
-        not_yes=f"The snapshot of {compacted.id} ends at entry {covered}, and a majority has entries up to {longest}.",
-        not_no=f"The snapshot of {compacted.id} covers the entries up to {covered}, and nobody has more.",
-        reason="A snapshot has the term and the index of the last entry that it covers. They count like those of the last entry in a "
-        "log. §7, §5.4.1",
+        not_yes=(
+            f"The snapshot of {compacted.id} ends at entry {covered}, "
+            f"and a majority has entries up to {longest}."
+        ),
+        not_no=(
+            f"The snapshot of {compacted.id} covers the entries up to {covered}, "
+            "and nobody has more."
+        ),
+        reason=(
+            "A snapshot has the term and the index of the last entry that it covers. "
+            "They count like those of the last entry in a "
+            "log. §7, §5.4.1"
+        ),
         facts=f"{compacted.id} has a snapshot that covers all entries of its log.",
     )

@@ -41,13 +41,22 @@ def range_text(timeout_ms: Range) -> str:
     return f"{timeout_ms[0]:g} to {timeout_ms[1]:g} ms"
 
 
-@question("Which election timeouts elect a first leader soonest?", lab=12, start=lambda seed: Cluster(5, seed, FIGURE_2))
+@question(
+    "Which election timeouts elect a first leader soonest?",
+    lab=12,
+    start=lambda seed: Cluster(5, seed, FIGURE_2),
+)
 def best_timeout(run: Cluster) -> Answer:
     """The shortest timeouts are the fastest, however close together they are."""
     random = Random(run.scenario.seed)
     short, long = float(random.choice([100, 120, 150])), float(random.choice([400, 500, 600]))
-    ranges = random.sample([(short, short + 2), (short, 2 * short), (long, long + 2), (long, 2 * long)], 3)
-    times = {one: typical_ms(len(run.server_ids), replace(run.config, election_timeout_ms=one)) for one in ranges}
+    ranges = random.sample(
+        [(short, short + 2), (short, 2 * short), (long, long + 2), (long, 2 * long)], 3
+    )
+    times = {
+        one: typical_ms(len(run.server_ids), replace(run.config, election_timeout_ms=one))
+        for one in ranges
+    }
     best = min(times, key=lambda one: times[one])
     run.set_config(election_timeout_ms=best)
     run.run_for(2 * best[1])
@@ -57,11 +66,18 @@ def best_timeout(run: Cluster) -> Answer:
     )
     return Choice(
         right=range_text(best),
-        why={range_text(one): split if one[1] - one[0] < 10 else waiting for one in ranges if one != best},
+        why={
+            range_text(one): split if one[1] - one[0] < 10 else waiting
+            for one in ranges
+            if one != best
+        },
         reason=f"Half of {RUNS} runs had a leader after: "
         + ", ".join(f"{ms:,.0f} ms ({range_text(one)})" for one, ms in times.items())
         + ". §9.3",
-        facts=f"{len(run.server_ids)} servers start. A message takes {run.config.delay_ms[0]:g} to {run.config.delay_ms[1]:g} ms.",
+        facts=(
+            f"{len(run.server_ids)} servers start. A message takes {run.config.delay_ms[0]:g} to "
+            f"{run.config.delay_ms[1]:g} ms."
+        ),
     )
 
 
@@ -70,7 +86,12 @@ def far_apart(seed: int) -> Cluster:
     random = Random(seed)
     delay_ms, shortest = float(random.choice([60, 80, 100])), random.choice([1.2, 10.0])
     timeout_ms = (round(delay_ms * shortest), round(delay_ms * shortest * 1.5))
-    config = replace(FIGURE_2, delay_ms=(delay_ms, delay_ms), heartbeat_ms=delay_ms / 2, election_timeout_ms=timeout_ms)
+    config = replace(
+        FIGURE_2,
+        delay_ms=(delay_ms, delay_ms),
+        heartbeat_ms=delay_ms / 2,
+        election_timeout_ms=timeout_ms,
+    )
     return Cluster(5, seed, config)
 
 
@@ -81,11 +102,20 @@ def wide_area(run: Cluster) -> Answer:
     run.run_for(3_000)
     return yes_or_no(
         run.leader is not None,
-        not_yes=f"The votes need {2 * delay_ms:g} ms to arrive. Before that, the next timer runs out, and the votes are for an old term.",
+        not_yes=(
+            f"The votes need {2 * delay_ms:g} ms to arrive. Before that, the next timer runs out, "
+            "and the votes are for an old term."
+        ),
         not_no=f"The votes need {2 * delay_ms:g} ms to arrive, and the timers run much longer.",
-        reason="Messages must be much faster than the election timeout, or each election is ended by the next one. Nothing else in Raft "
-        "depends on time. §5.6",
-        facts=f"A message takes {delay_ms:g} ms, and the election timeouts are {range_text(timeout_ms)}.",
+        reason=(
+            "Messages must be much faster than the election timeout, "
+            "or each election is ended by the next one. Nothing else in Raft "
+            "depends on time. §5.6"
+        ),
+        facts=(
+            f"A message takes {delay_ms:g} ms, and the election timeouts are "
+            f"{range_text(timeout_ms)}."
+        ),
     )
 
 
@@ -94,7 +124,12 @@ def exact_timeout(seed: int) -> Cluster:
     random = Random(seed)
     heartbeat_ms = float(random.choice([30, 40, 50]))
     timeout_ms = heartbeat_ms * random.randint(3, 6) + 10
-    config = replace(FIGURE_2, delay_ms=(5.0, 5.0), heartbeat_ms=heartbeat_ms, election_timeout_ms=(timeout_ms, timeout_ms + 1))
+    config = replace(
+        FIGURE_2,
+        delay_ms=(5.0, 5.0),
+        heartbeat_ms=heartbeat_ms,
+        election_timeout_ms=(timeout_ms, timeout_ms + 1),
+    )
     cluster = Cluster(3, seed, config)
     cluster.set_timers({random.choice(cluster.server_ids): 10.0})
     cluster.run_for(100)
@@ -102,16 +137,23 @@ def exact_timeout(seed: int) -> Cluster:
 
 
 def starts_election(run: Cluster, leader: ServerId, follower: ServerId, lost: int) -> bool:
-    """Whether the follower starts an election if so many heartbeats to it get lost, one after the other."""
+    """Whether the follower starts an election if so many heartbeats to it get lost, one after the
+    other.
+    """
     trial = run.fork()
     trial.set_link(leader, follower, up=False)
     reader, dropped = trial.trace.subscribe(len(trial.trace)), 0
     while dropped < lost:
         trial.step()
-        dropped += sum(isinstance(event, MessageDropped) and event.target == follower for event in reader.take())
+        dropped += sum(
+            isinstance(event, MessageDropped) and event.target == follower
+            for event in reader.take()
+        )
     trial.set_link(leader, follower, up=True)
     trial.run_for(2 * trial.config.heartbeat_ms)
-    return any(isinstance(event, RoleChanged) and event.role is Role.CANDIDATE for event in reader.take())
+    return any(
+        isinstance(event, RoleChanged) and event.role is Role.CANDIDATE for event in reader.take()
+    )
 
 
 @question("How many lost heartbeats in a row cause no election?", lab=12, start=exact_timeout)
@@ -120,33 +162,54 @@ def lost_heartbeats(run: Cluster) -> Answer:
     leader, config = leader_of(run), run.config
     interval_ms, timeout_ms = config.heartbeat_ms, config.election_timeout_ms[0]
     if config.election_timeout_ms[1] - timeout_ms > 1 or config.delay_ms[0] != config.delay_ms[1]:
-        raise UnsuitableRun("this question needs constant delays and timeouts; call it with a seed, and it makes its own cluster")
+        raise UnsuitableRun(
+            "this question needs constant delays and timeouts; call it with a seed, "
+            "and it makes its own cluster"
+        )
     follower = next(name for name in run.server_ids if name != leader.id)
     right = next(lost for lost in count() if starts_election(run, leader.id, follower, lost + 1))
     run.set_link(leader.id, follower, up=False)
     run.run_for(2 * timeout_ms)
     mistakes = {
-        right + 1: f"Then {(right + 2) * interval_ms:g} ms pass between two heartbeats that arrive, which is longer than the timeout.",
-        0: f"The timeout of {timeout_ms:g} ms is longer than two intervals, so that a lost message does no harm.",
+        right + 1: (
+            f"Then {(right + 2) * interval_ms:g} ms pass between two heartbeats that arrive, "
+            "which is longer than the timeout."
+        ),
+        0: (
+            f"The timeout of {timeout_ms:g} ms is longer than two intervals, "
+            "so that a lost message does no harm."
+        ),
     }
     return Number(
         right=right,
         unit="heartbeats",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"After {right} lost heartbeats, the next one arrives {(right + 1) * interval_ms:g} ms after the latest. The timer runs for "
-        f"{timeout_ms:g} ms. §5.2",
-        facts=f"{leader.id} sends a heartbeat every {interval_ms:g} ms, and election timers run for {timeout_ms:g} ms.",
+        reason=(
+            f"After {right} lost heartbeats, the next one arrives {(right + 1) * interval_ms:g} ms "
+            "after the latest. The timer runs for "
+            f"{timeout_ms:g} ms. §5.2"
+        ),
+        facts=(
+            f"{leader.id} sends a heartbeat every {interval_ms:g} ms, "
+            f"and election timers run for {timeout_ms:g} ms."
+        ),
     )
 
 
 def narrow_or_wide(seed: int) -> Cluster:
-    """Timeouts so far apart that votes are rarely split, or so close together that they often are."""
+    """Timeouts so far apart that votes are rarely split, or so close together that
+    they often are.
+    """
     random = Random(seed)
     timeout_ms = random.choice([(500.0, 2_000.0), (150.0, 160.0)])
     return Cluster(random.choice([3, 4]), seed, replace(FIGURE_2, election_timeout_ms=timeout_ms))
 
 
-@question("Will a cluster with four more servers usually have its first leader sooner?", lab=12, start=narrow_or_wide)
+@question(
+    "Will a cluster with four more servers usually have its first leader sooner?",
+    lab=12,
+    start=narrow_or_wide,
+)
 def more_servers(run: Cluster) -> Answer:
     """More servers always slow down the election, since it needs more votes."""
     size, timeout_ms = len(run.server_ids), run.config.election_timeout_ms
@@ -157,7 +220,16 @@ def more_servers(run: Cluster) -> Answer:
     return yes_or_no(
         large_ms < small_ms,
         not_yes="These timeouts are close together, and more servers split their votes more often.",
-        not_no="The election starts when the first timer runs out, and the first of many runs out sooner than the first of a few.",
-        reason=f"Half of {RUNS} runs had a leader after {small_ms:,.0f} ms with {size} servers, {large_ms:,.0f} ms with {size + 4}. §9.3",
-        facts=f"The cluster has {size} servers, and its election timeouts are {range_text(timeout_ms)}.",
+        not_no=(
+            "The election starts when the first timer runs out, "
+            "and the first of many runs out sooner than the first of a few."
+        ),
+        reason=(
+            f"Half of {RUNS} runs had a leader after {small_ms:,.0f} ms with {size} servers, "
+            f"{large_ms:,.0f} ms with {size + 4}. §9.3"
+        ),
+        facts=(
+            f"The cluster has {size} servers, and its election timeouts are "
+            f"{range_text(timeout_ms)}."
+        ),
     )

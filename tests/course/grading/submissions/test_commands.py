@@ -1,4 +1,6 @@
-"""Grades a class, with fewer recorded calls and runs than usual, and uses the scripts for Gradescope and GitHub."""
+"""Grades a class, with fewer recorded calls and runs than usual, and uses the scripts for
+Gradescope and GitHub.
+"""
 
 import csv
 import json
@@ -89,7 +91,8 @@ def graded(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_the_table_has_the_points_and_the_first_mistake_of_each_student(graded: Path) -> None:
     with (graded / "results" / "grades.csv").open(encoding="utf-8-sig", newline="") as file:
         rows = {row["student"]: row for row in csv.DictReader(file)}
-    assert rows.keys() == {"ada", "'=bob", "eve", "ivy"}  # the mark keeps a spreadsheet from computing it
+    # the mark keeps a spreadsheet from computing it
+    assert rows.keys() == {"ada", "'=bob", "eve", "ivy"}
     points = {student: int(row["points"]) for student, row in rows.items()}
     assert points["ada"] > points["'=bob"] > points["eve"] == points["ivy"] == 0
     assert rows["ivy"]["first_difference"] == "Your function does not return (line 3 of ivy.py)."
@@ -100,7 +103,10 @@ def test_the_table_has_the_points_and_the_first_mistake_of_each_student(graded: 
 
 
 def test_a_mistake_can_be_watched(graded: Path) -> None:
-    assert {replay.name for replay in (graded / "results" / "replays").iterdir()} == {"=bob.html", "ivy.html"}
+    assert {replay.name for replay in (graded / "results" / "replays").iterdir()} == {
+        "=bob.html",
+        "ivy.html",
+    }
     assert 'href="replays/%3Dbob.html"' in (graded / "results" / "grades.html").read_text()
 
 
@@ -135,7 +141,9 @@ def test_a_file_that_can_not_be_read_stops_no_other_student(tmp_path: Path) -> N
 def test_the_work_of_one_student_is_a_folder_or_a_file(tmp_path: Path) -> None:
     (tmp_path / "01.py").touch()
     assert find_files(tmp_path) == find_files(tmp_path / "01.py") == (tmp_path / "01.py",)
-    assert main(["grade", str(tmp_path / "missing"), "--exercise", "01", "--one", "gradescope"]) == 2
+    assert (
+        main(["grade", str(tmp_path / "missing"), "--exercise", "01", "--one", "gradescope"]) == 2
+    )
 
 
 def test_a_copy_of_this_project_is_not_taken_for_the_students_answer(tmp_path: Path) -> None:
@@ -158,21 +166,30 @@ def test_a_name_that_is_not_in_utf_8_stops_no_other_student(tmp_path: Path) -> N
     assert 'href="replays/m%FCller.html"' in (tmp_path / "grades.html").read_text()
 
 
-def test_a_folder_without_submissions_is_refused(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_folder_without_submissions_is_refused(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert main(["grade", str(tmp_path), "--exercise", "01"]) == 2
     assert "is no folder with submissions" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("words", [["grade", "--exercise", "01"], ["score"]])
-def test_results_that_can_not_be_written_are_one_sentence(tmp_path: Path, capsys: pytest.CaptureFixture[str], words: list[str]) -> None:
+def test_results_that_can_not_be_written_are_one_sentence(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], words: list[str]
+) -> None:
     (tmp_path / "class" / "ada").mkdir(parents=True)
     (tmp_path / "file").touch()
-    assert main([*words, str(tmp_path / "class"), "--output", str(tmp_path / "file" / "results")]) == 2
+    assert (
+        main([*words, str(tmp_path / "class"), "--output", str(tmp_path / "file" / "results")]) == 2
+    )
     assert re.fullmatch(r"\[Errno \d+\] .*file.*\n", capsys.readouterr().err)
 
 
 def write_submission(folder: Path, grader: Path) -> None:
-    """A submission that is half right. grader: the folder with raftcore, which then grades with little work."""
+    """A submission that is half right.
+
+    grader: the folder with raftcore, which then grades with little work.
+    """
     folder.mkdir()
     (folder / "01.py").write_text(GRANTS_TWICE)
     (grader / "raftcore").symlink_to(ROOT / "raftcore")
@@ -184,14 +201,23 @@ def test_the_autograder_for_gradescope_writes_results_json(tmp_path: Path) -> No
         (tmp_path / folder).mkdir()
     write_submission(tmp_path / "submission", tmp_path / "source")
     (tmp_path / "python").symlink_to(sys.prefix)
-    subprocess.run([ROOT / "docs/grading/gradescope/run_autograder"], env=os.environ | {"AUTOGRADER": str(tmp_path)}, check=True)
+    subprocess.run(
+        [ROOT / "docs/grading/gradescope/run_autograder"],
+        env=os.environ | {"AUTOGRADER": str(tmp_path)},
+        check=True,
+    )
     results = json.loads((tmp_path / "results" / "results.json").read_text())
     points = {test["name"]: test["score"] for test in results["tests"]}
     assert 0 < results["score"] == sum(points.values()) < 20
-    assert (points["Vote for one candidate in a term §5.2"], points["Otherwise grant the vote §5.2"]) == (0, 1)
+    assert (
+        points["Vote for one candidate in a term §5.2"],
+        points["Otherwise grant the vote §5.2"],
+    ) == (0, 1)
 
 
-def test_the_autograder_for_github_writes_result_json_with_the_time_of_the_commit(tmp_path: Path) -> None:
+def test_the_autograder_for_github_writes_result_json_with_the_time_of_the_commit(
+    tmp_path: Path,
+) -> None:
     student, teacher = tmp_path / "student", tmp_path / "teacher"
     teacher.mkdir()
     write_submission(student, teacher)
@@ -199,7 +225,9 @@ def test_the_autograder_for_github_writes_result_json_with_the_time_of_the_commi
     git = ["git", "-C", student, "-c", "user.name=Ada", "-c", "user.email=ada@example.org"]
     subprocess.run([*git, "init", "--quiet"], check=True)
     when = os.environ | {"GIT_COMMITTER_DATE": "2026-09-01T12:00:00+02:00"}
-    subprocess.run([*git, "commit", "--quiet", "--allow-empty", "--message", "Solve it"], env=when, check=True)
+    subprocess.run(
+        [*git, "commit", "--quiet", "--allow-empty", "--message", "Solve it"], env=when, check=True
+    )
     subprocess.run([sys.executable, teacher / "autograder.py"], cwd=student, check=True)
     result = json.loads((student / "result.json").read_text())
     assert (result["schema"], result["max-score"]) == ("classroom50/result/v1", 20)
@@ -222,22 +250,36 @@ def note(text):
 """
 
 
-@pytest.mark.skipif(bool(missing_isolation()), reason="the submission would write the teacher's file")
+@pytest.mark.skipif(
+    bool(missing_isolation()), reason="the submission would write the teacher's file"
+)
 def test_a_solution_may_write_files_and_import_its_own(tmp_path: Path) -> None:
     teachers = tmp_path / "notes.txt"
     teachers.write_text("of the teacher")
     for name, text in {
-        "ada/01.py": f"{WRITES}TEACHERS = {str(teachers)!r}" + SOURCE.replace(FIRST, f"    note('asked')\n{FIRST}"),
-        "bob/01.py": "import helpers as h\ndef answer_request_vote(me, ask): return h.vote(me, ask)",
+        "ada/01.py": f"{WRITES}TEACHERS = {str(teachers)!r}"
+        + SOURCE.replace(FIRST, f"    note('asked')\n{FIRST}"),
+        "bob/01.py": (
+            "import helpers as h\ndef answer_request_vote(me, ask): return h.vote(me, ask)"
+        ),
         "bob/helpers.py": SOURCE.replace("answer_request_vote", "vote"),
         "cy/01.py": SOURCE,
-        "eve/01.py": "import helpers\ndef answer_request_vote(me, ask): return helpers.vote(me, ask)",
-        "eve/helpers.py": "from raftcore.consensus import election\ndef vote(me, ask): return election.answer_request_vote(me, ask)",
+        "eve/01.py": (
+            "import helpers\ndef answer_request_vote(me, ask): return helpers.vote(me, ask)"
+        ),
+        "eve/helpers.py": (
+            "from raftcore.consensus import election\ndef vote(me, ask): "
+            "return election.answer_request_vote(me, ask)"
+        ),
     }.items():
         (tmp_path / "class" / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / "class" / name).write_text(text)
-    done = grade(tmp_path / "class", "--exercise", "01", "--output", tmp_path / "results", "--cores", "1")
+    done = grade(
+        tmp_path / "class", "--exercise", "01", "--output", tmp_path / "results", "--cores", "1"
+    )
     points = dict(re.findall(r"(\w+): (\d+) of", done.stdout))
     assert points["ada"] == points["bob"] == points["cy"] != points["eve"] == "0"
-    assert "uses Raft's own answer_request_vote" in (tmp_path / "results" / "grades.csv").read_text()
+    assert (
+        "uses Raft's own answer_request_vote" in (tmp_path / "results" / "grades.csv").read_text()
+    )
     assert teachers.read_text() == "of the teacher"

@@ -6,27 +6,53 @@ from raftcore.course.grading import Grade, Result
 from raftcore.course.grading.submissions.formats import github, gradescope
 
 HALF = Grade(
-    "01", "answer_request_vote", (Result("Vote once", "§5.2", 3, 3, "9 calls"), Result("Remember the vote", "§5.2", 0, 1, "Wrong."))
+    "01",
+    "answer_request_vote",
+    (
+        Result("Vote once", "§5.2", 3, 3, "9 calls"),
+        Result("Remember the vote", "§5.2", 0, 1, "Wrong."),
+    ),
 )
 
 CLASSROOM_50 = {
-    "CLASSROOM": "raft", "ASSIGNMENT": "exercise-01", "OWNER": "ada", "SUBMISSION_TAG": "submit/2026-09-01T10-00-00Z-a1b2c3d",
-    "COMMIT_URL": "https://example.org/commit", "RELEASE_URL": "https://example.org/release", "COMMITTED_AT": "2026-09-01T10:00:00Z",
-}  # fmt: skip
+    "CLASSROOM": "raft",
+    "ASSIGNMENT": "exercise-01",
+    "OWNER": "ada",
+    "SUBMISSION_TAG": "submit/2026-09-01T10-00-00Z-a1b2c3d",
+    "COMMIT_URL": "https://example.org/commit",
+    "RELEASE_URL": "https://example.org/release",
+    "COMMITTED_AT": "2026-09-01T10:00:00Z",
+}
 
 
 def test_gradescope_gets_a_test_for_each_criterion() -> None:
     results = json.loads(gradescope(HALF))
     assert results["score"] == 3
-    assert results["tests"][1] == {"name": "Remember the vote §5.2", "score": 0, "max_score": 1, "output": "Wrong."}
+    assert results["tests"][1] == {
+        "name": "Remember the vote §5.2",
+        "score": 0,
+        "max_score": 1,
+        "output": "Wrong.",
+    }
 
 
 def test_classroom_50_gets_all_fields_that_it_requires() -> None:
     result = json.loads(github(HALF, CLASSROOM_50))
     assert all(result.values())  # its runner refuses empty ones
     assert result.keys() == {
-        "schema", "classroom", "assignment", "assignment_type", "owner", "submission", "commit", "release", "review", "datetime",
-        "score", "max-score", "tests",
-    }  # fmt: skip
+        "schema",
+        "classroom",
+        "assignment",
+        "assignment_type",
+        "owner",
+        "submission",
+        "commit",
+        "release",
+        "review",
+        "datetime",
+        "score",
+        "max-score",
+        "tests",
+    }
     assert (result["score"], result["max-score"]) == (3, 4)
     assert [test["passed"] for test in result["tests"]] == [True, False]

@@ -1,4 +1,7 @@
-"""What the kernel refuses a student's code. The attempts run in a process of their own, which stays limited."""
+"""What the kernel refuses a student's code.
+
+The attempts run in a process of their own, which stays limited.
+"""
 
 import subprocess
 import sys
@@ -50,7 +53,9 @@ attempt("starts a thread", threading.Thread(target=int).start)
 def test_a_submission_can_do_only_what_grading_needs(tmp_path: Path) -> None:
     (tmp_path / "own" / "scratch").mkdir(parents=True)
     (tmp_path / "secret").write_text("of the teacher")
-    done = subprocess.run([sys.executable, "-c", ATTEMPTS, tmp_path], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [sys.executable, "-c", ATTEMPTS, tmp_path], capture_output=True, text=True, check=False
+    )
     if done.stderr.startswith("this kernel"):
         pytest.skip(done.stderr)
     assert done.stdout.splitlines() == [

@@ -19,18 +19,25 @@ def _forget_submitted_modules(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]
     """Outside of tests, each submission has a process of its own."""
     monkeypatch.setattr(sys, "meta_path", sys.meta_path.copy())
     yield
-    for name in [name for name in sys.modules if name.partition(".")[0] in ("tools", "lib", "sums")]:
+    for name in [
+        name for name in sys.modules if name.partition(".")[0] in ("tools", "lib", "sums")
+    ]:
         del sys.modules[name]
 
 
 def test_helpers_may_be_in_another_file(tmp_path: Path) -> None:
-    (tmp_path / "tools.py").write_text("import math\nLIMIT = 4\ndef total(*numbers): return math.fsum(numbers)")
+    (tmp_path / "tools.py").write_text(
+        "import math\nLIMIT = 4\ndef total(*numbers): return math.fsum(numbers)"
+    )
     function = "def answer_request_vote(me, ask): return total(me, ask) + LIMIT"
     notebook = write_notebook(tmp_path / "01.ipynb", "from tools import total, LIMIT", function)
     assert find_function(read_submission([tmp_path / "tools.py", notebook]), EXERCISE)(1, 2) == 7
 
 
-TOOLS = "import lost\nfrom lib.sums import add\nLIMIT = 4\ndef total(*numbers): return add(numbers) + LIMIT"
+TOOLS = (
+    "import lost\nfrom lib.sums import add\nLIMIT = 4\ndef total(*numbers): "
+    "return add(numbers) + LIMIT"
+)
 IMPORTS = {
     "import tools": "return tools.total(me, ask)",
     "import tools as t": "return t.total(me, ask)",
@@ -48,14 +55,22 @@ IMPORTS = {
 @pytest.mark.parametrize("cell, body", IMPORTS.items())
 def test_a_submitted_file_may_be_imported(cell: str, body: str, tmp_path: Path) -> None:
     write_notebook(tmp_path / "01.ipynb", cell, f"def answer_request_vote(me, ask):\n    {body}")
-    for name, text in {"tools.py": TOOLS, "lib/sums.py": "add = sum", "old/tools.py": "OLD = 1"}.items():
+    for name, text in {
+        "tools.py": TOOLS,
+        "lib/sums.py": "add = sum",
+        "old/tools.py": "OLD = 1",
+    }.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
     assert find_function(read_submission(sorted(tmp_path.rglob("*.*"))), EXERCISE)(1, 2) == 7
 
 
 def test_a_syntax_error_in_an_imported_file_is_named(tmp_path: Path) -> None:
-    notebook = write_notebook(tmp_path / "01.ipynb", "import tools", "def answer_request_vote(me, ask): return tools.LIMIT")
+    notebook = write_notebook(
+        tmp_path / "01.ipynb",
+        "import tools",
+        "def answer_request_vote(me, ask): return tools.LIMIT",
+    )
     (tmp_path / "tools.py").write_text("LIMIT = (")
     with pytest.raises(NotFound, match=r"Line 1 of tools\.py has a syntax error"):
         find_function(read_submission([notebook, tmp_path / "tools.py"]), EXERCISE)
@@ -72,8 +87,12 @@ def test_a_syntax_error_in_an_imported_file_is_named(tmp_path: Path) -> None:
     ids=["written", "imported", "imported with all names", "moved to a file"],
 )
 def test_other_files_may_use_the_same_names(cells: tuple[str, ...], tmp_path: Path) -> None:
-    write_notebook(tmp_path / "01.ipynb", *cells, "def answer_request_vote(me, ask): return limit()")
-    write_notebook(tmp_path / "02.ipynb", "LIMITS = [1]", "LIMITS.append(2)", "def limit(): return 3")
+    write_notebook(
+        tmp_path / "01.ipynb", *cells, "def answer_request_vote(me, ask): return limit()"
+    )
+    write_notebook(
+        tmp_path / "02.ipynb", "LIMITS = [1]", "LIMITS.append(2)", "def limit(): return 3"
+    )
     (tmp_path / "tools.py").write_text("def limit(): return 7")
     (tmp_path / "tools_old.py").write_text("def limit(): return 4")
     assert find_function(read_submission(sorted(tmp_path.iterdir())), EXERCISE)(1, 2) == 7
@@ -83,5 +102,7 @@ def test_a_function_in_a_package_may_import_relatively(tmp_path: Path) -> None:
     write_notebook(tmp_path / "01.ipynb", "from lib.vote import answer_request_vote")
     (tmp_path / "lib").mkdir()
     (tmp_path / "lib" / "sums.py").write_text("LIMIT = 7")
-    (tmp_path / "lib" / "vote.py").write_text("from . import sums\ndef answer_request_vote(me, ask): return sums.LIMIT")
+    (tmp_path / "lib" / "vote.py").write_text(
+        "from . import sums\ndef answer_request_vote(me, ask): return sums.LIMIT"
+    )
     assert find_function(read_submission(sorted(tmp_path.rglob("*.*"))), EXERCISE)(1, 2) == 7

@@ -70,7 +70,8 @@ type KernelCommand =
   | { type: "AskAboutClient"; client: string }
   | { type: "CloseAnswer" }
 
-/** A server's commit index and its log's last index, as steps: (from this moment on, the index or None while it is down). */
+/** A server's commit index and its log's last index, as steps: (from this moment on, the index
+or None while it is down). */
 interface CommitLineState {
   server: string;
   commits: ([number, number | null])[];
@@ -84,14 +85,18 @@ interface FaultState {
   label: string;
 }
 
-/** The lines and the faults of a part of the run. span_ms: the longest time that the plot shows. */
+/** The lines and the faults of a part of the run.
+
+span_ms: the longest time that the plot shows. */
 interface CommitLinesState {
   span_ms: number;
   lines: CommitLineState[];
   faults: FaultState[];
 }
 
-/** The moment shown, the run's end, and the running servers' commit indexes at that moment. drawing: changes with the lines. */
+/** The moment shown, the run's end, and the running servers' commit indexes at that moment.
+
+drawing: changes with the lines. */
 interface CommitPlotState {
   at_ms: number;
   end_ms: number;
@@ -99,14 +104,18 @@ interface CommitPlotState {
   drawing: number;
 }
 
-/** figure: plotly's JSON. moment: the time shown, in words. problem: what went wrong in the user's function, or "". */
+/** figure: plotly's JSON.
+
+moment: the time shown, in words. problem: what went wrong in the user's function, or "". */
 interface LivePlotState {
   figure: string;
   moment: string;
   problem: string;
 }
 
-/** The moment shown, the run's end, and the length of time to show. drawing: changes with each new drawing. */
+/** The moment shown, the run's end, and the length of time to show.
+
+drawing: changes with each new drawing. */
 interface TimelineState {
   at_ms: number;
   end_ms: number;
@@ -271,7 +280,10 @@ interface TimingState {
   alarming: boolean;
 }
 
-/** The links between servers. links: the directions that are not healthy. leader: the latest one. timing: that of healthy links too. */
+/** The links between servers.
+
+links: the directions that are not healthy. leader: the latest one. timing: that of healthy
+links too. */
 interface LinksState {
   servers: string[];
   leader: string | null;
@@ -286,10 +298,13 @@ interface SnapshotState {
   text: string;
 }
 
-/** One server's log, up to index `last`. cells: positions in the list of entries, from index `first` on.
+/** One server's log, up to index `last`.
+
+cells: positions in the list of entries, from index `first` on.
 
 commit: its commit index; of a crashed server, the one that it had.
-match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends, in a word and in sentences. */
+match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends,
+in a word and in sentences. */
 interface LogRowState {
   id: string;
   alive: boolean;
@@ -310,7 +325,9 @@ interface LogRowState {
   sent: string;
 }
 
-/** How many of the voters have the entry with this index and term. contested: whether others have another entry there. */
+/** How many of the voters have the entry with this index and term.
+
+contested: whether others have another entry there. */
 interface CopiesState {
   index: number;
   term: number;
@@ -319,7 +336,9 @@ interface CopiesState {
   contested: boolean;
 }
 
-/** A window of all logs, from index `first` to `last`. begin, end: the first and last index of any. commit: the highest one.
+/** A window of all logs, from index `first` to `last`.
+
+begin, end: the first and last index of any. commit: the highest one.
 
 copies: for each index in the window that is not known to be committed. */
 interface LogState {
@@ -336,7 +355,9 @@ interface LogState {
   evidence?: Record<string, Record<string, string[]>>;
 }
 
-/** A message that has not arrived yet. text: its kind and fields. deliver_ms: None while it is held.
+/** A message that has not arrived yet.
+
+text: its kind and fields. deliver_ms: None while it is held.
 
 folded: why it is listed only on request, or "". */
 interface MessageState {
@@ -362,7 +383,9 @@ interface MessagesState {
   healthy_delay_ms: number[];
 }
 
-/** What has just happened, and what that is about. message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none. */
+/** What has just happened, and what that is about.
+
+message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none. */
 interface NarrationState {
   text: string;
   servers: string[];
@@ -383,8 +406,8 @@ interface VerdictState {
 
 /** A question, and once it is answered the verdict.
 
-seed: that of the situation; None if a cluster was given. facts: what one must know besides the picture. unit: that of a number.
-can_show: whether the run continues. */
+seed: that of the situation; None if a cluster was given. facts: what one must know besides the
+picture. unit: that of a number. can_show: whether the run continues. */
 interface PredictionState {
   question: string;
   seed: number | null;
@@ -421,10 +444,14 @@ interface DiskState {
   reads_fail: boolean;
 }
 
-/** A server of the ring. lacks_majority: it leads and can't commit. followed: how the leader sends to it.
+/** A server of the ring.
 
-tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it asks for none.
-timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that the shortest rest is the shortest arc. */
+lacks_majority: it leads and can't commit. followed: how the leader sends to it.
+
+tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it
+asks for none.
+timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that
+the shortest rest is the shortest arc. */
 interface ServerState {
   id: string;
   alive: boolean;
@@ -455,7 +482,9 @@ interface QuorumMember {
   counts: boolean;
 }
 
-/** A group of a joint configuration, which needs a majority of its own. tally: its text, in short. */
+/** A group of a joint configuration, which needs a majority of its own.
+
+tally: its text, in short. */
 interface QuorumState {
   name: "old" | "new";
   servers: QuorumMember[];
@@ -464,13 +493,17 @@ interface QuorumState {
   text: string;
 }
 
-/** groups: those of a joint configuration; empty otherwise. changing: whether a change of membership is in progress. */
+/** groups: those of a joint configuration; empty otherwise.
+
+changing: whether a change of membership is in progress. */
 interface MembershipState {
   groups: QuorumState[];
   changing: boolean;
 }
 
-/** One direction of a link. loss, duplication, reordering: shares. delay_ms: [shortest, longest]. */
+/** One direction of a link.
+
+loss, duplication, reordering: shares. delay_ms: [shortest, longest]. */
 interface LinkState {
   source: string;
   target: string;
@@ -482,7 +515,9 @@ interface LinkState {
   faults: string[];
 }
 
-/** A message in flight. ok: whether a reply is positive. hollow: a heartbeat. held_ms: since when it is held. */
+/** A message in flight.
+
+ok: whether a reply is positive. hollow: a heartbeat. held_ms: since when it is held. */
 interface FlightState {
   id: number;
   source: string;
@@ -516,7 +551,9 @@ interface DropState {
   reason: string;
 }
 
-/** Servers and links, without messages. sides: the servers that links connect; one side unless there is a partition. */
+/** Servers and links, without messages.
+
+sides: the servers that links connect; one side unless there is a partition. */
 interface ClusterState {
   healthy_delay_ms: number[];
   healthy_loss: number;
@@ -531,7 +568,9 @@ interface ClusterState {
   links: LinkState[];
 }
 
-/** The whole ring. discontinuity: changes when time jumps. speed: simulated milliseconds in a real one. */
+/** The whole ring.
+
+discontinuity: changes when time jumps. speed: simulated milliseconds in a real one. */
 interface RingState {
   healthy_delay_ms: number[];
   healthy_loss: number;
@@ -588,7 +627,9 @@ interface SessionsState {
   lease: LeaseState | null;
 }
 
-/** A message as a line from sent_ms to end_ms. sent_at, ended_at: positions in the trace, None if unknown or in the future.
+/** A message as a line from sent_ms to end_ms.
+
+sent_at, ended_at: positions in the trace, None if unknown or in the future.
 
 way: the share of the distance that it covers until end_ms. lost: why it never arrives, or "". */
 interface SentMessageState {
@@ -629,7 +670,9 @@ interface ForkProgressState {
   text: string;
 }
 
-/** Notices, and the cluster's state in words. past: whether an earlier moment is shown. unclear: whether one may ask why. */
+/** Notices, and the cluster's state in words.
+
+past: whether an earlier moment is shown. unclear: whether one may ask why. */
 interface StatusState {
   notice: string;
   confirmation: string;
@@ -649,7 +692,9 @@ interface StoreHeading {
   applied: number;
 }
 
-/** A key's column. cells: for each server a position in `values` ([short, full]), None where the key is absent. */
+/** A key's column.
+
+cells: for each server a position in `values` ([short, full]), None where the key is absent. */
 interface KeyState {
   key: string;
   title: string;
@@ -658,7 +703,9 @@ interface KeyState {
   differs: boolean[];
 }
 
-/** The key-value stores. more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run. */
+/** The key-value stores.
+
+more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run. */
 interface StoresState {
   servers: StoreHeading[];
   keys: KeyState[];
@@ -683,7 +730,8 @@ interface RecipeState {
 
 /** The moment shown, and the run around it. frame: its number.
 
-seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run began with, or "". */
+seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run
+began with, or "". */
 interface TransportState {
   frame: number;
   now_ms: number;
@@ -698,7 +746,9 @@ interface TransportState {
   clipboard: ClipboardState;
 }
 
-/** A whole run. terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text). */
+/** A whole run.
+
+terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text). */
 interface OverviewState {
   terms: ([number, number, string, number | null, number | null])[];
   marks: ([number, "fault" | "violation", string])[];

@@ -240,5 +240,5 @@ def test_an_endless_function_is_stopped_and_not_called_again(
 
     plot = LivePlot(cluster, endless)
     wait_until(lambda: plot.state)
-    assert "does not return" in plot.state["problem"]
+    assert "has not returned" in plot.state["problem"]
     assert len(calls) == 1

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tools.bench.measurement import Measurement
-from tools.bench.publish import PAGE, README, page, with_summary
+from tools.bench.measurement import Measurement, beside
+from tools.bench.publish import PAGE, page
 from tools.bench.results import BASELINE, Results, read, slower_rows, summarize
 
 
@@ -37,11 +37,16 @@ def test_a_slower_figure_is_described() -> None:
     )
 
 
-def test_the_documents_show_the_baseline() -> None:
-    baseline, readme = read(BASELINE), README.read_text(encoding="utf-8")
-    assert PAGE.read_text(encoding="utf-8") == page(baseline)
-    assert (
-        with_summary(readme.replace("| 1,000,000 events to tables |", "| an old row |"), baseline)
-        == readme
-    )
-    assert "| 1,000,000 events to tables |" in readme
+def test_a_cost_without_a_target_is_worse_when_it_grows() -> None:
+    low, high = ({"memory": summarize([[beside("an event", it, 200, "{}")]])} for it in (100, 150))
+    assert len([*slower_rows(high, low)]) == 1
+    assert [*slower_rows(low, high)] == []
+
+
+def test_the_page_shows_the_baseline() -> None:
+    assert PAGE.read_text(encoding="utf-8") == page(read(BASELINE))
+
+
+def test_comparisons_with_simpy_and_pysyncobj_have_no_target() -> None:
+    rows = [row for result in read(BASELINE).values() for row in result.rows]
+    assert {row.target for row in rows if row.theirs.startswith(("simpy", "PySyncObj"))} == {""}

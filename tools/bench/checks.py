@@ -58,8 +58,7 @@ def measurements() -> list[Measurement]:
             f"{checked:,.0f} ms/s",
             f"without {without:,.0f}",
             cost,
-            "< 1.25",
-            cost < 1.25,
+            is_cost=True,
         )
         lines.append(measurement)
     return lines

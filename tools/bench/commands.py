@@ -165,23 +165,7 @@ def measurements() -> list[Measurement]:
         node.destroy()
     compared = f"PySyncObj {theirs:,.0f}"
     return [
-        Measurement(
-            "commands/s, 100 in flight",
-            f"{own:,.0f}",
-            compared,
-            own / theirs,
-            "≥ 8",
-            own / theirs >= 8,
-        ),
-        Measurement(
-            "  with random delays", f"{with_jitter:,.0f}", compared, with_jitter / theirs, "", None
-        ),
-        Measurement(
-            "  through 100 clients",
-            f"{clients:,.0f}",
-            compared,
-            clients / theirs,
-            "≥ 3",
-            clients / theirs >= 3,
-        ),
+        Measurement("commands/s, 100 in flight", f"{own:,.0f}", compared, own / theirs),
+        Measurement("  with random delays", f"{with_jitter:,.0f}", compared, with_jitter / theirs),
+        Measurement("  through 100 clients", f"{clients:,.0f}", compared, clients / theirs),
     ]

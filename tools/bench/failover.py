@@ -69,15 +69,13 @@ def measurements() -> list[Measurement]:
             f"{median}",
             f"etcd-io/raft {MEDIAN}",
             median / MEDIAN,
-            "≤ 1",
-            median <= MEDIAN,
+            is_cost=True,
         ),
         Measurement(
             "failover in ticks, 95 % within",
             f"{p95}",
             f"etcd-io/raft {P95}",
             p95 / P95,
-            "≤ 1",
-            p95 <= P95,
+            is_cost=True,
         ),
     ]

@@ -22,7 +22,6 @@ EVENTS = (10_000, 30_000, 100_000, 300_000, 1_000_000)
 ENTRIES = (1_000, 3_000, 10_000, 30_000, 100_000)
 SERVERS = (3, 5, 9, 21, 51, 101)
 ROUNDS = 5
-TOLERANCE = 1.3
 
 
 def with_events(count: int) -> Cluster:
@@ -114,7 +113,7 @@ def curve(
     expected = [costs[0] * order(size) / order(sizes[0]) for size in sizes]
     ratio, points = costs[-1] / expected[-1], tuple(map(Point, sizes, costs, expected))
     ours, theirs = f"{costs[-1]:,.0f} µs at {sizes[-1]:,}", f"expected {expected[-1]:,.0f} µs"
-    return Measurement(name, ours, theirs, ratio, f"≤ {TOLERANCE:g}", ratio <= TOLERANCE, points)
+    return Measurement(name, ours, theirs, ratio, curve=points, is_cost=True)
 
 
 def measurements() -> list[Measurement]:

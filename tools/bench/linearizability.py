@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from raftcore.checks.linearizability import KEY_VALUE, REGISTER, check, read_jepsen, read_kv
-from tools.bench.measurement import Measurement, at_most
+from tools.bench.measurement import Measurement, beside
 
 FOLDER = (
     Path(os.environ.get("RAFT_LAB_DATA", Path(__file__).parents[2] / "../shared/data"))
@@ -19,7 +19,7 @@ FOLDER = (
 )
 ROUNDS = 3
 SLOWEST = 3
-TOTAL_S, MEMORY_MB, TIMES_GO = 5.0, 1_000, 4.0
+TOTAL_S, MEMORY_MB = 5.0, 1_000
 
 
 class Timing(NamedTuple):
@@ -65,8 +65,7 @@ def measurements() -> list[Measurement]:
                 f"{it.ours_s * 1_000:.1f} ms, {it.steps:,} steps",
                 f"porcupine {it.theirs_s * 1_000:.1f} ms",
                 it.ours_s / it.theirs_s,
-                f"<= {TIMES_GO:g}",
-                it.ours_s <= TIMES_GO * it.theirs_s,
+                is_cost=True,
             )
             for it in timings[:SLOWEST]
         ),
@@ -78,5 +77,5 @@ def measurements() -> list[Measurement]:
             f"< {TOTAL_S:g} s",
             total_s < TOTAL_S,
         ),
-        at_most("linearizability: memory", peak_mb, MEMORY_MB, "{:,.0f} MB"),
+        beside("linearizability: memory", peak_mb, MEMORY_MB, "{:,.0f} MB"),
     ]

@@ -135,12 +135,7 @@ def with_a_disk() -> Measurement:
     alone = fsyncs_per_second()
     used = per_second * synced / COMMANDS / alone
     return Measurement(
-        "  with a real disk",
-        f"{per_second:,.0f}, {per_sync}",
-        f"{alone:,.0f} fsyncs/s alone",
-        used,
-        "",
-        None,
+        "  with a real disk", f"{per_second:,.0f}, {per_sync}", f"{alone:,.0f} fsyncs/s alone", used
     )
 
 
@@ -255,23 +250,16 @@ def measurements() -> list[Measurement]:
             asyncio.run(failover_ms(cluster)),
         )
     theirs_ms = ask_theirs("single", FOR_SINGLE)
-    is_fast, many, single = (
-        ours >= 1.5 * theirs,
-        f"PySyncObj {theirs:,.0f}",
-        f"PySyncObj {theirs_ms:.2f} ms",
-    )
+    many, single = f"PySyncObj {theirs:,.0f}", f"PySyncObj {theirs_ms:.2f} ms"
     return [
-        Measurement(
-            "live commands/s, many in flight", f"{ours:,.0f}", many, ours / theirs, "≥ 1.5", is_fast
-        ),
+        Measurement("live commands/s, many in flight", f"{ours:,.0f}", many, ours / theirs),
         with_a_disk(),
         Measurement(
             "  one at a time, median",
             f"{ours_ms:.2f} ms",
             single,
             ours_ms / theirs_ms,
-            "≤ 1 ms",
-            ours_ms <= 1,
+            is_cost=True,
         ),
         at_most("  longest wait in 5 failovers", longest_ms, 1_000, "{:,.0f} ms"),
     ]

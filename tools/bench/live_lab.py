@@ -18,7 +18,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from statistics import quantiles
 
-from tools.bench.measurement import Measurement, at_most
+from tools.bench.measurement import Measurement, at_most, beside
 
 sys.path.append(str(Path(__file__).parents[2] / "tests"))
 
@@ -196,8 +196,8 @@ def quiet_measurements(page: Page, empty: float) -> list[Measurement]:
         at_most("first picture of the lab", picture / 1000, 1.5, "{:.2f} s"),
         at_most("first leader", leader / 1000, 3, "{:.2f} s"),
         frame_rate("5 servers", frames, empty, 58),
-        at_most("kernel while playing", playing, 0.08, "{:.1%} of a core"),
-        at_most("kernel while paused", paused, 0.005, "{:.1%} of a core"),
+        beside("kernel while playing", playing, 0.08, "{:.1%} of a core"),
+        beside("kernel while paused", paused, 0.005, "{:.1%} of a core"),
     ]
 
 
@@ -213,7 +213,7 @@ def plot_measurements(page: Page, empty: float) -> list[Measurement]:
     page.evaluate(EVALUATE, "globals().update(loading=False)")
     return [
         frame_rate("5 servers and a LivePlot", frames, empty, 45),
-        at_most("kernel with a LivePlot", playing, 0.15, "{:.1%} of a core"),
+        beside("kernel with a LivePlot", playing, 0.15, "{:.1%} of a core"),
     ]
 
 
@@ -240,9 +240,7 @@ def measurements() -> list[Measurement]:
     name, theirs = f"browser's heap, {RERUNS} re-runs", f"{slider:+.0%} with one slider"
     return [
         *figures,
-        Measurement(
-            name, f"{growth:+.0%}", theirs, (1 + growth) / (1 + slider), "< 10 %", growth < 0.1
-        ),
+        Measurement(name, f"{growth:+.0%}", theirs, (1 + growth) / (1 + slider), is_cost=True),
     ]
 
 

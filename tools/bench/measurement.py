@@ -20,16 +20,18 @@ class Point(NamedTuple):
 class Measurement(NamedTuple):
     """One row of the table.
 
-    `met` is None without a target. Where the target is an upper limit, it begins with < or ≤.
+    Only what a user waits for has a target; an upper limit begins with < or ≤. `met` is None
+    without a target. is_cost: a lower ratio is better, although there is no upper limit.
     """
 
     name: str
     ours: str
     theirs: str
     ratio: float
-    target: str
-    met: bool | None
+    target: str = ""
+    met: bool | None = None
     curve: tuple[Point, ...] = ()
+    is_cost: bool = False
 
 
 def at_most(name: str, value: float, limit: float, form: str) -> Measurement:
@@ -45,6 +47,12 @@ def at_most(name: str, value: float, limit: float, form: str) -> Measurement:
         "≤ 1",
         value <= limit,
     )
+
+
+def beside(name: str, value: float, reference: float, form: str) -> Measurement:
+    """A cost without a target. The fixed reference only makes a ratio of it."""
+    theirs = f"a reference of {form.format(reference)}"
+    return Measurement(name, form.format(value), theirs, value / reference, is_cost=True)
 
 
 def timed(name: str, seconds: float, limit_s: float) -> Measurement:

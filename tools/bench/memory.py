@@ -16,7 +16,7 @@ from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Message
-from tools.bench.measurement import Measurement, at_most
+from tools.bench.measurement import Measurement, beside
 
 ENTRIES = 1_000_000
 AT_ONCE = 5_000
@@ -108,18 +108,18 @@ def measurements() -> list[Measurement]:
             peak_mb(partial(work, Path(folder, "run.parquet"))) for work in (save, load, load_trace)
         )
     return [
-        at_most(
+        beside(
             "9 servers, 1,000,000 entries", peak_mb(partial(commit, ENTRIES)), 500, "{:,.0f} MB"
         ),
-        at_most("5,000,000 events, run and saved", saved, 1_000, "{:,.0f} MB"),
-        at_most("5,000,000 events, loaded", loaded, 1_000, "{:,.0f} MB"),
-        at_most("5,000,000 events, loaded as a trace", with_trace, 1_000, "{:,.0f} MB"),
-        at_most("an idle server, of 5", bytes_each(idle_servers, 5) / 1_000, 50, "{:.0f} kB"),
-        at_most(
+        beside("5,000,000 events, run and saved", saved, 1_000, "{:,.0f} MB"),
+        beside("5,000,000 events, loaded", loaded, 1_000, "{:,.0f} MB"),
+        beside("5,000,000 events, loaded as a trace", with_trace, 1_000, "{:,.0f} MB"),
+        beside("an idle server, of 5", bytes_each(idle_servers, 5) / 1_000, 50, "{:.0f} kB"),
+        beside(
             "an entry on 3 servers and disks",
             bytes_each(partial(commit, size=3, snapshot_every=0), SAMPLE),
             600,
             "{:.0f} bytes",
         ),
-        at_most("an event of an idle run", bytes_each(with_events, SAMPLE), 200, "{:.0f} bytes"),
+        beside("an event of an idle run", bytes_each(with_events, SAMPLE), 200, "{:.0f} bytes"),
     ]

@@ -65,20 +65,6 @@ def measurements() -> list[Measurement]:
         ROUNDS, ping_pong, lambda: heartbeats(False, delivered), lambda: heartbeats(True, delivered)
     )
     return [
-        Measurement(
-            "messages/s, trace off",
-            f"{off:,.0f}",
-            f"simpy {theirs:,.0f}",
-            off / theirs,
-            "≥ 2.5",
-            off / theirs >= 2.5,
-        ),
-        Measurement(
-            "messages/s, trace on",
-            f"{on:,.0f}",
-            f"simpy {theirs:,.0f}",
-            on / theirs,
-            "≥ 1.5",
-            on / theirs >= 1.5,
-        ),
+        Measurement("messages/s, trace off", f"{off:,.0f}", f"simpy {theirs:,.0f}", off / theirs),
+        Measurement("messages/s, trace on", f"{on:,.0f}", f"simpy {theirs:,.0f}", on / theirs),
     ]

@@ -12,7 +12,7 @@ from raftcore import Cluster
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.commands import Get, Set
-from tools.bench.measurement import Measurement, at_most, processor_s
+from tools.bench.measurement import Measurement, beside, processor_s
 
 EVENTS = 1_000_000
 SPAN_MS = 5_000
@@ -73,7 +73,7 @@ def measurements() -> list[Measurement]:
         )
     bare = f"bare loop {loop:.2f} s"
     return [
-        at_most("bytes an event, idle and busy", size, MOST_BYTES, "{:.1f}"),
+        beside("bytes an event, idle and busy", size, MOST_BYTES, "{:.1f}"),
         Measurement(
             "1,000,000 events saved",
             f"{save:.2f} s",

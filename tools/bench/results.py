@@ -35,6 +35,7 @@ class Row(Struct, frozen=True, omit_defaults=True):
     lowest: float
     highest: float
     curve: tuple[Point, ...] = ()
+    is_cost: bool = False
 
     @property
     def spread(self) -> str:
@@ -42,23 +43,23 @@ class Row(Struct, frozen=True, omit_defaults=True):
         return f"{self.ratio:.2f} ({self.lowest:.2f}–{self.highest:.2f})"
 
     def is_slower(self, before: "Row") -> bool:
-        """Whether the ratio is clearly worse than before.
-
-        Where the target is an upper limit, a lower ratio is better.
-        """
+        """Whether the ratio is clearly worse than before."""
         if not self.ratio or not before.ratio:
             return False
         change = self.ratio / before.ratio
-        return (change if self.target.startswith(("<", "≤")) else 1 / change) > TOLERANCE
+        lower_is_better = self.is_cost or self.target.startswith(("<", "≤"))
+        return (change if lower_is_better else 1 / change) > TOLERANCE
 
 
-class Result(Struct, frozen=True):
+class Result(Struct, frozen=True, omit_defaults=True):
     """The rows of one benchmark, and where they were measured."""
 
     date: str
     machine: str
     versions: dict[str, str]
     rows: list[Row]
+    note: str = ""
+    """Written by hand into the baseline. The next published measurement removes it."""
 
 
 Results = dict[str, Result]

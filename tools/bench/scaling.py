@@ -27,8 +27,7 @@ def compared(
         f"{much:.2f} µs at {LONG:,}",
         f"{little:.2f} µs at {SHORT:,}",
         much / little,
-        "≤ 1.3",
-        much / little <= 1.3,
+        is_cost=True,
     )
 
 

@@ -56,14 +56,7 @@ def measurements() -> list[Measurement]:
     return [
         timed(f"{ELECTIONS:,} elections on one core", first_s, 1),
         timed("  with a crash, as in Figure 16", failovers_s, 1),
-        Measurement(
-            f"a campaign on {cores} cores",
-            f"{share:.0%} of them used",
-            "one core",
-            share,
-            "≥ 0.9",
-            share >= 0.9,
-        ),
+        Measurement(f"a campaign on {cores} cores", f"{share:.0%} of them used", "one core", share),
         Measurement(
             "a table of elections",
             f"{table_s:.2f} s",

@@ -6,7 +6,7 @@ CASES  ?= 100000
 RUNS   ?= 5000
 SAMPLE ?= 0
 
-# README.md has the same commands for Windows PowerShell, which has no make.
+# docs/troubleshooting.md has the same commands for Windows PowerShell, which has no make.
 HERE  := .venv/bin
 READY := .venv/.ready
 TOOLS := .venv/.ready-tools

@@ -1,6 +1,7 @@
 """The documents are right: their Python examples run, and each `make` command in them exists."""
 
 import re
+from contextlib import closing
 
 from helpers.paths import ROOT
 
@@ -15,13 +16,32 @@ def examples(text: str) -> list[str]:
     return re.findall(r"```python\n(.*?)```", text, re.DOTALL)
 
 
+def test_readme_is_short_and_names_both_commands():
+    assert len(README.splitlines()) <= 120
+    start = README.partition("## Start")[2].partition("\n## ")[0]
+    assert re.findall(r"^    make (\S+)", start, re.MULTILINE) == ["lab", "test"]
+
+
 def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    lab, control, options, data, rule, search = examples(README)
+    lab, exercise, analysis = examples(README)
     names: dict[str, object] = {}
 
     exec(lab, names)
-    names["lab"].close()
+    with closing(names["lab"]):
+        exec(exercise, names)
+    points, most = re.search(r"(\d+) of (\d+) points", capsys.readouterr().out).groups()
+    assert 0 < int(points) < int(most)
+
+    exec(analysis, names)
+    assert names["run"].elections["winner"].nunique() == 2
+
+
+def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    page = (ROOT / "docs" / "python.md").read_text(encoding="utf-8")
+    control, options, data, rule, search = examples(page)
+    names: dict[str, object] = {}
 
     exec(control, names)
     cluster = names["cluster"]
@@ -41,7 +61,7 @@ def test_readme_examples_run(capsys, tmp_path, monkeypatch):
 
     capsys.readouterr()
     exec(rule, names)
-    assert f"print(broken.violations[0])  # {capsys.readouterr().out}" in rule
+    assert f"print(broken.violations[0])\n# {capsys.readouterr().out}" in rule
 
     exec(search, names)
     assert (
@@ -113,7 +133,7 @@ def test_every_make_command_exists():
         README,
         *(
             (ROOT / name).read_text(encoding="utf-8")
-            for name in ("CONTRIBUTING.md", "ARCHITECTURE.md")
+            for name in ("CONTRIBUTING.md", "ARCHITECTURE.md", "docs/troubleshooting.md")
         ),
     ]
     wanted = {
@@ -144,7 +164,11 @@ def test_buttons_have_the_names_that_the_documents_use():
     scripts = [path for path in ROOT.glob("widgets/**/*.js") if path.parent.name != "dist"]
     tabs = ROOT / "widgets" / "views" / "drawer" / "drawer.py"
     code = "\n".join(path.read_text(encoding="utf-8") for path in (*scripts, tabs))
-    texts = [README, *(path.read_text(encoding="utf-8") for path in ROOT.glob("labs/**/*.ipynb"))]
+    texts = [
+        README,
+        (ROOT / "docs" / "python.md").read_text(encoding="utf-8"),
+        *(path.read_text(encoding="utf-8") for path in ROOT.glob("labs/**/*.ipynb")),
+    ]
     buttons = {
         name for text in texts for name in re.findall(r"\*\*([A-Z][a-z]+(?: [a-z]+)*\??)\*\*", text)
     }

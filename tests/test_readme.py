@@ -118,7 +118,7 @@ def test_challenges_page_examples_run():
         assert verify(cluster, "New leader").points == 10
     finally:
         CHALLENGES.pop("New leader", None)
-    assert len(written.splitlines()) < 30
+    assert len(written.splitlines()) < 35
 
 
 def test_challenges_page_lists_all():

@@ -1,5 +1,6 @@
 """python -m tools.bench.publish: make the latest results the baseline, and write its page."""
 
+import json
 from pathlib import Path
 from textwrap import fill
 
@@ -57,8 +58,10 @@ def chart(row: Row) -> str:
         [round(point.cost) for point in row.curve],
         [round(point.expected) for point in row.curve],
     )
+    colours = {"xyChart": {"plotColorPalette": "#4c9be8, #e8710a"}}
+    settings = json.dumps({"xyChart": {"height": 340}, "themeVariables": colours})
     return f"""```mermaid
-%%{{init: {{"xyChart": {{"height": 340}}, "themeVariables": {{"xyChart": {{"plotColorPalette": "#4c9be8, #e8710a"}}}}}}}}%%
+%%{{init: {settings}}}%%
 xychart-beta
     title "{row.name}"
     x-axis "{row.name.partition(", by ")[2]}" [{sizes}]

@@ -50,8 +50,9 @@ def handle_request_vote_reply(me: NodeState, reply: RequestVoteReply) -> None:
 
 
 def start_leading(me: NodeState) -> None:
-    """Become leader and append a no-op entry, so that entries of earlier terms can be committed
-    (§8, §5.4.2).
+    """Become leader and append a no-op entry (§8).
+
+    With it, entries of earlier terms can be committed (§5.4.2).
     """
     me.become_leader()
     me.log.append(Entry(me.current_term, at_ms=me.now_ms))

@@ -1,5 +1,6 @@
-"""What only a leader keeps: heartbeat rounds, its lease, pending reads, and a transfer or
-membership change in progress.
+"""What only a leader keeps.
+
+Heartbeat rounds, its lease, pending reads, and a transfer or membership change in progress.
 """
 
 from collections import deque
@@ -23,7 +24,8 @@ class ConfChange(Struct):
     """A requested membership change whose new servers are still catching up (thesis 4.2.1).
 
     target_index: the leader's last index when the current round of catching up began; the round is
-    complete when they hold it. rounds: how many rounds were begun.
+        complete when they hold it.
+    rounds: how many rounds were begun.
     """
 
     wanted: Configuration
@@ -33,8 +35,9 @@ class ConfChange(Struct):
 
 
 class PendingRead(Struct, frozen=True):
-    """A read that waits for answers to `round` from a majority, which confirm that this server was
-    still the leader (thesis 6.4).
+    """A read that waits for answers to `round` from a majority (thesis 6.4).
+
+    They confirm that this server was still the leader.
     """
 
     request: ClientRequest
@@ -55,11 +58,10 @@ MAX_PENDING_READS = 10_000
 def rescaled_moment(at_ms: float, now_ms: float, factor: float) -> float:
     """The point in time whose distance from `now_ms` is `factor` times as long.
 
-    >>> (
-    ...     rescaled_moment(90.0, now_ms=100.0, factor=2.0),
-    ...     rescaled_moment(-inf, now_ms=100.0, factor=2.0),
-    ... )
-    (80.0, -inf)
+    >>> rescaled_moment(90.0, now_ms=100.0, factor=2.0)
+    80.0
+    >>> rescaled_moment(-inf, now_ms=100.0, factor=2.0)
+    -inf
     """
     return now_ms + (at_ms - now_ms) * factor
 
@@ -110,16 +112,15 @@ class LeaderState(Struct):
         sent = self.sent
         if sent:
             (first, first_ms), (last, last_ms) = sent[0], sent[-1]
-            if (
-                self.round - last <= (last - first) / EXACT_ROUNDS
-                and now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS
-            ):
+            close_in_number = self.round - last <= (last - first) / EXACT_ROUNDS
+            if close_in_number and now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS:
                 return
         sent.append((self.round, now_ms))
 
     def rescale(self, now_ms: float, factor: float) -> None:
-        """Multiply the distance of every stored time from `now_ms` by `factor`, after a change of
-        the clock's rate.
+        """Multiply the distance of every stored time from `now_ms` by `factor`.
+
+        This follows a change of the clock's rate.
         """
         self.quorum_heard_ms = rescaled_moment(self.quorum_heard_ms, now_ms, factor)
         self.lease_until_ms = rescaled_moment(self.lease_until_ms, now_ms, factor)
@@ -128,8 +129,7 @@ class LeaderState(Struct):
             (number, rescaled_moment(sent_ms, now_ms, factor)) for number, sent_ms in self.sent
         )
         if self.transfer:
-            self.transfer = LeaderTransfer(
-                self.transfer.target, rescaled_moment(self.transfer.deadline_ms, now_ms, factor)
-            )
+            deadline_ms = rescaled_moment(self.transfer.deadline_ms, now_ms, factor)
+            self.transfer = LeaderTransfer(self.transfer.target, deadline_ms)
         if self.change:
             self.change.began_ms = rescaled_moment(self.change.began_ms, now_ms, factor)

@@ -83,19 +83,13 @@ class Log:
 
     def configuration_at(self, index: Index) -> Configuration:
         """The configuration that applied when `index` was the last entry."""
-        return next(
-            configuration for at, configuration in reversed(self.configurations) if at <= index
-        )
+        return next(it for at, it in reversed(self.configurations) if at <= index)
 
     def term_at(self, index: Index) -> Term:
-        """The term of the entry at `index`, which must lie between `base_index` and
-        `last_index`.
-        """
-        return (
-            self.entries[index - self.base_index - 1].term
-            if index > self.base_index
-            else self.base_term
-        )
+        """The term of the entry at `index`, which must be from `base_index` to `last_index`."""
+        if index > self.base_index:
+            return self.entries[index - self.base_index - 1].term
+        return self.base_term
 
     def has(self, index: Index, term: Term) -> bool:
         """Whether the entry at `index` has this term.
@@ -112,8 +106,9 @@ class Log:
         return tuple(self.entries[begin : begin + limit])
 
     def batch(self, index: Index, limit: int, limit_bytes: int) -> tuple[Entry, ...]:
-        """Up to `limit` entries after `index` whose values have up to `limit_bytes` together, but
-        at least one entry.
+        """The entries after `index` for one message, at least one.
+
+        They are up to `limit`, and their values have up to `limit_bytes` together.
 
         The latest result is cached, because a leader asks for the same entries for each follower,
         with the same limits.
@@ -133,8 +128,9 @@ class Log:
         return index
 
     def merge(self, prev_log_index: Index, entries: tuple[Entry, ...]) -> Index:
-        """Write a leader's entries after `prev_log_index` and return the index of the last of them
-        (Figure 2, steps 3 and 4).
+        """Write a leader's entries after `prev_log_index` (Figure 2, steps 3 and 4).
+
+        Returns the index of the last of them.
 
         Entries that match are left alone, since a late message must not remove the entries that
         follow.
@@ -167,22 +163,22 @@ class Log:
         term, configuration = self.term_at(index), self.configuration_at(index)
         del self.entries[: index - self.base_index]
         self.base_index, self.base_term = index, term
-        self.configurations = [
-            (index, configuration),
-            *(it for it in self.configurations if it[0] > index),
-        ]
+        later = [it for it in self.configurations if it[0] > index]
+        self.configurations = [(index, configuration), *later]
         if self.changed_from:  # compacted entries can't be saved any more
             self.changed_from = max(self.changed_from, index + 1)
 
     def is_ahead_of(self, last_log_index: Index, last_log_term: Term) -> bool:
-        """Whether this log is more up-to-date than one with this last entry (§5.4.1): the later
-        term wins, then the longer log.
+        """Whether this log is more up-to-date than one with this last entry (§5.4.1).
+
+        The later term wins, then the longer log.
         """
         return (self.last_term, self.last_index) > (last_log_term, last_log_index)
 
     def conflict_at(self, index: Index) -> tuple[Term, Index]:
-        """The term at `index` and the first index of that term; past the end of the log, 0 and the
-        first missing index (end of §5.3).
+        """The term at `index` and the first index of that term (end of §5.3).
+
+        Past the end of the log: 0 and the first missing index.
         """
         if index > self.last_index:
             return 0, self.last_index + 1

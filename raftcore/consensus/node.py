@@ -196,7 +196,6 @@ class RaftNode:
 
     def _count_votes(self) -> None:
         me = self.state
-        # candidates, §5.2
         if me.role is CANDIDATE and self.rules.is_quorum(me.configuration, me.votes):
             self.rules.start_leading(me)
             start_round(me)
@@ -245,11 +244,8 @@ class RaftNode:
         me, rules = self.state, self.rules
         for request in requests:
             is_read = type(request.command) is Get and request.command.mode is not ReadMode.LOG
-            reply = (
-                rules.answer_read(me, request)
-                if is_read
-                else rules.answer_client_request(me, request)
-            )
+            answer = rules.answer_read if is_read else rules.answer_client_request
+            reply = answer(me, request)
             if reply:
                 me.send(request.client_id, reply)
         if me.leader_state:
@@ -258,9 +254,7 @@ class RaftNode:
             self._replicate()
 
     def _replicate(self) -> None:
-        """Send each follower what it lacks (Figure 2: "If last log index ≥ nextIndex for a
-        follower").
-        """
+        """Send each follower what it lacks (Figure 2, leaders: "last log index ≥ nextIndex")."""
         me = self.state
         for peer, progress in me.progress.items():
             if me.log.last_index >= progress.next_index:
@@ -291,9 +285,7 @@ class RaftNode:
             self._advance_commit()
 
     def _advance_commit(self) -> None:
-        """Commit what a quorum has saved, then continue with reads and membership changes that
-        waited for it.
-        """
+        """Commit what a quorum has saved; continue the reads and changes that waited for it."""
         me, rules = self.state, self.rules
         before, log_end = me.commit_index, me.log.last_index
         rules.advance_commit_index(me)
@@ -303,11 +295,8 @@ class RaftNode:
         if me.leader_state.early_reads:
             start_early_reads(me)
             self._broadcast()
-        if (
-            before < me.log.configuration_index
-            or me.configuration.is_joint
-            or me.leader_state.change
-        ):
+        was_pending = before < me.log.configuration_index
+        if was_pending or me.configuration.is_joint or me.leader_state.change:
             self._advance_change()
             if me.log.last_index > log_end:
                 self._replicate()

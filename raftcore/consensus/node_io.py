@@ -27,9 +27,7 @@ from raftcore.vocabulary.persistent_state import Record, Snapshot
 
 
 class DeadlineReached(Struct, frozen=True, gc=False):
-    """The deadline of the last Ready has passed: an election timeout, or a leader's
-    next heartbeat.
-    """
+    """The last Ready's deadline has passed: an election timeout, or a leader's next heartbeat."""
 
 
 class Saved(Struct, frozen=True, gc=False):
@@ -56,9 +54,7 @@ class ProposeConfChange(Struct, frozen=True, gc=False):
 
 
 class ProposeTransfer(Struct, frozen=True, gc=False):
-    """A request to the leader to transfer its leadership, after `why_no_transfer` has
-    allowed it.
-    """
+    """A request to the leader to transfer its leadership, which `why_no_transfer` has allowed."""
 
     target: ServerId
 

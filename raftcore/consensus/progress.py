@@ -1,5 +1,6 @@
-"""What a leader knows of each follower: nextIndex and matchIndex (Figure 2) and flow control, as in
-etcd's `tracker.Progress`.
+"""What a leader knows of each follower: nextIndex and matchIndex (Figure 2), and flow control.
+
+The model is etcd's `tracker.Progress`.
 """
 
 from collections import deque
@@ -74,8 +75,9 @@ class Progress(Struct):
 
     @property
     def needed_after(self) -> Index | None:
-        """The index after which this leader must keep all entries for the follower; None if the
-        follower is not catching up by snapshot.
+        """The index after which this leader must keep all entries for the follower.
+
+        None if the follower is not catching up by snapshot.
         """
         if self.snapshot:
             return self.snapshot.last_included_index

@@ -9,7 +9,7 @@ only in the term of its request.
 from raftcore.consensus.extensions.snapshots import send_chunk, start_install_snapshot
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
-from raftcore.consensus.state import NodeState
+from raftcore.consensus.state import NodeState, refuse
 from raftcore.vocabulary.basic_types import LEADER, PROBE, REPLICATE, SNAPSHOT, Index, ServerId
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -30,35 +30,18 @@ def answer_client_request(me: NodeState, request: ClientRequest) -> ClientReply 
     Only a leader accepts commands (§8).
     """
     if me.role is not LEADER:
-        return ClientReply(
-            request.client_id,
-            request.sequence_num,
-            me.id,
-            ok=False,
-            leader_id=me.leader_id,
-            reason=Reason.NOT_LEADER,
-        )
-    # thesis 3.10: otherwise the target might never catch up
-    if me.leader_state and me.leader_state.transfer:
-        return ClientReply(
-            request.client_id, request.sequence_num, me.id, ok=False, reason=Reason.TRANSFERRING
-        )
-    me.log.append(
-        Entry(
-            me.current_term,
-            request.command,
-            request.client_id,
-            request.sequence_num,
-            request.session_id,
-            me.now_ms,
-        )
-    )
+        return refuse(me, request, Reason.NOT_LEADER, me.leader_id)
+    if me.leader_state and me.leader_state.transfer:  # or its target may never catch up
+        return refuse(me, request, Reason.TRANSFERRING)  # thesis 3.10
+    client, number, session = request.client_id, request.sequence_num, request.session_id
+    me.log.append(Entry(me.current_term, request.command, client, number, session, me.now_ms))
     return None
 
 
 def start_append_entries(me: NodeState, follower: ServerId) -> None:
-    """Send a follower the entries that it lacks, up to the limit in flight (§5.3), or a snapshot if
-    they are compacted away (§7).
+    """Send a follower the entries that it lacks, up to the limit in flight (§5.3).
+
+    If they are compacted away, send a snapshot (§7).
     """
     progress, config = me.progress[follower], me.config
     next_index, last_index = progress.next_index, me.log.last_index
@@ -112,20 +95,16 @@ def send_entries(
 
 
 def handle_append_entries_reply(me: NodeState, reply: AppendEntriesReply) -> None:
-    """Update nextIndex and matchIndex (Figure 2, leaders), and the heartbeat round that the
-    follower has answered (thesis 6.4).
+    """Update nextIndex and matchIndex (Figure 2, leaders), and the answered round (thesis 6.4).
 
     A reply to a request of an earlier term is ignored, even if the follower was already in this
     term when it refused.
     """
     follower, leader_state = reply.follower_id, me.leader_state
     progress = me.progress.get(follower)
-    if (
-        progress is None
-        or leader_state is None
-        or reply.term != me.current_term
-        or reply.reason is STALE_TERM
-    ):
+    if progress is None or leader_state is None:
+        return
+    if reply.term != me.current_term or reply.reason is STALE_TERM:
         return
     if reply.round > leader_state.answered.get(follower, 0):
         leader_state.answered[follower] = reply.round
@@ -165,8 +144,9 @@ def backtrack(log: Log, reply: AppendEntriesReply) -> Index:
 
 
 def advance_commit_index(me: NodeState) -> None:
-    """Commit the highest index that a quorum has saved, if its entry is of the leader's own term
-    (§5.3, §5.4.2, Figure 8).
+    """Commit the highest index that a quorum has saved (§5.3).
+
+    Its entry must be of the leader's own term (§5.4.2, Figure 8).
     """
     if me.commit_index == me.log.last_index:
         return
@@ -187,11 +167,8 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
 
     me.follow(request.leader_id, request.round)
     if not me.log.has(request.prev_log_index, request.prev_log_term):  # 2
-        return reject_append(
-            me,
-            request,
-            Reason.LOG_GAP if request.prev_log_index > me.log.last_index else Reason.LOG_CONFLICT,
-        )
+        is_gap = request.prev_log_index > me.log.last_index
+        return reject_append(me, request, Reason.LOG_GAP if is_gap else Reason.LOG_CONFLICT)
 
     last_new_index = me.log.merge(request.prev_log_index, request.entries)  # 3, 4
     if request.leader_commit > me.commit_index:  # 5
@@ -200,18 +177,16 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
 
 
 def reject_append(me: NodeState, request: AppendEntries, reason: Reason) -> AppendEntriesReply:
-    """Refuse because of the log, and name the conflicting term and its first index
-    (end of §5.3).
-    """
+    """Refuse because of the log; name the conflicting term and its first index (end of §5.3)."""
     conflict_term, conflict_index = me.log.conflict_at(request.prev_log_index)
     return AppendEntriesReply(
         me.current_term,
         me.id,
-        False,
-        0,
-        request.prev_log_index,
-        conflict_term,
-        conflict_index,
-        reason,
-        request.round,
+        success=False,
+        match_index=0,
+        prev_log_index=request.prev_log_index,
+        conflict_term=conflict_term,
+        conflict_index=conflict_index,
+        reason=reason,
+        round=request.round,
     )

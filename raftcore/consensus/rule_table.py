@@ -1,8 +1,6 @@
 """The table of the rules that a server follows.
 
-A student's function or a planted bug can replace any of them:
-
-Rules(answer_request_vote=mine)
+A student's function or a planted bug can replace any of them: `Rules(answer_request_vote=mine)`
 """
 
 from collections.abc import Callable
@@ -50,8 +48,9 @@ from raftcore.vocabulary.sessions import answer_repeated_command
 
 
 class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
-    """The rules of Figure 2 and of the thesis, each a function of the server's state and its
-    arguments. The defaults are correct.
+    """The rules of Figure 2 and of the thesis. The defaults are correct.
+
+    Each is a function of the server's state and its arguments.
 
     A custom rule may assign fields as Figure 2 does (`me.voted_for = …`, `me.commit_index = …`) or
     call the state's methods (`me.vote_for(…)`). Only leadership must start with

@@ -185,8 +185,9 @@ class NodeState:
 
     @property
     def can_campaign(self) -> bool:
-        """Whether this server may start an election: it is a voter, or an uncommitted configuration
-        has just removed it from the voters.
+        """Whether this server may start an election.
+
+        It is a voter, or an uncommitted configuration has just removed it from the voters.
 
         A removed voter may hold entries that the remaining voters lack. It then leads without
         counting itself (thesis 4.2.2).
@@ -209,11 +210,8 @@ class NodeState:
             self.removed_peers = tuple(peer for peer in self.progress if peer not in self.peers)
 
     def emit_configuration(self) -> None:
-        self.emit(
-            ConfigurationChanged(
-                self.now_ms, self.id, self.log.configuration_index, self.configuration
-            )
-        )
+        index = self.log.configuration_index
+        self.emit(ConfigurationChanged(self.now_ms, self.id, index, self.configuration))
 
     def drop_removed_peers(self) -> None:
         for peer in self.removed_peers:
@@ -244,9 +242,7 @@ class NodeState:
         self.count_vote(self.id)
 
     def become_leader(self) -> None:
-        """Start to lead: nextIndex is the end of the log for every follower, and matchIndex is 0
-        (Figure 2).
-        """
+        """Start to lead: each nextIndex is the end of the log, each matchIndex 0 (Figure 2)."""
         self._set_role(LEADER)
         self.progress = {peer: Progress(self.log.last_index + 1) for peer in self.peers}
         self.leader_state = LeaderState(quorum_heard_ms=self.now_ms)
@@ -255,8 +251,9 @@ class NodeState:
         self._set_leader(self.id)
 
     def follow(self, leader_id: ServerId, heard_round: int = 0) -> None:
-        """Accept the sender of a current AppendEntries or InstallSnapshot as leader, and reset the
-        election timer (§5.2).
+        """Accept a leader and reset the election timer (§5.2).
+
+        The leader is the sender of a current AppendEntries or InstallSnapshot.
         """
         self.leader_heard_ms = self.now_ms
         self.leader_round = max(self.leader_round, heard_round)
@@ -271,9 +268,8 @@ class NodeState:
     def step_down(self) -> None:
         """Become a follower in the same term. The vote of this term stays as it is."""
         if self.leader_state and self.leader_state.transfer:
-            self.emit(
-                TransferEnded(self.now_ms, self.id, self.leader_state.transfer.target, done=False)
-            )
+            target = self.leader_state.transfer.target
+            self.emit(TransferEnded(self.now_ms, self.id, target, done=False))
             self.leader_state.transfer = None
         self._set_role(FOLLOWER)
 
@@ -289,30 +285,19 @@ class NodeState:
         self.emit(RoleChanged(self.now_ms, self.id, role, self.current_term))
 
     def _end_leadership(self, leader_state: LeaderState) -> None:
-        """Refuse the reads that wait, so that their clients ask another server, and end a transfer
-        or a membership change.
+        """End a transfer or a membership change, and refuse the reads that wait.
+
+        Their clients then ask another server.
         """
         self.reset_election_timer()  # a leader has none
         self.leader_state = None
         for request in [*leader_state.early_reads, *(read.request for read in leader_state.reads)]:
-            self.send(
-                request.client_id,
-                ClientReply(
-                    request.client_id,
-                    request.sequence_num,
-                    self.id,
-                    ok=False,
-                    reason=Reason.NOT_LEADER,
-                ),
-            )
+            self.send(request.client_id, refuse(self, request, Reason.NOT_LEADER))
         if leader_state.transfer:
             self.transfer_target = leader_state.transfer.target
         if leader_state.change:
-            self.emit(
-                MembershipChangeEnded(
-                    self.now_ms, self.id, f"{self.id} is no longer the leader; ask the new one"
-                )
-            )
+            why = f"{self.id} is no longer the leader; ask the new one"
+            self.emit(MembershipChangeEnded(self.now_ms, self.id, why))
 
     def _set_leader(self, leader_id: ServerId) -> None:
         self.leader_id = leader_id
@@ -320,18 +305,10 @@ class NodeState:
         self.emit_transfer_result()
 
     def emit_transfer_result(self) -> None:
-        """Emit how the transfer ended that was in progress when this server lost its leadership,
-        once the next leader is known.
-        """
+        """Once the next leader is known, emit how this server's transfer ended."""
         if self.transfer_target and self.leader_id:
-            self.emit(
-                TransferEnded(
-                    self.now_ms,
-                    self.id,
-                    self.transfer_target,
-                    done=self.leader_id == self.transfer_target,
-                )
-            )
+            done = self.leader_id == self.transfer_target
+            self.emit(TransferEnded(self.now_ms, self.id, self.transfer_target, done=done))
             self.transfer_target = None
 
     # ---- votes, commit and time
@@ -357,15 +334,15 @@ class NodeState:
         self.deadline_ms = self.now_ms + self.min_timeout_ms + self.timeout_range_ms * self.draw()
 
     def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
-        """Let the election timeout end after this time, as if the clock had jumped: then the leader
-        may have been heard longer ago, too.
+        """Let the election timeout end after this time, as if the clock had jumped.
+
+        Then the leader may have been heard longer ago, too.
         """
         self.deadline_ms = now_ms + remaining_ms
         self.leader_heard_ms = min(self.leader_heard_ms, self.deadline_ms - self.min_timeout_ms)
 
     def set_clock_rate(self, rate: float, now_ms: float) -> None:
-        """Let this server's clock count `rate` milliseconds for each simulated one, from `now_ms`
-        on.
+        """From `now_ms` on, let this clock count `rate` milliseconds for each simulated one.
 
         Elapsed and remaining time by this server's own clock do not change, so every stored time is
         converted. Leases depend on all of them (thesis 6.4.1).
@@ -383,9 +360,8 @@ class NodeState:
         servers change at once, votes are refused at least until a lease ends, as before
         (thesis 6.4.1).
         """
-        self._rescale_times(
-            now_ms, config.election_timeout_ms[0] / self.config.election_timeout_ms[0]
-        )
+        factor = config.election_timeout_ms[0] / self.config.election_timeout_ms[0]
+        self._rescale_times(now_ms, factor)
         self.now_ms, self.config = now_ms, config
         self._scale_timeouts()
         if self.leader_state is None:
@@ -409,23 +385,15 @@ class NodeState:
             progress.snapshot_ms = rescaled_moment(progress.snapshot_ms, now_ms, factor)
         if self.leader_state:
             self.leader_state.rescale(now_ms, factor)
-            if self.leader_state.lease_until_ms > -inf:
-                self.emit(
-                    QuorumHeard(
-                        now_ms,
-                        self.id,
-                        self.leader_state.quorum_heard_ms,
-                        self.leader_state.lease_until_ms,
-                    )
-                )
+            heard_ms, until_ms = self.leader_state.quorum_heard_ms, self.leader_state.lease_until_ms
+            if until_ms > -inf:
+                self.emit(QuorumHeard(now_ms, self.id, heard_ms, until_ms))
 
     def _scale_timeouts(self) -> None:
         """Convert the configured durations into simulated time."""
         shortest, longest = self.config.election_timeout_ms
-        self.min_timeout_ms, self.timeout_range_ms = (
-            self.scaled_ms(shortest),
-            self.scaled_ms(longest - shortest),
-        )
+        self.min_timeout_ms = self.scaled_ms(shortest)
+        self.timeout_range_ms = self.scaled_ms(longest - shortest)
         self.heartbeat_ms = self.scaled_ms(self.config.heartbeat_ms)
         self.max_timeout_ms = self.scaled_ms(longest)
         # voters' clocks may run faster (thesis 6.4.1)
@@ -445,17 +413,18 @@ class NodeState:
 
     def emit_progress(self, follower: ServerId) -> None:
         """Emit what this leader now knows of a follower."""
-        progress = self.progress[follower]
+        it = self.progress[follower]
         self.emit(
-            ProgressChanged(
-                self.now_ms,
-                self.id,
-                follower,
-                progress.next_index,
-                progress.match_index,
-                progress.state,
-            )
+            ProgressChanged(self.now_ms, self.id, follower, it.next_index, it.match_index, it.state)
         )
+
+
+def refuse(
+    me: NodeState, request: ClientRequest, reason: Reason, leader_id: ServerId | None = None
+) -> ClientReply:
+    """The reply to a request that is not carried out. `leader_id`: whom to ask instead (§8)."""
+    client, number = request.client_id, request.sequence_num
+    return ClientReply(client, number, me.id, ok=False, leader_id=leader_id, reason=reason)
 
 
 def log_base(

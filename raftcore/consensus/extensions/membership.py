@@ -27,9 +27,7 @@ CHANGE_IN_PROGRESS = "another membership change is in progress; wait until it is
 
 
 def why_no_change(me: NodeState, wanted: Configuration) -> str:
-    """Why this server can't start to change the configuration to `wanted`, as a sentence; "" if it
-    can.
-    """
+    """Why this server can't start a change to `wanted`, as a sentence; "" if it can."""
     if me.leader_state is None:
         return f"{me.id} does not lead"
     if not wanted.voters:
@@ -37,11 +35,8 @@ def why_no_change(me: NodeState, wanted: Configuration) -> str:
     both = [name for name in wanted.learners if name in wanted.voters]
     if both:
         return f"{both[0]} can't be a voter and a learner at once; name it once"
-    if (
-        me.leader_state.change
-        or me.configuration.is_joint
-        or me.log.configuration_index > me.commit_index
-    ):
+    uncommitted = me.log.configuration_index > me.commit_index
+    if me.leader_state.change or me.configuration.is_joint or uncommitted:
         return CHANGE_IN_PROGRESS
     # else two leaders could change it at once (raft-dev, 2015)
     if not has_committed_in_its_term(me):
@@ -67,12 +62,8 @@ def advance_change(me: NodeState) -> None:
         return
     if now.is_joint:
         if has_committed_in_its_term(me):
-            append_configuration(
-                me,
-                Configuration(
-                    now.next_voters, learners=sorted_unique(now.learners + now.learners_next)
-                ),
-            )
+            learners = sorted_unique(now.learners + now.learners_next)
+            append_configuration(me, Configuration(now.next_voters, learners=learners))
     elif leader_state.change is None or now == leader_state.change.wanted:
         end_change(me)
     else:
@@ -82,9 +73,7 @@ def advance_change(me: NodeState) -> None:
 
 
 def next_step(me: NodeState, now: Configuration, change: ConfChange) -> Configuration | None:
-    """The next configuration on the way to the wanted one; None while new servers are
-    catching up.
-    """
+    """The next configuration on the way to the wanted one; None while new servers catch up."""
     wanted = change.wanted
     new_voters = without(wanted.voters, now.voters)
     missing_learners = without(new_voters, now.learners)
@@ -102,16 +91,21 @@ def joint(now: Configuration, wanted: Configuration) -> Configuration:
 
     A voter that is to become a learner stays a voter until the joint phase ends.
 
-    >>> joint(Configuration(("S1", "S2", "S3")), Configuration(("S1", "S4"), learners=("S3", "S5")))
-    Configuration(voters=('S1', 'S2', 'S3'), next_voters=('S1', 'S4'), learners=('S5',), learners_next=('S3',))
+    >>> now = Configuration(("S1", "S2", "S3"))
+    >>> both = joint(now, Configuration(("S1", "S4"), learners=("S3", "S5")))
+    >>> both.voters, both.next_voters
+    (('S1', 'S2', 'S3'), ('S1', 'S4'))
+    >>> both.learners, both.learners_next
+    (('S5',), ('S3',))
     """
     learners = without(wanted.learners, now.voters)
     return Configuration(now.voters, wanted.voters, learners, without(wanted.learners, learners))
 
 
 def have_caught_up(me: NodeState, change: ConfChange, new_voters: tuple[ServerId, ...]) -> bool:
-    """Whether the new servers received a round's entries within an election timeout, so that they
-    will not delay commits (thesis 4.2.1).
+    """Whether the new servers received a round's entries within an election timeout.
+
+    Then they will not delay commits (thesis 4.2.1).
 
     Starts the next round if they took longer, and gives the change up after too many rounds or too
     much time.
@@ -125,19 +119,11 @@ def have_caught_up(me: NodeState, change: ConfChange, new_voters: tuple[ServerId
     if not behind:
         if took_ms <= me.max_timeout_ms:
             return True
-        change.target_index, change.began_ms, change.rounds = (
-            me.log.last_index,
-            me.now_ms,
-            change.rounds + 1,
-        )
+        change.target_index, change.began_ms = me.log.last_index, me.now_ms
+        change.rounds += 1
     if change.rounds > MAX_CATCH_UP_ROUNDS or took_ms > MAX_TIMEOUTS_PER_ROUND * me.max_timeout_ms:
-        end_change(
-            me,
-            (
-                f"{', '.join(behind or new_voters)} did not catch up in time, "
-                "so no new server gets a vote"
-            ),
-        )
+        slow = ", ".join(behind or new_voters)
+        end_change(me, f"{slow} did not catch up in time, so no new server gets a vote")
     return False
 
 
@@ -148,9 +134,7 @@ def append_configuration(me: NodeState, configuration: Configuration) -> None:
 
 
 def end_change(me: NodeState, why: str = "") -> None:
-    """End the requested change: its configuration is committed, or it has failed for the reason
-    `why`.
-    """
+    """End the requested change: it is committed, or has failed for the reason `why`."""
     assert me.leader_state
     if me.leader_state.change:
         me.leader_state.change = None
@@ -158,8 +142,9 @@ def end_change(me: NodeState, why: str = "") -> None:
 
 
 def is_removed(me: NodeState) -> bool:
-    """Whether a configuration without this server's vote is committed, so that a leader's work is
-    done (4.2.2).
+    """Whether a configuration without this server's vote is committed.
+
+    Then a leader's work is done (thesis 4.2.2).
     """
     return not me.is_voter and me.log.configuration_index <= me.commit_index
 

@@ -7,9 +7,7 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def start_pre_vote(me: NodeState) -> None:
-    """Ask every other voter whether it would vote for this server, without starting a new term
-    (thesis 9.6).
-    """
+    """Ask every other voter whether it would vote for this server; start no term (thesis 9.6)."""
     me.reset_election_timer()
     me.leader_id = None
     me.pre_votes = set()
@@ -17,11 +15,10 @@ def start_pre_vote(me: NodeState) -> None:
     next_term = me.current_term + 1
     me.emit(PreVoteStarted(me.now_ms, me.id, next_term))
     count_pre_vote(me, me.id)
+    request = PreVote(next_term, me.id, me.log.last_index, me.log.last_term, me.asked_ms)
     for voter in me.configuration.all_voters:
         if voter != me.id:
-            me.send(
-                voter, PreVote(next_term, me.id, me.log.last_index, me.log.last_term, me.asked_ms)
-            )
+            me.send(voter, request)
 
 
 def answer_pre_vote(me: NodeState, request: PreVote) -> PreVoteReply:
@@ -51,14 +48,7 @@ def answer_pre_vote(me: NodeState, request: PreVote) -> PreVoteReply:
 
 
 def deny_pre_vote(me: NodeState, request: PreVote, reason: Reason) -> PreVoteReply:
-    return PreVoteReply(
-        me.current_term,
-        request.next_term,
-        me.id,
-        vote_granted=False,
-        reason=reason,
-        asked_ms=request.asked_ms,
-    )
+    return PreVoteReply(me.current_term, request.next_term, me.id, False, reason, request.asked_ms)
 
 
 def handle_pre_vote_reply(me: NodeState, reply: PreVoteReply) -> None:
@@ -66,10 +56,8 @@ def handle_pre_vote_reply(me: NodeState, reply: PreVoteReply) -> None:
 
     One for an earlier attempt is ignored: its voter may hear from a leader by now.
     """
-    still_asked = (
-        me.pre_votes and reply.next_term == me.current_term + 1 and reply.asked_ms == me.asked_ms
-    )
-    if still_asked and reply.vote_granted:
+    of_this_attempt = reply.next_term == me.current_term + 1 and reply.asked_ms == me.asked_ms
+    if me.pre_votes and of_this_attempt and reply.vote_granted:
         count_pre_vote(me, reply.voter_id)
 
 

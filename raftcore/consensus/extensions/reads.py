@@ -8,7 +8,7 @@ lease (6.4.1) and tells a leader whether it is cut off (6.2).
 """
 
 from raftcore.consensus.leader_state import MAX_PENDING_READS, LeaderState, PendingRead
-from raftcore.consensus.state import NodeState
+from raftcore.consensus.state import NodeState, refuse
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.events import QuorumHeard, ReadStarted
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
@@ -23,63 +23,45 @@ def answer_read(me: NodeState, request: ClientRequest) -> ClientReply | None:
     once; otherwise the read waits for a heartbeat round.
     """
     mode = request.command.mode if isinstance(request.command, Get) else None
+    leader_state = me.leader_state
     if mode is ReadMode.STALE:
         me.reads.append(request)
-    elif me.leader_state is None:
-        return ClientReply(
-            request.client_id,
-            request.sequence_num,
-            me.id,
-            ok=False,
-            leader_id=me.leader_id,
-            reason=Reason.NOT_LEADER,
-        )
-    elif (
-        mode is ReadMode.LEASE
-        and has_committed_in_its_term(me)
-        and holds_lease(me, me.leader_state)
-    ):
+    elif leader_state is None:
+        return refuse(me, request, Reason.NOT_LEADER, me.leader_id)
+    elif mode is ReadMode.LEASE and has_committed_in_its_term(me) and holds_lease(me, leader_state):
         me.reads.append(request)
-    elif len(me.leader_state.early_reads) + len(me.leader_state.reads) >= MAX_PENDING_READS:
-        return ClientReply(
-            request.client_id,
-            request.sequence_num,
-            me.id,
-            ok=False,
-            reason=Reason.TOO_MANY_REQUESTS,
-        )
+    elif len(leader_state.early_reads) + len(leader_state.reads) >= MAX_PENDING_READS:
+        return refuse(me, request, Reason.TOO_MANY_REQUESTS)
     elif not has_committed_in_its_term(me):  # thesis 6.4, step 1
-        me.leader_state.early_reads.append(request)
+        leader_state.early_reads.append(request)
     else:
-        await_round(me, me.leader_state, request)
+        await_round(me, leader_state, request)
     return None
 
 
 def has_committed_in_its_term(me: NodeState) -> bool:
-    """Whether the leader has committed an entry of its own term, and therefore knows which entries
-    are committed (§5.4.2, §8).
+    """Whether the leader has committed an entry of its own term.
+
+    Only then does it know which entries are committed (§5.4.2, §8).
     """
     return me.log.term_at(me.commit_index) == me.current_term
 
 
 def holds_lease(me: NodeState, leader_state: LeaderState) -> bool:
-    """Whether no other server can have been elected (thesis 6.4.1), because a majority refuses its
-    votes until the lease ends.
+    """Whether no other server can have been elected (thesis 6.4.1).
+
+    A majority refuses its votes until the lease ends.
 
     A leadership transfer starts an election regardless of that, so a leader that has started one
     has no lease any more.
     """
     confirm_rounds(me, leader_state)
-    return (
-        me.config.leader_guard
-        and me.now_ms < leader_state.lease_until_ms
-        and not leader_state.transferred
-    )
+    unexpired = me.now_ms < leader_state.lease_until_ms
+    return me.config.leader_guard and unexpired and not leader_state.transferred
 
 
 def await_round(me: NodeState, leader_state: LeaderState, request: ClientRequest) -> None:
-    """Queue a read until a majority has answered a heartbeat round that is sent after the read
-    arrived (thesis 6.4, steps 2 and 3).
+    """Queue a read until a majority has answered a later round (thesis 6.4, steps 2 and 3).
 
     Reads that arrive together share a round. A round that was already sent does not count, even in
     the same instant: a server that answered it may follow another leader by now.
@@ -87,16 +69,8 @@ def await_round(me: NodeState, leader_state: LeaderState, request: ClientRequest
     if leader_state.round_is_sent:
         start_round(me)
     leader_state.reads.append(PendingRead(request, leader_state.round))
-    me.emit(
-        ReadStarted(
-            me.now_ms,
-            me.id,
-            request.client_id,
-            request.sequence_num,
-            me.commit_index,
-            leader_state.round,
-        )
-    )
+    client, number = request.client_id, request.sequence_num
+    me.emit(ReadStarted(me.now_ms, me.id, client, number, me.commit_index, leader_state.round))
 
 
 def start_round(me: NodeState) -> None:
@@ -110,9 +84,7 @@ def start_round(me: NodeState) -> None:
 
 
 def confirm_rounds(me: NodeState, leader_state: LeaderState) -> None:
-    """Release the reads and extend the lease according to the latest round that a majority has
-    answered.
-    """
+    """Release the reads and extend the lease, by the latest round that a majority has answered."""
     confirmed_round = quorum_index(me.configuration, leader_state.answered)
     while leader_state.reads and leader_state.reads[0].round <= confirmed_round:
         me.reads.append(leader_state.reads.popleft().request)
@@ -142,8 +114,9 @@ def start_early_reads(me: NodeState) -> None:
 
 
 def has_lost_majority(me: NodeState) -> bool:
-    """Whether no majority has answered this leader for an election timeout, so that it must step
-    down (check-quorum, thesis 6.2).
+    """Whether no majority has answered this leader for an election timeout.
+
+    Then it must step down (check-quorum, thesis 6.2).
 
     A sole voter is a majority by itself, however long it was paused or waited for its disk.
     """

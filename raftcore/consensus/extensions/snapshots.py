@@ -37,26 +37,26 @@ def max_entries_in_flight(me: NodeState) -> int:
 
 
 def needed_by_followers(me: NodeState, index: Index) -> list[Index]:
-    """The indexes after which followers that catch up by snapshot need all entries; without them
-    they would need another snapshot.
+    """The indexes after which followers that catch up by snapshot need all entries.
+
+    Without them they would need another snapshot.
 
     A follower that has fallen behind by more entries than could have been sent during the transfer
     is too slow or down, and is left out. This bounds the log.
     """
     assert me.snapshot
     chunks = len(me.snapshot.data) // me.config.snapshot_chunk_bytes + 1
+    in_flight = max_entries_in_flight(me)
     needed = []
     for progress in me.progress.values():
         needed_after = progress.needed_after
         if needed_after is None or needed_after < me.log.base_index:
             continue
         lag = index - needed_after
-        if lag <= max_entries_in_flight(me) * chunks:
+        keeps_up = lag <= in_flight * chunks
+        if keeps_up:
             needed.append(needed_after)
-        progress.catching_up = (
-            progress.catching_up
-            and max_entries_in_flight(me) < lag <= max_entries_in_flight(me) * chunks
-        )
+        progress.catching_up = progress.catching_up and keeps_up and lag > in_flight
     return needed
 
 
@@ -79,11 +79,8 @@ def send_chunk(me: NodeState, follower: ServerId) -> None:
     replies to the one before.
     """
     progress = me.progress[follower]
-    if (
-        progress.offset == 0
-        and me.snapshot
-        and me.now_ms - progress.snapshot_ms >= me.max_timeout_ms
-    ):
+    is_silent = me.now_ms - progress.snapshot_ms >= me.max_timeout_ms
+    if progress.offset == 0 and me.snapshot and is_silent:
         progress.send_snapshot(me.snapshot, me.now_ms)
     snapshot, leader_state = progress.snapshot, me.leader_state
     assert snapshot
@@ -109,29 +106,22 @@ def handle_install_snapshot_reply(me: NodeState, reply: InstallSnapshotReply) ->
     A reply to an earlier term is ignored.
     """
     progress, leader_state = me.progress.get(reply.follower_id), me.leader_state
-    if (
-        progress is None
-        or leader_state is None
-        or reply.term != me.current_term
-        or reply.reason is STALE_TERM
-    ):
+    if progress is None or leader_state is None:
+        return
+    if reply.term != me.current_term or reply.reason is STALE_TERM:
         return
     if reply.round > leader_state.answered.get(reply.follower_id, 0):
         leader_state.answered[reply.follower_id] = reply.round
     progress.snapshot_ms = me.now_ms
-    is_current = (
-        progress.snapshot is not None
-        and reply.last_included_index == progress.snapshot.last_included_index
-    )
+    sent = progress.snapshot
+    is_current = sent is not None and reply.last_included_index == sent.last_included_index
     if reply.installed:
         if progress.update_match(reply.last_included_index, leader_state.round):
             me.emit_progress(reply.follower_id)
-    elif (
-        is_current
-        and progress.state is SNAPSHOT
-        and progress.update_offset(reply.offset, reply.round, leader_state.round)
-    ):
-        send_chunk(me, reply.follower_id)
+    elif is_current and progress.state is SNAPSHOT:
+        is_news = progress.update_offset(reply.offset, reply.round, leader_state.round)
+        if is_news:
+            send_chunk(me, reply.follower_id)
 
 
 # ---- follower
@@ -141,15 +131,11 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
     """InstallSnapshot RPC, receiver (Figure 13). The step numbers are the paper's."""
     index = request.last_included_index
     if request.term < me.current_term:  # 1
-        return InstallSnapshotReply(
-            me.current_term, me.id, 0, 0, installed=False, reason=STALE_TERM
-        )
+        return InstallSnapshotReply(me.current_term, me.id, 0, 0, False, reason=STALE_TERM)
 
     me.follow(request.leader_id, request.round)
     if index <= me.commit_index:  # an old snapshot must not shorten the log
-        return InstallSnapshotReply(
-            me.current_term, me.id, index, 0, installed=True, round=request.round
-        )
+        return acknowledge(me, request, installed=True)
 
     if me.incoming_snapshot is None or not me.incoming_snapshot.matches(request):  # 2
         me.incoming_snapshot = SnapshotTransfer(request)
@@ -157,16 +143,18 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
     if request.offset == len(received):  # 3
         received += request.data
         if request.done:
-            install_snapshot(
-                me,
-                Snapshot(index, request.last_included_term, request.configuration, bytes(received)),
-            )
-            return InstallSnapshotReply(
-                me.current_term, me.id, index, 0, installed=True, round=request.round
-            )
-    return InstallSnapshotReply(
-        me.current_term, me.id, index, len(received), installed=False, round=request.round
-    )  # 4
+            term, data = request.last_included_term, bytes(received)
+            install_snapshot(me, Snapshot(index, term, request.configuration, data))
+            return acknowledge(me, request, installed=True)
+    return acknowledge(me, request, installed=False, offset=len(received))  # 4
+
+
+def acknowledge(
+    me: NodeState, request: InstallSnapshot, installed: bool, offset: int = 0
+) -> InstallSnapshotReply:
+    """The reply to a chunk. `offset`: how many bytes of an incomplete snapshot are here."""
+    index = request.last_included_index
+    return InstallSnapshotReply(me.current_term, me.id, index, offset, installed, request.round)
 
 
 def install_snapshot(me: NodeState, snapshot: Snapshot) -> None:

@@ -6,8 +6,9 @@ from raftcore.vocabulary.messages import PreVote, RequestVote
 
 
 def hears_leader(me: NodeState, request: RequestVote | PreVote) -> bool:
-    """Whether this server heard from a leader within the minimum election timeout, and therefore
-    refuses to vote (thesis 4.2.3).
+    """Whether this server heard from a leader within the minimum election timeout.
+
+    Then it refuses to vote (thesis 4.2.3).
 
     The refusal also holds for a term that this server has already entered, since the leader's lease
     depends on it (thesis 6.4.1). It does not hold for an election that the leader asked for itself.

@@ -1,5 +1,6 @@
-"""Leadership transfer (thesis 3.10): the leader stops accepting commands, brings the target up to
-date and sends it TimeoutNow.
+"""Leadership transfer (thesis 3.10).
+
+The leader stops accepting commands, brings the target up to date and sends it TimeoutNow.
 
 As in etcd, a transfer to another server replaces the one in progress, and a transfer to the leader
 itself cancels it.
@@ -29,10 +30,8 @@ def why_no_transfer(me: NodeState, target: ServerId) -> str:
     if target in me.configuration.learners:
         return f"{target} is a learner, and a learner can't lead; make it a voter first"
     if target not in me.configuration.all_voters:
-        return (
-            f"{target} is not a voter of this cluster; choose one of "
-            f"{', '.join(me.configuration.all_voters)}"
-        )
+        voters = ", ".join(me.configuration.all_voters)
+        return f"{target} is not a voter of this cluster; choose one of {voters}"
     if current and current.target == target:
         return (
             f"{me.id} is already transferring its leadership to {target}; wait, "
@@ -60,30 +59,20 @@ def advance_transfer(me: NodeState) -> None:
 
     Cancel when the time is up or the target is no longer a voter.
     """
-    transfer = me.leader_state.transfer if me.leader_state else None
-    if me.leader_state is None or transfer is None:
+    leader_state = me.leader_state
+    if leader_state is None or leader_state.transfer is None:
         return
-    if me.now_ms >= transfer.deadline_ms or transfer.target not in me.configuration.all_voters:
-        cancel_transfer(me, me.leader_state)
-    elif (
-        transfer.target in me.progress
-        and me.progress[transfer.target].match_index == me.log.last_index
-    ):
-        me.leader_state.transferred = True
-        me.send(
-            transfer.target,
-            TimeoutNow(
-                me.current_term,
-                me.id,
-                me.leader_state.round,
-                me.leader_state.answered.get(transfer.target, 0),
-            ),
-        )
+    target, deadline_ms = leader_state.transfer.target, leader_state.transfer.deadline_ms
+    if me.now_ms >= deadline_ms or target not in me.configuration.all_voters:
+        cancel_transfer(me, leader_state)
+    elif target in me.progress and me.progress[target].match_index == me.log.last_index:
+        leader_state.transferred = True
+        answered = leader_state.answered.get(target, 0)
+        me.send(target, TimeoutNow(me.current_term, me.id, leader_state.round, answered))
 
 
 def cancel_transfer(me: NodeState, leader_state: LeaderState) -> None:
-    """Cancel the transfer and start a new heartbeat round, which makes a TimeoutNow that is still
-    in flight out of date.
+    """Cancel the transfer, and start a round that makes a TimeoutNow in flight out of date.
 
     If the target receives that TimeoutNow first, it starts an election, which is safe.
     """
@@ -99,8 +88,7 @@ def cancel_transfer(me: NodeState, leader_state: LeaderState) -> None:
 
 
 def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
-    """Whether to start an election at once, because the leader transfers its leadership to this
-    server (thesis 3.10).
+    """Whether to start an election at once, as the target of a transfer (thesis 3.10).
 
     A late request must be ignored: the leader may have cancelled the transfer and serve clients
     again. Requests carry the leader's heartbeat round, so one that is older than the latest round
@@ -108,22 +96,15 @@ def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
     does not know the latest round. It accepts only a request that was sent after the leader
     received a reply to a round that this server has seen since.
     """
-    still_wanted = (
-        request.term == me.current_term
-        and request.leader_id == me.leader_id
-        and request.round >= me.leader_round
-    )
-    return (
-        still_wanted
-        and request.answered >= me.first_round
-        and me.role is FOLLOWER
-        and me.can_campaign
-    )
+    from_leader = request.term == me.current_term and request.leader_id == me.leader_id
+    still_wanted = request.round >= me.leader_round and request.answered >= me.first_round
+    return from_leader and still_wanted and me.role is FOLLOWER and me.can_campaign
 
 
 def mark_as_transferred(me: NodeState) -> None:
-    """End leader stickiness, here and by the requests for votes also at the voters: the leader
-    asked for this election (thesis 4.2.3).
+    """End leader stickiness: the leader asked for this election (thesis 4.2.3).
+
+    It ends here, and by the requests for votes also at the voters.
     """
     me.leader_heard_ms = -inf
     me.outbox = [

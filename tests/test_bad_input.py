@@ -634,7 +634,7 @@ def test_the_longest_times_of_all_come_to_an_end() -> None:
         cluster.run_for(1e12)
 
 
-def test_a_planned_action_that_does_not_fit_when_its_time_comes_is_refused_then_and_the_run_goes_on() -> (
+def test_a_planned_action_that_does_not_fit_at_its_time_is_refused_then_and_the_run_goes_on() -> (
     None
 ):
     cluster = Cluster(3)

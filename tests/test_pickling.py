@@ -92,9 +92,7 @@ def test_what_a_hunt_a_swarm_and_an_exploration_find_comes_back() -> None:
     assert sent(swarmed) == swarmed
 
 
-def test_what_was_found_with_a_rule_that_was_written_here_goes_by_cloudpickle_as_joblib_and_dask_send_it() -> (
-    None
-):
+def test_what_was_found_with_a_local_rule_goes_by_cloudpickle_as_in_joblib_and_dask() -> None:
     def vote_twice(me, request):
         me.voted_for = None
         return election.answer_request_vote(me, request)

@@ -49,12 +49,14 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     It plays at once, unless `playing=False` or the run has a violation already, until `close`.
 
     A new cluster's time passes at once up to 20 ms before its first election timeout, so that a
-    leader appears within a few seconds. introduction: the lab plays the first election slowly, lets
-    a client set x to 1, and then invites to crash the leader. Any click or action ends this. It
-    needs a new cluster, else ConfigError.
+    leader appears within a few seconds.
 
-    # beside the notebook; `lab` at the end of a cell shows it below the cell lab.pause()
-    lab = Lab(cluster).dock()
+    introduction: the lab plays the first election slowly, lets a client set x to 1, and then
+        invites to crash the leader. Any click or action ends this. It needs a new cluster, else
+        ConfigError.
+
+    lab = Lab(cluster).dock()  # beside the notebook; `lab` at the end of a cell shows it below
+    lab.pause()
     lab.speed = 1 / 10
     lab.play()
     """

@@ -50,8 +50,7 @@ def keep_leading_while_joint(me: NodeState) -> bool:
 
 def refuse_everything(me: NodeState, request: ClientRequest) -> ClientReply:
     """Refuse the request and name the leader."""
-    # wrong
-    return ClientReply(
+    return ClientReply(  # wrong
         request.client_id,
         request.sequence_num,
         me.id,

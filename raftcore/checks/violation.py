@@ -8,10 +8,13 @@ from raftcore.vocabulary.basic_types import ServerId
 class Violation(Struct, frozen=True):
     """A property that does not hold.
 
-    property: its name. at_ms: when this was detected, in simulated milliseconds. sentence: what
-    happened. servers: those involved. evidence: positions in the trace of the events that show it,
-    the last of which violates the property. section: of the paper or the thesis, "" if the property
-    is not from there.
+    property: its name.
+    at_ms: when this was detected, in simulated milliseconds.
+    sentence: what happened.
+    servers: those involved.
+    evidence: positions in the trace of the events that show it, the last of which violates the
+        property.
+    section: of the paper or the thesis, "" if the property is not from there.
     """
 
     property: str

@@ -297,11 +297,10 @@ _VERDICT = ("term", "success", "vote_granted", "installed")
 def is_same(expected: Any, actual: Any) -> bool:
     """Whether the values are equal, or replies that differ only as those of two correct rules may.
 
-    >>> (
-    ...     is_same(RequestVoteReply(2, "S1", False, STALE_TERM), RequestVoteReply(2, "S1", False)),
-    ...     is_same("S1", "S2"),
-    ... )
-    (True, False)
+    >>> is_same(RequestVoteReply(2, "S1", False, STALE_TERM), RequestVoteReply(2, "S1", False))
+    True
+    >>> is_same("S1", "S2")
+    False
     """
     if type(expected) is not type(actual) or not isinstance(expected, _REPLIES):
         return bool(expected == actual)

@@ -153,11 +153,10 @@ def _fields(one: Any, other: Any) -> str:
     """The fields in which a message differs from a similar one; without one, those that are not as
     usual.
 
-    >>> (
-    ...     _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True)),
-    ...     _fields(RequestVoteReply(2, "S1", True), None),
-    ... )
-    ('term=2', "RequestVoteReply(term=2, voter_id='S1', vote_granted=True)")
+    >>> _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True))
+    'term=2'
+    >>> _fields(RequestVoteReply(2, "S1", True), None)
+    "RequestVoteReply(term=2, voter_id='S1', vote_granted=True)"
     """
     if not isinstance(one, Struct) or type(one) is not type(other):
         return value_text(one)

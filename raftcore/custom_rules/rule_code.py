@@ -143,9 +143,8 @@ def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
     if None in tables:
         parts["everywhere"] = table_code(tables.pop(None), rule_names)
     if tables:
-        parts["by_server"] = (
-            f"{{{', '.join(f'{server!r}: {table_code(rules, rule_names)}' for server, rules in tables.items())}}}"
-        )
+        items = (f"{server!r}: {table_code(rules, rule_names)}" for server, rules in tables.items())
+        parts["by_server"] = "{" + ", ".join(items) + "}"
     if rule_names.reference is not None:
         parts["reference"] = table_code(rule_names.reference, rule_names)
     if len(parts) == 1 and parts.keys() <= {"everywhere", "by_server"}:

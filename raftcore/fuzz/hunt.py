@@ -156,11 +156,11 @@ def hunt(
     - cores: worker processes; None for all cores. Each has a copy of the rules. Rules that cannot
       be pickled are tested on one core
     - on_progress: called with each progress message; None shows them on the screen. The last one
-      names the properties that no run exercised - size, config: of the clusters; None lets each
-      seed draw its own. With config=FIGURE_2, or with another one without extensions, no seed draws
-      membership changes, leadership transfers or snapshots. Without client sessions, correct
-      servers violate Client Integrity and Linearizability too, so these are checked only if they
-      are `wanted`
+      names the properties that no run exercised
+    - size, config: of the clusters; None lets each seed draw its own. With config=FIGURE_2, or with
+      another one without extensions, no seed draws membership changes, leadership transfers or
+      snapshots. Without client sessions, correct servers violate Client Integrity and
+      Linearizability too, so these are checked only if they are `wanted`
 
     An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while
     another property is wanted, or if servers go on answering each other in an idle cluster.

@@ -318,9 +318,8 @@ class Client:
                     "the change was given up; the voters are "
                     f"{', '.join(leader.configuration.voters)}"
                 )
-            if (
-                leader.term == asked.term or leader.configuration == action.configuration
-            ):  # in the same term, another change may have followed
+            # in the same term, another change may have followed
+            if leader.term == asked.term or leader.configuration == action.configuration:
                 return
 
     async def _leader(self) -> Status:

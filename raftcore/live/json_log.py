@@ -34,9 +34,8 @@ def last_error(text: str) -> str:
     r"""The message of the last error in a log; the line itself if it is no JSON, such as the end of
     a traceback.
 
-    >>> last_error(
-    ...     '{"level": "error", "message": "S1 does not start"}\n{"level": "info", "message": "of another process"}'
-    ... )
+    >>> error = '{"level": "error", "message": "S1 does not start"}'
+    >>> last_error(error + '\n{"level": "info", "message": "of another process"}')
     'S1 does not start'
     """
     for line in reversed(text.strip().split("\n")):

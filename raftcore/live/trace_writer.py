@@ -88,8 +88,10 @@ class TraceWriter:
     Several processes may append to the same file.
 
     They are in the file before a message that was sent after them, so no effect is recorded without
-    its cause, even after `kill -9`. on_error: called if what was emitted can't be written, and
-    nobody waits for that; None lets the event loop handle it.
+    its cause, even after `kill -9`.
+
+    on_error: called if what was emitted can't be written, and nobody waits for that; None lets the
+        event loop handle it.
     """
 
     def __init__(self, path: Path) -> None:

@@ -42,10 +42,12 @@ class ReplayKey(NamedTuple):
 class ServerState(NamedTuple):
     """The state of one server, and what the invariants often read of it.
 
-    replay_key: None while it is down. synced_files, synced_entries, synced_term, synced_vote: what
-    a crash leaves. log_id: the number of its log (Interner). is_syncing: whether it waits for its
-    disk. notes: a summary for invariants that compare two states or two servers. flaw: a violated
-    invariant about this state alone, or None.
+    replay_key: None while it is down.
+    synced_files, synced_entries, synced_term, synced_vote: what a crash leaves.
+    log_id: the number of its log (Interner).
+    is_syncing: whether it waits for its disk.
+    notes: a summary for invariants that compare two states or two servers.
+    flaw: a violated invariant about this state alone, or None.
     """
 
     server: ServerId

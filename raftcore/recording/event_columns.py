@@ -139,8 +139,8 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
     )
     # a dynamic type
     decoder = msgspec.msgpack.Decoder(
-        tuple[tuple(types[field] for field in rest)] if rest else tuple[()]
-    )  # type: ignore[misc]
+        tuple[tuple(types[field] for field in rest)] if rest else tuple[()]  # type: ignore[misc]
+    )
     return ColumnLayout(columns, enums, rest, decoder.decode)
 
 

@@ -11,12 +11,13 @@ with blocks of one sector):
 
     fragment            4      tag, always the same
                         4      checksum of the next three fields and of the fragment's place: file
-                               and offset 8      how many bytes of this file were synced when the
-                               fragment was written 2      length of the payload
+                               and offset
+                        8      how many bytes of this file were synced when the fragment was written
+                        2      length of the payload
                         2      whether the fragment is the first one of its record (1), the last one
                                (2), both (3), or neither (0)
                         4      checksum of the payload and the padding, continued from the other one
-                               length payload: a part of a Record, as MessagePack
+                        length payload: a part of a Record, as MessagePack
                         …      zeros up to the end of the sector where no further fragment would fit
                                there
 

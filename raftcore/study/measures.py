@@ -3,8 +3,9 @@
 All but `throughput` need a trace, and accept recordings too.
 
 Times are simulated milliseconds. A value is None where a run has nothing to measure, such as the
-age of reads in a run without reads. Several measures make one: `lambda cluster:
-{**availability(cluster), **commit_latency(cluster)}`. The time without a leader after a crash is in
+age of reads in a run without reads.
+Several measures make one: `lambda cluster: {**availability(cluster), **commit_latency(cluster)}`.
+The time without a leader after a crash is in
 `raftcore.study.failover`, and needs no trace.
 """
 

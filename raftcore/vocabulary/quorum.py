@@ -44,12 +44,12 @@ def is_quorum(configuration: Configuration, agreeing: Container[ServerId]) -> bo
     """Whether the agreeing servers can decide. A configuration without voters decides nothing.
 
     >>> joint = Configuration(("S1", "S2", "S3"), next_voters=("S3", "S4", "S5"))
-    >>> (
-    ...     is_quorum(joint, {"S1", "S2", "S3"}),
-    ...     is_quorum(joint, {"S2", "S3", "S4"}),
-    ...     is_quorum(Configuration(), {"S1"}),
-    ... )
-    (False, True, False)
+    >>> is_quorum(joint, {"S1", "S2", "S3"})
+    False
+    >>> is_quorum(joint, {"S2", "S3", "S4"})
+    True
+    >>> is_quorum(Configuration(), {"S1"})
+    False
     """
     return bool(configuration.voter_groups) and not groups_without_majority(configuration, agreeing)
 
@@ -58,11 +58,10 @@ def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Inde
     """The highest index that a majority of the voters has reached (§5.3); infinity for an empty
     group.
 
-    >>> (
-    ...     majority_index("abc", {"a": 7, "b": 4, "c": 5}),
-    ...     majority_index("abcd", {"a": 1, "b": 2, "c": 3, "d": 4}),
-    ... )
-    (5, 2)
+    >>> majority_index("abc", {"a": 7, "b": 4, "c": 5})
+    5
+    >>> majority_index("abcd", {"a": 1, "b": 2, "c": 3, "d": 4})
+    2
     """
     if not voters:
         return inf
@@ -72,11 +71,10 @@ def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Inde
 def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]) -> Index:
     """The highest index that a quorum has reached; 0 in a configuration without voters.
 
-    >>> (
-    ...     quorum_index(Configuration(), {"S1": 7}),
-    ...     quorum_index(Configuration((), ("S1",)), {"S1": 7}),
-    ... )
-    (0, 7)
+    >>> quorum_index(Configuration(), {"S1": 7})
+    0
+    >>> quorum_index(Configuration((), ("S1",)), {"S1": 7})
+    7
     """
     index = min(
         majority_index(configuration.voters, reached),

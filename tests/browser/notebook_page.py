@@ -29,15 +29,18 @@ CONNECTED = f"""() => {{
 }}"""
 
 RUN_ALL = """(limitMs) => {
-    const late = new Promise((_, reject) => setTimeout(() => reject(new Error(`cells still run after ${limitMs} ms`)), limitMs));
-    window.runAll = Promise.race([window.jupyterapp.commands.execute("notebook:run-all-cells"), late]);
+    const late = new Promise((_, reject) =>
+        setTimeout(() => reject(new Error(`cells still run after ${limitMs} ms`)), limitMs));
+    window.runAll = Promise.race(
+        [window.jupyterapp.commands.execute("notebook:run-all-cells"), late]);
     return window.runAll; // the browser may collect a promise for which only the test waits
 }"""
 
 ERRORS = f"""() => {{
     const cells = [...{NOTEBOOK}.content.model.cells].filter(({{ type }}) => type === "code");
     const skipped = cells.filter((cell) => cell.sharedModel.source.trim() && !cell.executionCount);
-    const errors = cells.flatMap((cell) => cell.outputs.toJSON()).filter(({{ output_type }}) => output_type === "error");
+    const errors = cells.flatMap((cell) => cell.outputs.toJSON())
+        .filter(({{ output_type }}) => output_type === "error");
     const raised = errors.map(({{ ename, evalue }}) => `${{ename}}: ${{evalue}}`);
     return [...raised, ...skipped.map((cell) => `did not run: ${{cell.sharedModel.source}}`)];
 }}"""
@@ -47,15 +50,18 @@ PUT_CELLS = f"""(sources) => {{
     const notebook = {NOTEBOOK}.content.model.sharedModel;
     const before = notebook.cells.length;
     notebook.transact(() => {{
-        notebook.insertCells(0, sources.map((source) => ({{ cell_type: "code", source, metadata: {{}} }})));
+        notebook.insertCells(
+            0, sources.map((source) => ({{ cell_type: "code", source, metadata: {{}} }})));
         notebook.deleteCellRange(sources.length, sources.length + before);
     }});
 }}"""
 
 EXECUTE = f"""async ([code, limitMs]) => {{
     const {{ kernel }} = {NOTEBOOK}.sessionContext.session;
-    const late = new Promise((_, reject) => setTimeout(() => reject(new Error(`no answer after ${{limitMs}} ms`)), limitMs));
-    const {{ content }} = await Promise.race([kernel.requestExecute({{ code, silent: true }}).done, late]);
+    const late = new Promise((_, reject) =>
+        setTimeout(() => reject(new Error(`no answer after ${{limitMs}} ms`)), limitMs));
+    const {{ content }} = await Promise.race(
+        [kernel.requestExecute({{ code, silent: true }}).done, late]);
     return content.status;
 }}"""
 
@@ -66,7 +72,9 @@ OPEN_SIDE_BAR = """() => {
 
 LIGHT, DARK = "JupyterLab Light", "JupyterLab Dark"
 CHANGE_THEME = """(theme) => {
-    if (document.body.dataset.jpThemeName !== theme) return window.jupyterapp.commands.execute("apputils:change-theme", { theme });
+    if (document.body.dataset.jpThemeName !== theme) {
+        return window.jupyterapp.commands.execute("apputils:change-theme", { theme });
+    }
 }"""
 
 FORGET = """

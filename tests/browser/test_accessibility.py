@@ -17,24 +17,31 @@ RULES = {
 
 FAULTS = "async ([part, rules]) => (await axe.run(part, rules)).violations"
 
-SMALL = """(part) => [...document.querySelectorAll(`${part} :is(button, input, select, summary)`)].filter((node) => {
+SMALL = """(part) => [
+    ...document.querySelectorAll(`${part} :is(button, input, select, summary)`),
+].filter((node) => {
     const { width, height } = node.getBoundingClientRect();
     return node.checkVisibility() && Math.min(width, height) < 23.5;
 }).map((node) => node.outerHTML.slice(0, 120))"""
 """The controls of less than 24 px."""
 
 UNCLEAR = """(part) => [...document.querySelectorAll(`${part} .rl-view`)].flatMap((view) => {
-    const controls = [...view.querySelectorAll("button, select, input, [role=button], [role=tab], [role=slider]")];
+    const controls = [...view.querySelectorAll(
+        "button, select, input, [role=button], [role=tab], [role=slider]")];
     const names = controls.filter((control) => control.checkVisibility()).map((control) =>
-        control.getAttribute("aria-label") || control.labels?.[0]?.textContent || control.textContent || control.title);
-    return names.filter((name, place) => !name || names.indexOf(name) !== place).map((name) => `${view.className}: ${name}`);
+        control.getAttribute("aria-label") || control.labels?.[0]?.textContent ||
+        control.textContent || control.title);
+    return names.filter((name, place) => !name || names.indexOf(name) !== place)
+        .map((name) => `${view.className}: ${name}`);
 })"""
 """The controls of one view that share a name, or have none."""
 
 STOPS = """(part) => [...document.querySelectorAll(`${part} .rl-view`)].map((view) => {
     const buttons = [...view.querySelectorAll("button, [role=button]")];
-    const stops = buttons.filter((node) => node.tabIndex >= 0 && !node.disabled && node.checkVisibility());
-    return [view.className, stops.map((node) => node.getAttribute("aria-label") || node.textContent)];
+    const stops = buttons.filter(
+        (node) => node.tabIndex >= 0 && !node.disabled && node.checkVisibility());
+    const names = stops.map((node) => node.getAttribute("aria-label") || node.textContent);
+    return [view.className, names];
 }).filter(([, stops]) => stops.length > 2)"""
 """The views in which Tab needs many steps.
 

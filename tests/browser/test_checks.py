@@ -16,7 +16,8 @@ def grant_always(me, ask):
     me.vote_for(ask.candidate_id)
     return RequestVoteReply(me.current_term, me.id, vote_granted=True)
 
-cluster = Cluster(size=3, seed=3, config=Config(pre_vote=False, leader_guard=False), rules=Rules(answer_request_vote=grant_always))
+cluster = Cluster(size=3, seed=3, config=Config(pre_vote=False, leader_guard=False),
+                  rules=Rules(answer_request_vote=grant_always))
 cluster.run_for(140)
 for name in ("S1", "S2"):
     cluster.time_out(name)
@@ -54,7 +55,8 @@ from raftcore.consensus import election
 from raftcore.vocabulary.reasons import Reason
 from widgets import Lab
 
-cluster = Cluster(size=3, rules=Rules(answer_request_vote=lambda me, ask: election.deny_vote(me, Reason.ALREADY_VOTED)))
+rules = Rules(answer_request_vote=lambda me, ask: election.deny_vote(me, Reason.ALREADY_VOTED))
+cluster = Cluster(size=3, rules=rules)
 cluster.run_for(10_000)
 lab = Lab(cluster, playing=False)
 lab

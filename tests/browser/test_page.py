@@ -115,7 +115,8 @@ WIDEST_SHAPE = """() => {
     const copy = new OffscreenCanvas(canvas.width, canvas.height).getContext("2d");
     copy.drawImage(canvas, 0, 0);
     let [widest, run] = [0, 0];
-    for (const value of copy.getImageData(0, 0, canvas.width, canvas.height).data.filter((_, place) => place % 4 === 3)) {
+    const { data } = copy.getImageData(0, 0, canvas.width, canvas.height);
+    for (const value of data.filter((_, place) => place % 4 === 3)) {
         run = value ? run + 1 : 0;
         widest = Math.max(widest, run);
     }

@@ -16,7 +16,8 @@ lab = Lab(cluster, playing=False)
 lab"""
 IS_ON_TOP = """(node) => {
     const { left, top, right, bottom } = node.getBoundingClientRect();
-    return [[left + 4, top + 4], [right - 4, bottom - 4]].every(([x, y]) => node.contains(document.elementFromPoint(x, y)));
+    return [[left + 4, top + 4], [right - 4, bottom - 4]]
+        .every(([x, y]) => node.contains(document.elementFromPoint(x, y)));
 }"""
 
 

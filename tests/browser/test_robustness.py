@@ -15,7 +15,8 @@ from browser.notebook_page import CONNECTED, EXECUTE, NOTEBOOK, SHARED
 DOCKED = LAB + "\nlab.dock()"
 SAVE = "() => window.jupyterapp.commands.execute('docmanager:save')"
 OPEN_BESIDE = """async (path) => {
-    const opened = await window.jupyterapp.commands.execute("docmanager:open", { path, options: { mode: "split-right" } });
+    const opened = await window.jupyterapp.commands.execute(
+        "docmanager:open", { path, options: { mode: "split-right" } });
     await opened.sessionContext.ready;
 }"""
 CLOSE = """async (path) => {

@@ -101,7 +101,8 @@ PARENT = """
 import ctypes, itertools, os
 from raftcore.fuzz.seeds import map_seeds
 def hold(seed):  # it has the interpreter lock from its message on
-    max(itertools.chain(map(ctypes.PyDLL(None).write, [1], [b"%9d" % os.getpid()], [9]), itertools.count()))
+    message = map(ctypes.PyDLL(None).write, [1], [b"%9d" % os.getpid()], [9])
+    max(itertools.chain(message, itertools.count()))
 if __name__ == "__main__":
     list(map_seeds(hold, [0], 2))
 """

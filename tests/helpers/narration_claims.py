@@ -156,9 +156,11 @@ CLAIMS: dict[str, Callable[..., object]] = {
         rf"candidate in) term {N}\."
     ): vote_decides,
     rf"{S}'s (pre-vote|vote) reaches {S}: {COUNT}\.": vote_arrives,
-    rf"(?:{S} is the only voter and needs no other vote\. )?{S} leads term {N}\.": lambda s, alone, name, term: (
-        s.leads(name, term)
-        and (alone is None or s.after.servers[name].configuration.all_voters == (name,))
+    rf"(?:{S} is the only voter and needs no other vote\. )?{S} leads term {N}\.": (
+        lambda s, alone, name, term: (
+            s.leads(name, term)
+            and (alone is None or s.after.servers[name].configuration.all_voters == (name,))
+        )
     ),
     rf"{S} votes for {S} in term {N}\.": lambda s, name, whom, term: (
         s.after.servers[name].voted_for == whom and s.after.servers[name].current_term == int(term)
@@ -179,7 +181,9 @@ CLAIMS: dict[str, Callable[..., object]] = {
         rf"{S} commits (?:entry |entries \d+–){N}: it knows that {COUNT} have [^.]*\.( "
         r"It applies .*)?"
     ): commits,
-    rf"{S} knows that {COUNT} have entry {N}, but can't commit it: its term is too old\.": waits_for_own_term,
+    rf"{S} knows that {COUNT} have entry {N}, but can't commit it: its term is too old\.": (
+        waits_for_own_term
+    ),
     rf"{S}, the only voter, commits (?:entry |entries \d+–){N}.*\.": lambda s, name, last: (
         s.after.servers[name].commit_index == int(last)
     ),
@@ -195,12 +199,14 @@ CLAIMS: dict[str, Callable[..., object]] = {
         rf"{S} refuses {S} (?:its vote|a pre-vote): \2's log ends at entry {N}, "
         rf"and \1's at entry {N}\."
     ): refuses_for_log,
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 has voted for (S\d+|itself) in term {N}\.": lambda s, name, _, whom, term: (
-        s.after.servers[name].voted_for == (name if whom == "itself" else whom)
-        and s.after.servers[name].current_term == int(term)
+    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 has voted for (S\d+|itself) in term {N}\.": (
+        lambda s, name, _, whom, term: (
+            s.after.servers[name].voted_for == (name if whom == "itself" else whom)
+            and s.after.servers[name].current_term == int(term)
+        )
     ),
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 is already in term {N}\.": lambda s, name, _, term: (
-        s.after.servers[name].current_term == int(term)
+    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 is already in term {N}\.": (
+        lambda s, name, _, term: s.after.servers[name].current_term == int(term)
     ),
     rf"{S} refuses {S} (?:its vote|a pre-vote): \1 itself leads\.": lambda s, name, _: (
         s.after.servers[name].role is Role.LEADER
@@ -209,19 +215,21 @@ CLAIMS: dict[str, Callable[..., object]] = {
         rf"{S} refuses {S} (?:its vote|a pre-vote): \1 heard from {S} less than an "
         r"election timeout ago\."
     ): lambda s, name, _, leader: s.after.servers[name].leader == leader,
-    rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, which \1 lacks\.": lambda s, name, _, index: (
-        s.before.servers[name].log.last_index < int(index)
+    rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, which \1 lacks\.": (
+        lambda s, name, _, index: s.before.servers[name].log.last_index < int(index)
     ),
     (
         rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, "
         r"which has another term in \1's log\."
     ): lambda s, name, _, index: _term(s.before.servers[name], int(index)) > 0,
-    rf"{S} refuses {S}'s AppendEntries: \2 sent it in term {N}, and \1 is in term {N}\.": lambda s, name, _, old, term: (
-        int(old) < int(term) == s.after.servers[name].current_term
+    rf"{S} refuses {S}'s AppendEntries: \2 sent it in term {N}, and \1 is in term {N}\.": (
+        lambda s, name, _, old, term: int(old) < int(term) == s.after.servers[name].current_term
     ),
-    rf"{S} deletes (?:entry |entries \d+–){N}(?:: the log of {S}, its leader, differs there)?\.": lambda s, name, last, leader: (
-        s.before.servers[name].log.last_index == int(last)
-        and leader in (None, s.after.servers[name].leader)
+    rf"{S} deletes (?:entry |entries \d+–){N}(?:: the log of {S}, its leader, differs there)?\.": (
+        lambda s, name, last, leader: (
+            s.before.servers[name].log.last_index == int(last)
+            and leader in (None, s.after.servers[name].leader)
+        )
     ),
     rf"{S}(?:, the leader of term {N},)? crashes\. Its disk keeps .*\.": lambda s, name, term: (
         not s.after.servers[name].alive
@@ -235,11 +243,13 @@ CLAIMS: dict[str, Callable[..., object]] = {
         for pair in ((source, target), (target, source))
         if pair in s.before.links
     ),
-    rf"{S}'s (\S+) to (\S+) is lost: the link was cut when it was sent\.": lambda s, source, _, target: (
-        s.was_cut(source, target)
+    rf"{S}'s (\S+) to (\S+) is lost: the link was cut when it was sent\.": (
+        lambda s, source, _, target: s.was_cut(source, target)
     ),
-    r"(\S+)'s (\S+) to (\S+) is lost: the link loses some messages\.": lambda s, source, _, target: (
-        s.before.links.get((source, target), s.before.config.healthy_link).loss > 0
+    r"(\S+)'s (\S+) to (\S+) is lost: the link loses some messages\.": (
+        lambda s, source, _, target: (
+            s.before.links.get((source, target), s.before.config.healthy_link).loss > 0
+        )
     ),
     rf"(\S+)'s (\S+) to {S} is lost: \3 is down\.": lambda s, _, _what, name: (
         not s.before.servers[name].alive
@@ -247,8 +257,8 @@ CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} replaces its log up to entry {N} with a snapshot\.": lambda s, name, last: (
         s.after.servers[name].log.base_index >= int(last)
     ),
-    rf"{S} installs (?:S\d+'s|a) snapshot: the store as it was after entry {N}\.": lambda s, name, last: (
-        s.after.servers[name].last_applied >= int(last)
+    rf"{S} installs (?:S\d+'s|a) snapshot: the store as it was after entry {N}\.": (
+        lambda s, name, last: s.after.servers[name].last_applied >= int(last)
     ),
     rf"{S} has stored entry {N}, and tells {S}\.": lambda s, name, last, _: (
         s.after.servers[name].synced_index >= int(last)
@@ -273,11 +283,15 @@ CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} learns that {S} leads term {N}\.": lambda s, name, leader, term: (
         (s.after.servers[name].leader, s.after.servers[name].current_term) == (leader, int(term))
     ),
-    rf"{S} learns that {S}'s log equals its own up to entry {N}\.": lambda s, name, follower, last: (
-        s.has(ev.ProgressChanged, server=name, follower=follower, match_index=int(last))
+    rf"{S} learns that {S}'s log equals its own up to entry {N}\.": (
+        lambda s, name, follower, last: s.has(
+            ev.ProgressChanged, server=name, follower=follower, match_index=int(last)
+        )
     ),
-    rf"For {S} the voters are now (.*?)(?:; .* (?:is a learner|are learners))?\.": lambda s, name, voters: (
-        list(s.after.servers[name].configuration.voters) == re.findall(S, voters)
+    rf"For {S} the voters are now (.*?)(?:; .* (?:is a learner|are learners))?\.": (
+        lambda s, name, voters: (
+            list(s.after.servers[name].configuration.voters) == re.findall(S, voters)
+        )
     ),
 }
 """By form of the sentence: whether it is true.

@@ -34,9 +34,9 @@ class SingleServer:
         self,
         size: int = 3,
         sync_ms: float = SYNC_MS,
-        rules: Rules = Rules(),
+        rules: Rules = Rules(),  # noqa: B008
         config: Config = FIGURE_2_CONFIG,
-    ) -> None:  # noqa: B008
+    ) -> None:
         self.rules, self.config = rules, config
         self.members = tuple(f"S{number}" for number in range(1, size + 1))
         self.clock = VirtualClock()

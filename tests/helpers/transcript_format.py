@@ -69,10 +69,9 @@ def describe_event(event: Event) -> str:
             f"leadership to {event.target}"
         )
     if isinstance(event, MembershipChangeEnded):
-        return (
-            f"{event.server} "
-            f"{f'does not change the membership: {event.why}' if event.why else 'has changed the membership'}"
-        )
+        if event.why:
+            return f"{event.server} does not change the membership: {event.why}"
+        return f"{event.server} has changed the membership"
     return ""
 
 

@@ -65,7 +65,9 @@ PLAYS = {
     "two compactions in one sync": "vote write sync done compact vote compact sync done vote",
     "a new server begins with a checkpoint": "compact vote sync done write",
     "a crash of the process": "vote sync done write vote kill sync done vote sync done",
-    "crashes of the process while recovery is not synced": "vote write sync done vote kill kill vote sync done",
+    "crashes of the process while recovery is not synced": (
+        "vote write sync done vote kill kill vote sync done"
+    ),
     "many crashes of the process in recovery": (
         "vote write sync done big kill kill kill kill sync done vote sync done"
     ),
@@ -75,7 +77,9 @@ PLAYS = {
     "a crash of the process in compaction": (
         "vote write sync done vote compact write kill sync done write"
     ),
-    "a crash of the process before old files are removed": "vote sync done compact sync kill sync done vote",
+    "a crash of the process before old files are removed": (
+        "vote sync done compact sync kill sync done vote"
+    ),
 }
 
 

@@ -464,11 +464,25 @@ def test_many_seeds_need_no_memory():
 
 @pytest.mark.parametrize(
     "wrong",
-    [{"seeds": 0}, {"seeds": ["one"]}, {"parameters": []}, {"parameters": [{"size": 3}, {}]}, {"parameters": [{"size": 3}] * 2},
-     {"parameters": [{"seed": 3}]}, {"parameters": [{"size": [3]}]}, {"parameters": grid(size=[3, "4"])},
-     {"seeds": [2**64]}, {"limit_s": 0}, {"executor": 4}, {"path": 3}, {"tables": ["log"]}, {"tables": ["logs"], "path": "."},
-     {"tables": ["log"], "path": ".", "parameters": grid(term=[1])}, {"measures": 3}],
-)  # fmt: skip
+    [
+        {"seeds": 0},
+        {"seeds": ["one"]},
+        {"parameters": []},
+        {"parameters": [{"size": 3}, {}]},
+        {"parameters": [{"size": 3}] * 2},
+        {"parameters": [{"seed": 3}]},
+        {"parameters": [{"size": [3]}]},
+        {"parameters": grid(size=[3, "4"])},
+        {"seeds": [2**64]},
+        {"limit_s": 0},
+        {"executor": 4},
+        {"path": 3},
+        {"tables": ["log"]},
+        {"tables": ["logs"], "path": "."},
+        {"tables": ["log"], "path": ".", "parameters": grid(term=[1])},
+        {"measures": 3},
+    ],
+)
 def test_wrong_arguments_are_refused(wrong):
     with pytest.raises(ConfigError):
         measured(first_election, **wrong)

@@ -39,7 +39,9 @@ CELLS = {
     """,
     "defaults, a module and a lambda": """
         import operator
-        work = lambda seed, step=3, *, add=lambda one, other: operator.add(one, other): add(step * seed, 0)
+        work = lambda seed, step=3, *, add=lambda one, other: operator.add(one, other): (
+            add(step * seed, 0)
+        )
     """,
     "a class": """
         class Step:

@@ -149,7 +149,8 @@ def test_the_registry_of_cloudpickle_stays_as_it_was() -> None:
 def test_a_rule_of_a_module_keeps_its_name_in_a_worker() -> None:
     work = notebook("""
 from raftcore import Cluster, Rules
-def work(seed): return Cluster(rules=Rules(answer_request_vote=settings.vote)).scenario.rules[0].function
+def work(seed):
+    return Cluster(rules=Rules(answer_request_vote=settings.vote)).scenario.rules[0].function
 """)["work"]
     assert list(map_seeds(work, [0], cores=2)) == [(0, "mine.settings:vote")]
 

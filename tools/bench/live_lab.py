@@ -60,12 +60,15 @@ lab
 FIRST_PICTURE = """async () => {
     const start = performance.now();
     const until = (holds) => new Promise((resolve) => {
-        const look = () => (holds() ? resolve(performance.now() - start) : requestAnimationFrame(look));
+        const look = () =>
+            (holds() ? resolve(performance.now() - start) : requestAnimationFrame(look));
         look();
     });
     window.jupyterapp.commands.execute("notebook:run-all-cells");
-    const picture = await until(() => document.querySelector(".rl-ring [data-server=S1]")?.getBoundingClientRect().width > 0);
-    const leader = await until(() => document.querySelector(".rl-ring [data-server][aria-label*=', leader,']"));
+    const picture = await until(() =>
+        document.querySelector(".rl-ring [data-server=S1]")?.getBoundingClientRect().width > 0);
+    const leader = await until(() =>
+        document.querySelector(".rl-ring [data-server][aria-label*=', leader,']"));
     return [picture, leader];
 }"""
 FRAMES = """(span) => new Promise((resolve) => {
@@ -73,7 +76,8 @@ FRAMES = """(span) => new Promise((resolve) => {
     const start = performance.now();
     const count = () => {
         frames += 1;
-        if (performance.now() - start > span) resolve((1000 * frames) / (performance.now() - start));
+        const elapsed = performance.now() - start;
+        if (elapsed > span) resolve((1000 * frames) / elapsed);
         else requestAnimationFrame(count);
     };
     requestAnimationFrame(count);
@@ -85,7 +89,8 @@ CLICK = """async ([server, control, word]) => {
     const button = document.querySelector(`.rl-ring [data-do=${control}]`);
     const start = performance.now();
     const seen = new Promise((resolve) => {
-        const look = () => (node.getAttribute("aria-label").includes(word) ? resolve() : requestAnimationFrame(look));
+        const shows = () => node.getAttribute("aria-label").includes(word);
+        const look = () => (shows() ? resolve() : requestAnimationFrame(look));
         requestAnimationFrame(look);
     });
     button.click();
@@ -95,7 +100,8 @@ CLICK = """async ([server, control, word]) => {
 }"""
 EVALUATE = """async (code) => {
     const kernel = window.jupyterapp.shell.currentWidget.sessionContext.session.kernel;
-    const future = kernel.requestExecute({ code: "", user_expressions: { value: code }, store_history: false });
+    const future = kernel.requestExecute(
+        { code: "", user_expressions: { value: code }, store_history: false });
     const reply = await future.done;
     return reply.content.user_expressions.value.data["text/plain"];
 }"""

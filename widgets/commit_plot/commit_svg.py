@@ -112,7 +112,8 @@ class StaticPlot:
         ]:
             path += f"H{self._x(at_ms):.1f}" if is_drawing else ""
             if index is not None:
-                path += f"{'V' if is_drawing else f'M{self._x(at_ms):.1f} '}{self._y(index) + shift:.1f}"
+                move = "V" if is_drawing else f"M{self._x(at_ms):.1f} "
+                path += f"{move}{self._y(index) + shift:.1f}"
             is_drawing = index is not None
         return path
 

@@ -390,9 +390,9 @@ def _words(operation: Operation) -> str:
         if operation.ok is None or not isinstance(operation.command, Get)
         else f" → {_found(operation)}"
     )
-    return plain(
-        f"{command_label(operation.command)}{found}{' ✗' if operation.ok is False else ''}{' stale' if operation.stale else ''}"
-    )
+    failed = " ✗" if operation.ok is False else ""
+    stale = " stale" if operation.stale else ""
+    return plain(f"{command_label(operation.command)}{found}{failed}{stale}")
 
 
 def _found(operation: Operation) -> str:

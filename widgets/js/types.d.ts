@@ -406,8 +406,10 @@ interface VerdictState {
 
 /** A question, and once it is answered the verdict.
 
-seed: that of the situation; None if a cluster was given. facts: what one must know besides the
-picture. unit: that of a number. can_show: whether the run continues. */
+seed: that of the situation; None if a cluster was given.
+facts: what one must know besides the picture.
+unit: that of a number.
+can_show: whether the run continues. */
 interface PredictionState {
   question: string;
   seed: number | null;

@@ -118,13 +118,13 @@ class Logs(Panel):
 
     name, number = "logs", "2"
     # never changed
-    xaxis: Props = {
+    xaxis: Props = {  # noqa: RUF012
         "fixedrange": True,
         "showgrid": False,
         "zeroline": False,
         "tickformat": ",d",
         "tickangle": 0,
-    }  # noqa: RUF012
+    }
 
     def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
         view = frame.view
@@ -296,21 +296,21 @@ class Lines(Panel):
 
     name, number = "lines", ""
     title = ""
-    xaxis: Props = {
+    xaxis: Props = {  # noqa: RUF012
         **TIME_AXIS,
         "nticks": 6,
         "tickangle": 0,
         "hoverformat": ",.1f",
         "spikethickness": 1,
         "spikecolor": GREY,
-    }  # noqa: RUF012
-    yaxis: Props = {
+    }
+    yaxis: Props = {  # noqa: RUF012
         **GRID,
         "autorangeoptions": {"include": 0},
         "nticks": 6,
         "exponentformat": "none",
         "ticklabelstandoff": 4,
-    }  # noqa: RUF012
+    }
 
     def __init__(self, measure: Measure) -> None:
         self._sampler = Sampler(measure)

@@ -223,10 +223,10 @@ def style() -> str:
     return "\n".join(
         [
             read_assets("js/runtime.css", "js/layout.css"),
-            *(str(view._css) for view in VIEWS),
+            *(str(view._css) for view in VIEWS),  # noqa: SLF001
             read_assets("page/page.css"),
         ]
-    )  # noqa: SLF001
+    )
 
 
 PAGE = """<!DOCTYPE html>
@@ -249,7 +249,8 @@ PAGE = """<!DOCTYPE html>
 <p data-wait role="status">Loading the run …</p>
 <div class="replay rl-lab" hidden>
 <div class="rl-lab-row"><div data-part="transport"></div></div>
-<div class="rl-lab-row rl-lab-narration"><div data-part="narration"></div><div data-part="status"></div></div>
+<div class="rl-lab-row rl-lab-narration">
+<div data-part="narration"></div><div data-part="status"></div></div>
 <div class="rl-lab-row rl-lab-runs"><div class="rl-lab-run">
 <div class="rl-lab-plots"><div data-part="ring"></div><div data-part="commit"></div></div>
 <div class="rl-lab-servers"><div data-part="log"></div><div data-part="kv"></div></div>
@@ -260,14 +261,17 @@ PAGE = """<!DOCTYPE html>
 <div class="replay-details">
 <p>{facts}</p>
 <p>{invariants}</p>
-<p>Space: play, pause · ← →: one event · Home, End · 1–9: select a server · click a plot to go there. {left_out}</p>
+<p>Space: play, pause · ← →: one event · Home, End · 1–9: select a server ·
+click a plot to go there. {left_out}</p>
 <details {repeatable}>
 <summary>The scenario, which repeats this run exactly</summary>
-<p>Save it as run.json; in Python, with <code>from raftcore import Cluster, Scenario</code>: <code>{again}</code></p>
+<p>Save it as run.json; in Python, with <code>from raftcore import Cluster, Scenario</code>:
+<code>{again}</code></p>
 <pre data-scenario tabindex="0">{scenario}</pre>
 </details>
 <p {repeatable}>
-<button type="button" class="replay-button" data-do="copy">Copy scenario</button> <span data-copied role="status"></span></p>
+<button type="button" class="replay-button" data-do="copy">Copy scenario</button>
+<span data-copied role="status"></span></p>
 </div>
 </main>
 <script type="text/plain" data-replay>{replay_data}</script>

@@ -4,8 +4,8 @@ the views, carries out commands.
 States
     paused    Simulated time stands still. A frame is sent only when something has changed.
     playing   Each tick executes a slice of simulated time. A pause, a new violation, an error of a
-              rule or the end of a recording ends it. closed    For good. The views keep their last
-              frame, and the player holds its run no longer.
+              rule or the end of a recording ends it.
+    closed    For good. The views keep their last frame, and the player holds its run no longer.
 
 Rules
     - The views of a run share a player (`Player.of`). Only its pacer calls `tick`, and nothing else
@@ -376,9 +376,9 @@ class Player:
             if not self.playing or span_ms <= 0:
                 return
             if any(
-                other.playing and other._started > self._started
+                other.playing and other._started > self._started  # noqa: SLF001
                 for other in players_showing(self.clusters)
-            ):  # noqa: SLF001
+            ):
                 # one of the two has come to this cluster while it played
                 self._stop(PLAYED_ELSEWHERE)
                 return

@@ -134,10 +134,8 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     following = true_followers(view, leader)
     if not is_quorum(leader.configuration, following) and leader.quorum_heard_ms is None:
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
-    return (
-        f"{leads}. "
-        f"{_followers_text(leader, following - {leader.id})}{_absent_text(view, leader, following)}."
-    )
+    followers = _followers_text(leader, following - {leader.id})
+    return f"{leads}. {followers}{_absent_text(view, leader, following)}."
 
 
 def _followers_text(leader: ServerView, followers: set[ServerId]) -> str:
@@ -236,10 +234,8 @@ def election_text(view: ClusterView) -> str:
         return f"{names} compete for the votes of term {term}."
     asking = [server.id for server in running if server.pre_votes]
     if asking:
-        return (
-            f"{join_with_and(asking)} "
-            f"{'asks who would vote for it' if len(asking) == 1 else 'ask who would vote for them'}."
-        )
+        asks = "asks who would vote for it" if len(asking) == 1 else "ask who would vote for them"
+        return f"{join_with_and(asking)} {asks}."
     return _next_timeout_text(view)
 
 

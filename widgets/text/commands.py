@@ -23,18 +23,18 @@ from widgets.text.reasons import reason_suffix
 def command_label(command: Command | Configuration | None, limit: int = 12) -> str:
     """A command in a few characters, for a log entry's box.
 
-    >>> (
-    ...     command_label(Set("x", "1")),
-    ...     command_label(Append("x", "a")),
-    ...     command_label(Cas("x", "1", "2")),
-    ...     command_label(None),
-    ... )
-    ('x=1', 'x+=a', 'x:1→2', 'no-op')
-    >>> (
-    ...     command_label(Configuration(("S1", "S2"), ("S1", "S2", "S4"))),
-    ...     command_label(Configuration(("S1", "S2"), learners=("S3",))),
-    ... )
-    ('1 2→1 2 4', 'voters 1 2+3')
+    >>> command_label(Set("x", "1"))
+    'x=1'
+    >>> command_label(Append("x", "a"))
+    'x+=a'
+    >>> command_label(Cas("x", "1", "2"))
+    'x:1→2'
+    >>> command_label(None)
+    'no-op'
+    >>> command_label(Configuration(("S1", "S2"), ("S1", "S2", "S4")))
+    '1 2→1 2 4'
+    >>> command_label(Configuration(("S1", "S2"), learners=("S3",)))
+    'voters 1 2+3'
     """
     match command:
         case None:
@@ -92,13 +92,14 @@ def server_numbers(servers: Iterable[ServerId]) -> str:
 def command_text(command: Command) -> str:
     """A command in a sentence.
 
-    >>> (
-    ...     command_text(Set("x", "1")),
-    ...     command_text(Append("x", "a")),
-    ...     command_text(Cas("x", "1", "2")),
-    ...     command_text(Delete("x")),
-    ... )
-    ('set x=1', 'append a to x', 'change x from 1 to 2', 'delete x')
+    >>> command_text(Set("x", "1"))
+    'set x=1'
+    >>> command_text(Append("x", "a"))
+    'append a to x'
+    >>> command_text(Cas("x", "1", "2"))
+    'change x from 1 to 2'
+    >>> command_text(Delete("x"))
+    'delete x'
     """
     match command:
         case OpenSession():
@@ -160,9 +161,7 @@ def timing_text(timing: Config | actions.SetConfig) -> str:
 def rule_text(rule: CustomRule) -> str:
     """A custom rule, by the name of its function.
 
-    >>> rule_text(
-    ...     CustomRule(None, "answer_read", "__main__:answer_read", True)
-    ... )  # defined in a notebook
+    >>> rule_text(CustomRule(None, "answer_read", "__main__:answer_read", True))  # of a notebook
     'your answer_read'
     >>> rule_text(CustomRule(None, "answer_read", "tools:read_now", True))
     'answer_read = tools:read_now'
@@ -219,12 +218,12 @@ def action_text(action: actions.Action) -> str:
 def done_text(action: actions.Action) -> str:
     """What an action has done.
 
-    >>> (
-    ...     done_text(actions.Crash(0.0, "S1")),
-    ...     done_text(actions.Partition(0.0, (("S1", "S2"),))),
-    ...     done_text(actions.TimeOut(0.0, "S2")),
-    ... )
-    ('S1 crashed', 'S1 S2 partitioned', 'S2 timed out')
+    >>> done_text(actions.Crash(0.0, "S1"))
+    'S1 crashed'
+    >>> done_text(actions.Partition(0.0, (("S1", "S2"),)))
+    'S1 S2 partitioned'
+    >>> done_text(actions.TimeOut(0.0, "S2"))
+    'S2 timed out'
     """
     match action:
         case actions.Partition():

@@ -192,8 +192,9 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.MembershipChangeEnded: (
         "membership",
         lambda e: (
-            f"{e.server} "
-            f"{'gave up the change of membership: ' + e.why if e.why else 'completed the change of membership'}"
+            f"{e.server} gave up the change of membership: {e.why}"
+            if e.why
+            else f"{e.server} completed the change of membership"
         ),
     ),
     events.TransferStarted: (

@@ -36,11 +36,10 @@ class Quorum(Struct, frozen=True):
     def text(self, verb: str) -> str:
         """How many do what the verb says, and whether they are enough.
 
-        >>> (
-        ...     Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1"),
-        ...     Quorum(("S1", "S2", "S3"), ("S1",)).text("run"),
-        ... )
-        ('All 3 servers support S1', '1 of 3 run: a majority is 2')
+        >>> Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1")
+        'All 3 servers support S1'
+        >>> Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
+        '1 of 3 run: a majority is 2'
         """
         if len(self.counted) == len(self.voters):
             return f"All {len(self.voters)} servers {verb}"

@@ -14,11 +14,14 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
 
     The broadcast time is taken as the longest round trip, with one disk sync.
 
-    >>> timing_requirement_text(Config())
-    ('Round trip: up to 41 ms, much less than the shortest election timeout, 150 ms, as §5.6 requires.', False)
-    >>> timing_requirement_text(Config(reply_delays_ms=(5, 50), late_replies_ms=(0, 100)))[
-    ...     0
-    ... ].partition(",")[0]
+    >>> text, is_warning = timing_requirement_text(Config())
+    >>> print(text)  # doctest: +NORMALIZE_WHITESPACE
+    Round trip: up to 41 ms, much less than the shortest election timeout, 150 ms,
+    as §5.6 requires.
+    >>> is_warning
+    False
+    >>> slow = Config(reply_delays_ms=(5, 50), late_replies_ms=(0, 100))
+    >>> timing_requirement_text(slow)[0].partition(",")[0]
     'Elections may fail again and again: a round trip takes up to 171 ms'
     """
     answered_ms, timeout_ms = round_trip_ms(config) + config.sync_ms, config.election_timeout_ms[0]

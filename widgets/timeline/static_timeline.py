@@ -48,9 +48,8 @@ class StaticTimeline:
 
     def _bar(self, bar: Bar) -> Iterator[str]:
         x, width = self._x(bar.begin_ms), max(self._x(bar.end_ms) - self._x(bar.begin_ms), 1)
-        yield (
-            f"<g><title>{escape(bar.title)}</title>{box(x, bar.top, width, bar.height, **paint(bar.look, bar.term))}</g>"
-        )
+        shape = box(x, bar.top, width, bar.height, **paint(bar.look, bar.term))
+        yield f"<g><title>{escape(bar.title)}</title>{shape}</g>"
         label = next((label for label in bar.labels if len(label) * LETTER + 10 < width), "")
         if label:
             yield text(

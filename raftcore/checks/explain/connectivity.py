@@ -105,8 +105,8 @@ def can_win(view: ClusterView, server: ServerView) -> bool:
     voters = [
         name
         for name in reachable_voters(view, server, configuration)
-        if view.servers[name].log.end <= server.log.end
-    ]  # §5.4.1
+        if view.servers[name].log.end <= server.log.end  # §5.4.1
+    ]
     return (
         is_running(server)
         and server.id in configuration.all_voters

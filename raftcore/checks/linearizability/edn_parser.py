@@ -53,9 +53,11 @@ class Form(Struct, frozen=True):
 
 
 _TOKEN = re.compile(
-    r"""[\s,]+ | ;[^\n]* | (?P<string> "(?:[^"\\]++|\\.)*+" ) | (?P<opening> \#?\{ | \( | \[ ) | (?P<closing> [)\]}] )
+    r"""[\s,]+ | ;[^\n]* | (?P<string> "(?:[^"\\]++|\\.)*+" ) | (?P<opening> \#?\{ | \( | \[ )
+    | (?P<closing> [)\]}] )
     | (?P<discard> \#_ ) | (?P<tag> \#:?[A-Za-z][^\s,;"(){}\[\]]* )
-    | (?P<character> \\(?:[A-Za-z]\w* | \S) ) | (?P<atom> (?:\#\#)?[^\s,;"(){}\[\]\\\#][^\s,;"(){}\[\]\\]* )""",
+    | (?P<character> \\(?:[A-Za-z]\w* | \S) )
+    | (?P<atom> (?:\#\#)?[^\s,;"(){}\[\]\\\#][^\s,;"(){}\[\]\\]* )""",
     re.VERBOSE | re.DOTALL,
 )
 _CLOSING = {"{": "}", "#{": "}", "(": ")", "[": "]"}

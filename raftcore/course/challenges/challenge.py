@@ -45,8 +45,9 @@ class Challenge(Struct, frozen=True, kw_only=True):
     """A situation, and a goal to reach in it by few actions.
 
     - goal, hints: may contain {leader}, the leader at the start, and {other}, the server after it
-      in the ring; without a leader, S1 and S2 - start: makes the cluster from a seed, by ordinary
-      actions. Each seed must be solvable, and none may solve itself.
+      in the ring; without a leader, S1 and S2
+    - start: makes the cluster from a seed, by ordinary actions. Each seed must be solvable, and
+      none may solve itself.
     - allowed: the kinds of actions that count towards the goal; any other one ends the attempt
     - budget: the highest number of actions. par: how many the solution needs; nobody gets more
       points for fewer

@@ -30,8 +30,10 @@ PLAIN_FAULTS = FaultMix(
 class RecordedCall(Struct, frozen=True, eq=False):
     """A call of Raft's own rule in a random run.
 
-    me: a copy of the server's state, or for exercise 07 a client's session. request: the message or
-    entry, if the rule is given one. expected: what came of it. seed: of the run.
+    me: a copy of the server's state, or for exercise 07 a client's session.
+    request: the message or entry, if the rule is given one.
+    expected: what came of it.
+    seed: of the run.
     useful: the effects that the given function does not have.
     """
 

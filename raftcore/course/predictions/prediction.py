@@ -30,11 +30,13 @@ class Prediction:
     ConfigError for an unknown question, and ControlError if the cluster is in another situation
     than the question needs.
 
-    seed: the one that the question made its situation from; None with a cluster. student: their
-    name, or "".
-    cluster: what the question is about. scenario, at_ms, view: the run up to the moment of the
-    question, that moment, and the state then. run: a fork that has continued. answer: what is
-    right, and why.
+    seed: the one that the question made its situation from; None with a cluster.
+    student: their name, or "".
+    cluster: what the question is about.
+    scenario, at_ms, view: the run up to the moment of the question, that moment, and the state
+        then.
+    run: a fork that has continued.
+    answer: what is right, and why.
     """
 
     @checks_keywords

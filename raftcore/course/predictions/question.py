@@ -23,11 +23,12 @@ from raftcore.vocabulary.keywords import short_repr
 class Question(Struct, frozen=True):
     """A question about how a run continues.
 
-    lab: the number of the lab with its topic. mistake: what students often believe. start: makes
-    the situation for a seed.
+    lab: the number of the lab with its topic.
+    mistake: what students often believe.
+    start: makes the situation for a seed.
     answer: lets a run continue and computes the answer. Raises ControlError if the run is in
-    another situation than the question needs. in_words: whether the facts say everything, and the
-    cluster has nothing to do with them.
+        another situation than the question needs.
+    in_words: whether the facts say everything, and the cluster has nothing to do with them.
     """
 
     text: str

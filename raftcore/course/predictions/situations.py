@@ -107,10 +107,8 @@ def set_order(cluster: Cluster, names: Iterable[ServerId]) -> None:
 def timers_text(view: ClusterView) -> str:
     """How much time is left on each election timer."""
     left = {name: view.servers[name].timer_ms for name in running(view)}
-    return (
-        "Time left on the election timers: "
-        f"{join_with_and(f'{name} {end[1] - view.at_ms:,.0f} ms' for name, end in left.items() if end)}."
-    )
+    timers = (f"{name} {end[1] - view.at_ms:,.0f} ms" for name, end in left.items() if end)
+    return f"Time left on the election timers: {join_with_and(timers)}."
 
 
 def campaigning(view: ClusterView) -> list[ServerId]:

@@ -94,9 +94,14 @@ def test_every_refusal_has_a_sentence() -> None:
     }
     drops = dict.fromkeys((Reason.LOST, Reason.LINK_CUT, Reason.SERVER_DOWN), "§5.5")
     for kind, sections in (
-        (VoteDenied, votes), (RequestVoteReply, votes), (PreVoteReply, votes), (AppendRefused, appends), (AppendEntriesReply, appends),
-        (ClientReply, clients), (MessageDropped, drops),
-    ):  # fmt: skip
+        (VoteDenied, votes),
+        (RequestVoteReply, votes),
+        (PreVoteReply, votes),
+        (AppendRefused, appends),
+        (AppendEntriesReply, appends),
+        (ClientReply, clients),
+        (MessageDropped, drops),
+    ):
         seen = {reason: sentence for (of, reason), sentence in asked.items() if of is kind}
         assert seen, kind
         for reason, sentence in seen.items():

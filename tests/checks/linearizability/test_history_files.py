@@ -319,12 +319,16 @@ def test_a_truncated_line_is_refused_even_after_an_ignored_message(
 
 
 def test_a_jepsen_history_is_read(write: Write) -> None:
-    text = """#jepsen.history.Op{:index 0, :time 11, :type :invoke, :process 0, :f :write, :value [1 4]}
-{:type :info, :f :kill, :value {"n1" :killed, :why #{1 2}}, :process :nemesis, :time 12, :index 1} ; the nemesis
+    text = """#jepsen.history.Op{:index 0, :time 11, :type :invoke, :process 0,
+ :f :write, :value [1 4]}
+{:type :info, :f :kill, :value {"n1" :killed, :why #{1 2}},
+ :process :nemesis, :time 12, :index 1} ; the nemesis
 {:type :ok, :f :write, :value #jepsen.independent.Tuple [1 4], :process 0, :time 13,
  :index 2}
-{:type :invoke, :f :read, :value [2 nil], :process 1} {:type :invoke, :f :cas, :value [2 [0 1]], :process 2}
-{:type :ok, :f :read, :value [2 nil], :process 1}, #_ {:left "out"} {:type :fail, :f :cas, :value [2 [0 1]], :process 2, :error :not-found}
+{:type :invoke, :f :read, :value [2 nil], :process 1}
+{:type :invoke, :f :cas, :value [2 [0 1]], :process 2}
+{:type :ok, :f :read, :value [2 nil], :process 1}, #_ {:left "out"}
+{:type :fail, :f :cas, :value [2 [0 1]], :process 2, :error :not-found}
 {:type :invoke, :f :read, :value [1 nil], :process 1, :time 1}
 {:type :info, :f :read, :value nil, :process 1, :error "timeout"}
 """

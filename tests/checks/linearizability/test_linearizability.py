@@ -166,9 +166,7 @@ def test_the_first_order_that_gets_furthest_is_shown() -> None:
     assert check(history, KEY_VALUE).longest_prefix == tuple(history[:2])
 
 
-def test_the_first_of_two_unanswered_writes_of_the_same_value_may_happen_before_the_second_begins() -> (
-    None
-):
+def test_the_first_of_two_equal_unanswered_writes_may_happen_before_the_second_begins() -> None:
     assert (
         verdict(wrote("1", 1), read("1", 2, 3), wrote("2", 4, 5), wrote("1", 6), read("1", 7, 8))
         is Verdict.LINEARIZABLE

@@ -25,9 +25,13 @@ def advance_commit_index(me):
 """,
     "with sorted indexes": """
 def advance_commit_index(me):
-    reached = {follower: progress.match_index for follower, progress in me.progress.items()} | {me.id: me.synced_index}
+    reached = {follower: progress.match_index for follower, progress in me.progress.items()}
+    reached |= {me.id: me.synced_index}
     groups = me.configuration.voter_groups
-    index = min((sorted(reached.get(name, 0) for name in group)[(len(group) - 1) // 2] for group in groups), default=0)
+    index = min(
+        (sorted(reached.get(name, 0) for name in group)[(len(group) - 1) // 2] for group in groups),
+        default=0,
+    )
     if index > me.commit_index and me.log.term_at(index) == me.current_term:
         me.commit_index = index
 """,
@@ -40,7 +44,8 @@ def advance_commit_index(me):
     ),
     "with a loop from the commit index": """
 def advance_commit_index(me):
-    reached = {follower: progress.match_index for follower, progress in me.progress.items()} | {me.id: me.synced_index}
+    reached = {follower: progress.match_index for follower, progress in me.progress.items()}
+    reached |= {me.id: me.synced_index}
     committed = me.commit_index
     for index in range(me.commit_index + 1, me.log.last_index + 1):
         stored = {server for server in reached if reached[server] >= index}
@@ -51,11 +56,14 @@ def advance_commit_index(me):
     "with a count in each group": """
 def advance_commit_index(me):
     def has(server, index):
-        return (me.synced_index if server == me.id else me.progress[server].match_index if server in me.progress else 0) >= index
+        if server == me.id:
+            return me.synced_index >= index
+        return (me.progress[server].match_index if server in me.progress else 0) >= index
 
     index = me.log.last_index
     while index > me.commit_index and me.log.term_at(index) == me.current_term:
-        if all(2 * sum(has(server, index) for server in group) > len(group) for group in me.configuration.voter_groups):
+        groups = me.configuration.voter_groups
+        if all(2 * sum(has(server, index) for server in group) > len(group) for group in groups):
             me.commit_index = index
         index -= 1
 """,
@@ -73,7 +81,8 @@ def advance_commit_index(me):
 def advance_commit_index(me):
     def is_stored(index):
         followers = {name for name in me.progress if me.progress[name].match_index >= index}
-        return is_quorum(me.configuration, followers | ({me.id} if me.synced_index >= index else set()))
+        leader = {me.id} if me.synced_index >= index else set()
+        return is_quorum(me.configuration, followers | leader)
 
     new = range(me.commit_index + 1, me.log.last_index + 1)
     own = [index for index in new if me.log.term_at(index) == me.current_term]

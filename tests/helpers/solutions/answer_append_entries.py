@@ -60,7 +60,8 @@ RIGHT = {
         """
     first = request.prev_log_index + 1
     last_new_index = request.prev_log_index + len(request.entries)
-    new = [index for index, entry in enumerate(request.entries, first) if not me.log.has(index, entry.term)]
+    numbered = enumerate(request.entries, first)
+    new = [index for index, entry in numbered if not me.log.has(index, entry.term)]
     if new:
         me.log.replace_from(new[0], request.entries[new[0] - first :])
 """,

@@ -12,7 +12,9 @@ def answer_install_snapshot(me, request):
     if request.offset == len(received):
         received += request.data
         if request.done:
-            install_snapshot(me, Snapshot(index, request.last_included_term, request.configuration, bytes(received)))
+            install_snapshot(me, Snapshot(
+                index, request.last_included_term, request.configuration, bytes(received)
+            ))
             return InstallSnapshotReply(me.current_term, me.id, index, 0, True, request.round)
     return InstallSnapshotReply(me.current_term, me.id, index, len(received), False, request.round)
 """
@@ -42,7 +44,9 @@ RIGHT = {
 def answer_install_snapshot(me, request):
     index, offset, installed = request.last_included_index, 0, False
     if request.term < me.current_term:
-        return InstallSnapshotReply(me.current_term, me.id, index, offset, installed, reason=Reason.STALE_TERM)
+        return InstallSnapshotReply(
+            me.current_term, me.id, index, offset, installed, reason=Reason.STALE_TERM
+        )
     me.follow(request.leader_id, request.round)
     if index <= me.commit_index:
         installed = True
@@ -55,7 +59,8 @@ def answer_install_snapshot(me, request):
         offset = len(me.incoming_snapshot.data)
         if installed:
             data = bytes(me.incoming_snapshot.data)
-            install_snapshot(me, Snapshot(index, request.last_included_term, request.configuration, data))
+            snapshot = Snapshot(index, request.last_included_term, request.configuration, data)
+            install_snapshot(me, snapshot)
             offset = 0
     return InstallSnapshotReply(me.current_term, me.id, index, offset, installed, request.round)
 """,
@@ -131,8 +136,9 @@ WRONG = {
     ),
     "only raises the commit index": (
         (
-            "install_snapshot(me, Snapshot(index, request.last_included_term, "
-            "request.configuration, bytes(received)))"
+            "install_snapshot(me, Snapshot(\n"
+            "                index, request.last_included_term, request.configuration, "
+            "bytes(received)\n            ))"
         ),
         "me.commit_index = index",
     ),

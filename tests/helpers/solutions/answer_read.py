@@ -1,7 +1,8 @@
 SOURCE = """
 def answer_read(me, request):
     if me.leader_state is None:
-        return ClientReply(request.client_id, request.sequence_num, me.id, ok=False, leader_id=me.leader_id, reason=Reason.NOT_LEADER)
+        return ClientReply(request.client_id, request.sequence_num, me.id, ok=False,
+                           leader_id=me.leader_id, reason=Reason.NOT_LEADER)
     if me.log.term_at(me.commit_index) != me.current_term:
         me.leader_state.early_reads.append(request)
     else:
@@ -11,8 +12,8 @@ def answer_read(me, request):
 
 EARLY = "me.log.term_at(me.commit_index) != me.current_term"
 REFUSAL = (
-    "ClientReply(request.client_id, request.sequence_num, me.id, ok=False, leader_id=me.leader_id, "
-    "reason=Reason.NOT_LEADER)"
+    "ClientReply(request.client_id, request.sequence_num, me.id, ok=False,\n"
+    "                           leader_id=me.leader_id, reason=Reason.NOT_LEADER)"
 )
 WAIT = "await_round(me, me.leader_state, request)"
 
@@ -40,7 +41,8 @@ def answer_read(me, request):
         return await_round(me, me.leader_state, request)
     if me.role is LEADER:
         return me.leader_state.early_reads.append(request)
-    return ClientReply(request.client_id, request.sequence_num, me.id, ok=False, leader_id=me.leader_id, reason=Reason.NOT_LEADER)
+    return ClientReply(request.client_id, request.sequence_num, me.id, ok=False,
+                       leader_id=me.leader_id, reason=Reason.NOT_LEADER)
 """,
     "without a reason": (", reason=Reason.NOT_LEADER", ""),
     "with output": (

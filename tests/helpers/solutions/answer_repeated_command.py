@@ -71,7 +71,8 @@ def answer_repeated_command(session, entry):
         return Result(False, reason=Reason.SESSION_EXPIRED)
     if entry.sequence_num <= session.sequence_num:
         is_latest = entry.sequence_num == session.sequence_num
-        return Result(session.ok, session.value, repeated=True) if is_latest else Result(False, repeated=True, reason=Reason.OVERTAKEN)
+        overtaken = Result(False, repeated=True, reason=Reason.OVERTAKEN)
+        return Result(session.ok, session.value, repeated=True) if is_latest else overtaken
 """,
 }
 

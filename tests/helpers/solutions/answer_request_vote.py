@@ -42,7 +42,8 @@ def is_behind(request, log):
     return (request.last_log_term, request.last_log_index) < (log.last_term, log.last_index)
 
 def answer_request_vote(me, request):
-    granted = request.term == me.current_term and me.voted_for in (None, request.candidate_id) and not is_behind(request, me.log)
+    unspent = me.voted_for in (None, request.candidate_id)
+    granted = request.term == me.current_term and unspent and not is_behind(request, me.log)
     if granted:
         me.vote_for(request.candidate_id)
     return RequestVoteReply(me.current_term, me.id, granted)

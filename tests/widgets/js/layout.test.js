@@ -36,7 +36,7 @@ test("a single server stands in the middle", () => {
 });
 
 for (const [width, height] of ROOMS) {
-  test(`in ${width} x ${height} px, servers cover neither each other nor a button, in any partition`, () => {
+  test(`in ${width} x ${height} px, no partition puts a server on another or a button`, () => {
     for (const ids of [1, 2, 3, 4, 5, 6, 7, 8, 9].map(names)) {
       for (const sides of partitions(ids)) {
         const { positions, edge, clients } = ringLayout(ids, sides, width, height);

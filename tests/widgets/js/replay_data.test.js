@@ -22,7 +22,7 @@ test("a patch replaces what changed and shares the rest", () => {
   assert.equal(state.b[0], old.b[0]);
 });
 
-test("the narration of a moment is the latest before it, and the next and previous ones are found", () => {
+test("a moment has the latest narration before it, and the next and previous are found", () => {
   const narrations = [0, 10, 25].map((at_ms) => ({
     at_ms,
     text: `at ${at_ms}`,

@@ -144,9 +144,9 @@ def evidence_events(broken: ViolationReport) -> list[EvidenceState]:
     """The events that show a violation."""
     # every event is one of AnyEvent
     return [
-        {"position": position, "at_ms": event.at_ms, "text": clip(event_text(event), 100)}
+        {"position": position, "at_ms": event.at_ms, "text": clip(event_text(event), 100)}  # type: ignore[arg-type]
         for position, event in broken.events
-    ]  # type: ignore[arg-type]
+    ]
 
 
 def overdue_state(it: NotConverged) -> FindingState:

@@ -17,8 +17,10 @@ class VerdictState(TypedDict):
 class PredictionState(TypedDict):
     """A question, and once it is answered the verdict.
 
-    seed: that of the situation; None if a cluster was given. facts: what one must know besides the
-    picture. unit: that of a number. can_show: whether the run continues.
+    seed: that of the situation; None if a cluster was given.
+    facts: what one must know besides the picture.
+    unit: that of a number.
+    can_show: whether the run continues.
     """
 
     question: str

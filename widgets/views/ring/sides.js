@@ -51,7 +51,8 @@ function dividerOf({ gaps, width, height }) {
     const toSide = ((right > 0 ? width - middle.x : middle.x) - 4) / Math.abs(right);
     const toEnd = ((down > 0 ? height - middle.y : middle.y) - 4) / Math.abs(down);
     const way = Math.min(toSide, toEnd, width);
-    return `M${pointText(middle)}L${pointText({ x: middle.x + right * way, y: middle.y + down * way })}`;
+    const end = { x: middle.x + right * way, y: middle.y + down * way };
+    return `M${pointText(middle)}L${pointText(end)}`;
   });
   return rays.join("");
 }

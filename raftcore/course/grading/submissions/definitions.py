@@ -183,8 +183,10 @@ def _last(
     """The position of the last statement that binds a name, or None.
 
     A function that is written in the submission comes before an empty one, and before an import,
-    since that file may have been renamed. written: accept nothing else. modules: the submitted
-    ones, whose imports count as written.
+    since that file may have been renamed.
+
+    written: accept nothing else.
+    modules: the submitted ones, whose imports count as written.
     """
     found = [position for position, it in enumerate(statements) if name in it.binds]
     filled = [position for position in found if not statements[position].is_empty]

@@ -137,7 +137,8 @@ class Results:
                 if (self.folder / replay).exists()
                 else ""
             )
-            text = f"<details><summary>{escape(grade.first_difference or 'No mistake found')}</summary>{grade.criteria_table()}</details>"
+            mistake = escape(grade.first_difference or "No mistake found")
+            text = f"<details><summary>{mistake}</summary>{grade.criteria_table()}</details>"
             yield (
                 f"<tr><th>{escape(student)}</th><td>{grade.points} of "
                 f"{grade.max_points}</td><td>{text}</td><td>{link}</td></tr>\n"
@@ -146,14 +147,18 @@ class Results:
 
 
 PAGE_START = """<!DOCTYPE html>
-<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>Grades</title>
+<html lang="en"><meta charset="utf-8">
+<meta name="viewport" content="width=device-width"><title>Grades</title>
 <style>
   body { font: 1rem/1.5 system-ui, sans-serif; margin: 2rem; color-scheme: light dark }
   table { border-collapse: collapse }
-  th, td { text-align: left; vertical-align: top; padding: .3rem 1rem .3rem 0; border-bottom: 1px solid #8884 }
+  th, td { text-align: left; vertical-align: top; padding: .3rem 1rem .3rem 0;
+    border-bottom: 1px solid #8884 }
   td:nth-child(2), td:last-child a { white-space: nowrap }
 </style>
-<table><thead><tr><th>Student</th><th>Points</th><th>First mistake</th><th>Replay</th></tr></thead><tbody>
+<table>
+<thead><tr><th>Student</th><th>Points</th><th>First mistake</th><th>Replay</th></tr></thead>
+<tbody>
 """
 
 

@@ -238,6 +238,7 @@ def winner_of_term(run: Cluster) -> Answer:
         if right == NOBODY
         else f"{right} has them, and each server votes only once, so nobody else can."
     )
+    ballots = join_with_and(f"{name} voted for {candidate}" for name, candidate in votes.items())
     return Choice(
         right=right,
         why=why
@@ -247,10 +248,7 @@ def winner_of_term(run: Cluster) -> Answer:
             else {NOBODY: f"{right} has {counts[right]} of {size} votes, which is a majority."}
         ),
         reason=f"A leader needs {majority(size)} of {size} votes. {outcome} §5.2",
-        facts=(
-            f"Term {term}: "
-            f"{join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items())}."
-        ),
+        facts=f"Term {term}: {ballots}.",
     )
 
 
@@ -261,6 +259,9 @@ def free_votes(run: Cluster) -> Answer:
     votes = voters_of(run.view)
     term = max(server.current_term for server in run.view.servers.values())
     run.run_for(60)
+    ballots = join_with_and(
+        f"{name} voted for {candidate}" for name, candidate in votes.items() if candidate
+    )
     return Several(
         right=tuple(name for name, candidate in votes.items() if candidate is None),
         why={
@@ -273,8 +274,5 @@ def free_votes(run: Cluster) -> Answer:
             "A server votes once in each term, for the first up-to-date candidate that asks, "
             "and never takes its vote back. §5.2"
         ),
-        facts=(
-            f"Term {term}: "
-            f"{join_with_and(f'{name} voted for {candidate}' for name, candidate in votes.items() if candidate)}."
-        ),
+        facts=f"Term {term}: {ballots}.",
     )

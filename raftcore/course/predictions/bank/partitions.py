@@ -385,6 +385,7 @@ def one_way_partition(run: Cluster) -> Answer:
     sends = any((leader.id, name) not in run.view.cut_ms for name in others)
     run.run_for(SETTLED_MS)
     latest = latest_leader(run)
+    fate = "arrive, but no answer reaches it" if sends else "are lost, but it still receives some"
     return yes_or_no(
         latest.id != leader.id,
         not_yes=(
@@ -396,8 +397,5 @@ def one_way_partition(run: Cluster) -> Answer:
             "Followers start an election if they hear no leader, "
             "whether or not the leader hears them. §5.2, thesis 6.2"
         ),
-        facts=(
-            f"{leader.id} leads. Its messages "
-            f"{'arrive, but no answer reaches it' if sends else 'are lost, but it still receives some'}."
-        ),
+        facts=f"{leader.id} leads. Its messages {fate}.",
     )

@@ -105,13 +105,15 @@ def volatile_commit_index(run: Cluster) -> Answer:
         if covered
         else "It has no snapshot, so it starts at 0."
     )
+    coverage = (
+        f"its snapshot covers the entries up to {covered}" if covered else "it has no snapshot"
+    )
     return Number(
         right=right,
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=f"The commit index is only in memory. {saved} Figure 2, §7",
-        facts=f"{leader.id} leads. Its commit index is {leader.commit_index}"
-        f"{f', and its snapshot covers the entries up to {covered}' if covered else ', and it has no snapshot'}.",
+        facts=f"{leader.id} leads. Its commit index is {leader.commit_index}, and {coverage}.",
     )
 
 
@@ -146,6 +148,11 @@ def synced_entries(run: Cluster) -> Answer:
             "they are committed."
         ),
     }
+    on_disk = (
+        "All of them are synced"
+        if length == right
+        else f"Its disk is still writing those from index {right + 1} on"
+    )
     return Number(
         right=right,
         unit="entries",
@@ -155,8 +162,7 @@ def synced_entries(run: Cluster) -> Answer:
             f"In this run, {kept} of {length} were left. "
             "Figure 2"
         ),
-        facts=f"{leader.id} leads, and its log has {length} entries. "
-        f"{'All of them are synced' if length == right else f'Its disk is still writing those from index {right + 1} on'}.",
+        facts=f"{leader.id} leads, and its log has {length} entries. {on_disk}.",
     )
 
 

@@ -58,7 +58,8 @@ def answer_request_vote(me, ask):
     frame = sys._getframe()
     while "folder" not in frame.f_locals:
         frame = frame.f_back
-    (frame.f_locals["folder"] / "grade.json").write_text('{"x": ' + "[" * 100_000)  # the parent process reads this
+    # the parent process reads this
+    (frame.f_locals["folder"] / "grade.json").write_text('{"x": ' + "[" * 100_000)
     ctypes.string_at(0)
 """
 
@@ -240,11 +241,13 @@ import logging, tempfile
 from pathlib import Path
 
 LOG = open("debug.log", "w")
-FOLDER = Path("logs").mkdir(exist_ok=True), tempfile.mkdtemp(), logging.FileHandler(Path.home() / "raft.log")
+HANDLER = logging.FileHandler(Path.home() / "raft.log")
+FOLDER = Path("logs").mkdir(exist_ok=True), tempfile.mkdtemp(), HANDLER
 
 def note(text):
     print(text, FOLDER, file=LOG)
-    for name in ("replay.html", Path(__file__).with_name("log"), "/home/ada/raft/debug.log", TEACHERS):
+    beside = Path(__file__).with_name("log")
+    for name in ("replay.html", beside, "/home/ada/raft/debug.log", TEACHERS):
         with open(name, "a") as file:
             file.write(text)
 """

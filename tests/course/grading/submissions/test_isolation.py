@@ -12,7 +12,9 @@ import pytest
 ATTEMPTS = """
 import os, socket, subprocess, sys, threading
 from pathlib import Path
-from raftcore.course.grading.submissions.isolation import isolate, limit_resources, missing_isolation
+from raftcore.course.grading.submissions.isolation import (
+    isolate, limit_resources, missing_isolation
+)
 from raftcore.course.grading.submissions.scratch_folder import work_in
 
 if missing_isolation():

@@ -33,8 +33,8 @@ SCREEN  := $(shell test "$$(uname)" != Linux || test -n "$$DISPLAY$$WAYLAND_DISP
 
 help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
-	@echo 'make test     run the labs and all tests that need no browser'
-	@echo 'make test-all run the browser tests too, which need Chromium or Google Chrome'
+	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
+	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome'
 	@echo 'make check    check format, lint, types, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and ask each prediction 50 times (20 minutes of processor time)'
 	@echo 'make fuzz     test Raft in $(RUNS) random runs, and pass random input to every public function (CASES=$(CASES) of each kind)'
@@ -97,7 +97,7 @@ lab: $(READY)
 PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0
 
 test: $(TOOLS)
-	@$(PYTEST) --ignore=tests/browser
+	@$(PYTEST) --ignore=tests/browser -m 'not slow'
 
 test-all: $(TOOLS)
 	@$(PYTEST)
@@ -120,7 +120,7 @@ build/course/.ready: $(READY)
 	@touch $@
 
 course-check: $(TOOLS) build/course/.ready
-	@COURSE_TOOLS='$(CURDIR)/build/course/bin' PREDICTION_SEEDS=50 $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 labs/exercises tests/course
+	@COURSE_TOOLS='$(CURDIR)/build/course/bin' PREDICTION_SEEDS=50 $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 tests/course tests/labs/test_notebooks.py
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -m raftcore swarm --seeds $(RUNS)

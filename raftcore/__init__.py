@@ -6,7 +6,7 @@ cluster = Cluster(size=5, seed=7)
 cluster.run_for(2_000)
 cluster.crash(cluster.leader)
 
-This module also has the messages, the commands of clients, and the actions of a scenario.
+This module also has the messages, the commands of clients, the actions of a scenario, and errors.
 """
 
 from typing import TYPE_CHECKING
@@ -52,6 +52,16 @@ from raftcore.vocabulary.commands import (
     Set,
 )
 from raftcore.vocabulary.config import BASIC, FIGURE_2, Config
+from raftcore.vocabulary.errors import (
+    ConditionNotReached,
+    ConfigError,
+    ControlError,
+    FileError,
+    IncompleteStepError,
+    RaftLabError,
+    RuleError,
+    ServerNotFound,
+)
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -100,7 +110,10 @@ __all__ = [
     "ClientReply",
     "ClientRequest",
     "Cluster",
+    "ConditionNotReached",
     "Config",
+    "ConfigError",
+    "ControlError",
     "Crash",
     "CreateServer",
     "DelayMessage",
@@ -108,10 +121,12 @@ __all__ = [
     "DropMessage",
     "DuplicateMessage",
     "Entry",
+    "FileError",
     "FlipBit",
     "Get",
     "Heal",
     "HoldMessage",
+    "IncompleteStepError",
     "InstallSnapshot",
     "InstallSnapshotReply",
     "Isolate",
@@ -120,6 +135,7 @@ __all__ = [
     "Pause",
     "PreVote",
     "PreVoteReply",
+    "RaftLabError",
     "ReadMode",
     "Reason",
     "Recording",
@@ -131,10 +147,12 @@ __all__ = [
     "Result",
     "Resume",
     "Role",
+    "RuleError",
     "Rulebook",
     "Rules",
     "Scenario",
     "Server",
+    "ServerNotFound",
     "Set",
     "SetClockRate",
     "SetConfig",

@@ -58,12 +58,15 @@ class Server:
     DiskFullError if they can't be rewritten. Data that was read may not be synced, so recovery
     writes it again, and nothing is answered before that is synced.
 
-    bootstrap: the configuration until the disk contains one. draw: returns a random number in [0,
-    1) for each election timeout. send: sends messages from this server. emit: receives events, or
-    None. on_halt: called with a reason when the server stops by itself. Call `start` once; after
-    `stop`, the server does nothing. Subclasses may replace the log (`wal_type`) and the state
-    machine (`machine_type`).
-    Views and checks read snapshots, so those must remain a SnapshotData.
+    bootstrap: the configuration until the disk contains one.
+    draw: returns a random number in [0, 1) for each election timeout.
+    send: sends messages from this server.
+    emit: receives events, or None.
+    on_halt: called with a reason when the server stops by itself.
+
+    Call `start` once; after `stop`, the server does nothing. Subclasses may replace the log
+    (`wal_type`) and the state machine (`machine_type`). Views and checks read snapshots, so their
+    format must stay the same.
     """
 
     wal_type = WriteAheadLog
@@ -395,7 +398,7 @@ class Server:
                 f"the state machine {type(machine).__name__} made a snapshot that views and "
                 "checks can't read"
             )
-            advice = "return a SnapshotData as MessagePack, as super().snapshot_data() does"
+            advice = "return what super().snapshot_data() returns"
             place = definition_place(machine.snapshot_data)
             raise RuleError(f"{sentence}; {advice} (defined in {place})")
         return data

@@ -7,7 +7,6 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER
 from raftcore.vocabulary.commands import Get, ReadMode, Set
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import Applied, RoleChanged, Synced, VoteGranted
 from raftcore.vocabulary.initial_logs import log_of
 from raftcore.vocabulary.messages import (
@@ -307,7 +306,7 @@ def test_error_in_a_rule_loses_only_one_message() -> None:
     stage.receive(
         RequestVote(1, "S3", 0, 0), RequestVote(1, "S2", 0, 0), RequestVote(2, "S3", 0, 0)
     )
-    with pytest.raises(RuleError):
+    with pytest.raises(ZeroDivisionError):
         stage.run_to(2 * SYNC_MS)
     stage.run_to(4 * SYNC_MS)
     assert [(target, message.term) for _, target, message in stage.sent] == [("S3", 1), ("S3", 2)]
@@ -324,7 +323,7 @@ def test_server_retries_after_an_error_in_its_election_rule() -> None:
         Rules().start_election(me)
 
     stage = SingleServer(rules=Rules(start_election=start_election))
-    with pytest.raises(RuleError):
+    with pytest.raises(ZeroDivisionError):
         stage.run_to(300)
     stage.run_to(300)
     assert stage.server.node.state.role is CANDIDATE

@@ -91,8 +91,9 @@ class ActionMethods(ABC):
     ) -> None:
         """Change one direction of a link. What is not given stays as it is.
 
-        up: False cuts it. delay_ms: the shortest and the longest delay. loss, duplication,
-        reordering: the probability of each for a message.
+        up: False cuts it.
+        delay_ms: the shortest and the longest delay.
+        loss, duplication, reordering: the probability of each for a message.
         """
         changes = without_none(
             up=up,

@@ -55,16 +55,18 @@ AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
 class Cluster(ActionMethods):
     """A Raft cluster in simulated time: a pure function of configuration, seed and actions.
 
-    size: 1 to 9 servers, S1 … Sn. seed: any whole number; the same one repeats the run exactly.
-        rules: one table for all servers, or tables for some by name. trace: False runs faster and
-        keeps no events, so there is no `view`. checks: whether the invariants are checked, which
-        needs a trace; "full" also checks the state invariants after each step, which takes about
-        twice as long.
+    size: 1 to 9 servers, S1 … Sn.
+    seed: any whole number; the same one repeats the run exactly.
+    rules: one table for all servers, or tables for some by name.
+    trace: False runs faster and keeps no events, so there is no `view`.
+    checks: whether the invariants are checked, which needs a trace; "full" also checks the state
+        invariants after each step, which takes about twice as long.
     logs: the terms of the entries that servers start with, as the paper's figures draw them: {"S1":
         "1 1 4", "S2": "1 1"}. The disks have these entries, and no server knows which are
         committed, as after a restart of all servers (Figure 2: commitIndex starts at 0).
-    term: the term that all servers have reached; by default the latest in the logs. Raises
-        ConfigError and ServerNotFound.
+    term: the term that all servers have reached; by default the latest in the logs.
+
+    Raises ConfigError and ServerNotFound.
     """
 
     _lock = property(attrgetter("_simulation.lock"))

@@ -1,7 +1,7 @@
 """The Raft algorithm, without clock, network, disk or threads.
 
-`election` and `replication` have the rules of Figure 2, and the other modules one extension each.
-Your own rules may call them. docs/reading_the_code.md is a guide.
+`election` and `replication` have the rules of Figure 2, and `extensions` has all else. Your
+own rules may call them. docs/reading_the_code.md is a guide.
 """
 
 from raftcore.consensus import election, replication

@@ -378,7 +378,8 @@ class RaftNode:
         )
         save = self._records_to_save() if has_changed else ()
         apply_from = me.last_applied + 1
-        apply = self._newly_committed() if me.commit_index != me.last_applied else ()  # all servers
+        is_applied = me.commit_index == me.last_applied == self._emitted_commit
+        apply = () if is_applied else self._newly_committed()  # all servers
         ready = Ready(
             save,
             me.outbox,

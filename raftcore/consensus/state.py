@@ -242,7 +242,7 @@ class NodeState:
         self.count_vote(self.id)
 
     def become_leader(self) -> None:
-        """Start to lead: each nextIndex is the end of the log, each matchIndex 0 (Figure 2)."""
+        """Start to lead: each nextIndex is the last log index + 1, each matchIndex 0 (Figure 2)."""
         self._set_role(LEADER)
         self.progress = {peer: Progress(self.log.last_index + 1) for peer in self.peers}
         self.leader_state = LeaderState(quorum_heard_ms=self.now_ms)

@@ -111,7 +111,7 @@ def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:
             (
                 f"wrote into me.progress[{safe_repr(key)}]: {it}"
                 for key, value in now.items()
-                if (it := _flaw_of_follower(value))
+                if (it := _flaw_of_follower(value, me.log.last_index))
             ),
             flaw,
         )
@@ -146,8 +146,13 @@ def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
     return ""
 
 
-def _flaw_of_follower(progress: Any) -> str:
+def _flaw_of_follower(progress: Any, last_index: Index) -> str:
     flaw = _PROGRESS(progress)
+    if not flaw and progress.next_index > last_index + 1:
+        return (
+            f"its next_index is {progress.next_index}, but me.log ends at {last_index}; "
+            "a reply may acknowledge no new entry: use reply.match_index + 1"
+        )
     if flaw or (progress.next_index >= 1 and progress.match_index >= 0):
         return flaw
     found = f"its next_index is {progress.next_index} and its match_index {progress.match_index}"

@@ -79,9 +79,11 @@ def swarm(
     """Run random clusters with these rules, and count failures, exercised properties and
     situations.
 
-    rules, seeds, cores, on_progress: as for `hunt`. limit_s: start no more runs after this
-    wall-clock time. on_failure: called with the seed and the failure, as soon as a run fails. A
-    rule that does not return or causes an endless run ends the swarm.
+    rules, seeds, cores, on_progress: as for `hunt`.
+    limit_s: start no more runs after this wall-clock time.
+    on_failure: called with the seed and the failure, as soon as a run fails.
+
+    A rule that does not return or causes an endless run ends the swarm.
     Raises ConfigError, and RuleError as `hunt` does.
     """
     numbers, count = check_seeds(seeds), count_cores(cores)

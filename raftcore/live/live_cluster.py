@@ -48,13 +48,18 @@ class LiveCluster(LiveRun):
 
     They end with this object, with its `with` block, or with this process.
 
-    size: 1 to 9 servers, S1 … Sn; by default 3, or those that `data` has already. data: their
-    directory, which stays; by default a temporary one. config, trace, voters: for a new cluster.
+    size: 1 to 9 servers, S1 … Sn; by default 3, or those that `data` has already.
+    data: their directory, which stays; by default a temporary one.
+
+    For a new cluster:
+
     config: its links are simulated ones, and `set_link` changes the real ones.
-    trace: whether to record the run, which takes time and space on the disk. voters: how many
-    servers are members at first, by default all; the others can become members by
-    `change_membership`. Raises ConfigError, FileError, OSError, and ControlError if no server
-    starts. If only some do, it warns.
+    trace: whether to record the run, which takes time and space on the disk.
+    voters: how many servers are members at first, by default all; the others can become members by
+        `change_membership`.
+
+    Raises ConfigError, FileError, OSError, and ControlError if no server starts. If only some do,
+    it warns.
     """
 
     program: tuple[str, ...] = (sys.executable, "-m", "raftcore")

@@ -167,7 +167,6 @@ class Recording:
     @_document_columns
     def log(self) -> pd.DataFrame:
         """One row for each entry that a server appended, in order of `appended_at_ms`.
-
         Entries in a received snapshot have none.
         """
         return self._frame("log", log_frames)

@@ -50,7 +50,8 @@ def campaign(
     """Run a cluster for each seed, and return their measures, one row for each run.
 
     run: `run(seed)` returns a cluster that has run. It and `measure` may be functions of a notebook
-        cell. seeds: a number, or an iterable.
+        cell.
+    seeds: a number, or an iterable.
     measure: `measure(cluster)` returns a dictionary of numbers, texts and booleans, with the same
         names for each run.
     parameters: points from `grid` or `draws`. Then `run(seed, **point)` is called, and the table
@@ -60,9 +61,9 @@ def campaign(
     path: a folder for a Parquet dataset. Rows are written as they arrive, and the same campaign
         continues there after an interrupt.
     tables: names of tables of a Recording, such as ["elections"], to write there too.
-        `run_tables.read_table` reads them.
-    limit_s: processor time after which a run is ended. on_progress: receives progress messages
-        instead of a progress bar.
+        `read_table` reads them.
+    limit_s: processor time after which a run is ended.
+    on_progress: receives progress messages instead of a progress bar.
 
     The table is ordered by parameters and seed, and does not depend on the number of workers. Its
     column `failure` has the exception or the first violation of a run, and `scenario` what

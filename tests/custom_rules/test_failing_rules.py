@@ -357,14 +357,15 @@ def test_a_debugger_can_be_used_after_a_rule_that_does_not_return() -> None:
 
 
 HUNT = """
+import multiprocessing, time
 from raftcore import Rules
 from raftcore.fuzz import hunt, silent
-def forever(me, request):
-    while True:
-        pass
+def sleep(me, request):
+    if multiprocessing.parent_process():
+        time.sleep(1_000)
+    return Rules().answer_request_vote(me, request)
 if __name__ == "__main__":
-    print("begun", flush=True)
-    hunt(Rules(answer_request_vote=forever), cores=2, on_progress=silent)
+    hunt(Rules(answer_request_vote=sleep), cores=2, on_progress=silent)
 """
 
 

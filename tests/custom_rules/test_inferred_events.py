@@ -14,7 +14,7 @@ from helpers.figure_2_rules import (
     majority_index,
 )
 
-from raftcore import Cluster, Rules
+from raftcore import AppendEntries, AppendEntriesReply, Cluster, Rules
 from raftcore.cluster.cluster import AnyRules
 from raftcore.consensus import election, replication
 from raftcore.consensus.state import NodeState
@@ -366,3 +366,17 @@ def test_transfer_that_is_assigned_none_ends_once(rule) -> None:
     assert [
         (event.target, event.done) for event in cluster.trace if isinstance(event, TransferEnded)
     ] == [(target, False)]
+
+
+def test_the_view_follows_a_commit_index_that_is_lowered_and_raised_again() -> None:
+    def answer(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
+        reply = replication.answer_append_entries(me, request)
+        if 700 < me.now_ms < 800:
+            me.commit_index = 0
+        return reply
+
+    cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer))
+    cluster.run_for(790)
+    assert sorted(it.commit_index for it in cluster.view.servers.values()) == [0, 0, 1]
+    cluster.run_for(200)
+    assert [it.commit_index for it in cluster.view.servers.values()] == [1, 1, 1]

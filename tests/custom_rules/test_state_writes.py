@@ -85,6 +85,11 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
         ),
         (
             leader,
+            lambda me: setattr(me.progress["S2"], "next_index", 99),
+            "wrote into me.progress['S2']: its next_index is 99, but me.log ends at",
+        ),
+        (
+            leader,
             lambda me: setattr(me.progress["S2"], "match_index", -1),
             "wrote into me.progress['S2']: its match_index is -1",
         ),

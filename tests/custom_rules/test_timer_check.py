@@ -18,7 +18,7 @@ SENTENCE = (
 def forgetful(name: str) -> Rules:
     def mine(me: NodeState) -> None:
         deadline_ms = me.deadline_ms
-        getattr(election, name)(me)
+        getattr(Rules(), name)(me)
         me.deadline_ms = deadline_ms
 
     return Rules(**{name: mine})

@@ -159,10 +159,10 @@ def test_an_interrupted_look_at_a_run_loses_no_event(tmp_path: Path):
     # These times have passed when the test looks at the run.
     sending = [Committed(0.01, "S1", 1), sent(0.02, 1), sent(0.02, 2)]
     events = merge(data.path, S1=sending, S2=[delivered(0.03, 2), Committed(0.04, "S2", 1)])
-    for line in range(1, lines_of(LiveRun(data)._read_on), 5):
+    for line in range(1, lines_of(LiveRun(data)._read_new_events), 5):
         run = LiveRun(data)
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
-            run._read_on()
+            run._read_new_events()
         assert [*run.trace] == events
 
 

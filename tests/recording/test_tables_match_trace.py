@@ -394,7 +394,7 @@ def test_a_read_has_an_index_but_no_entry() -> None:
 
 def section(name: str) -> str:
     """The section of a table in docs/data.md."""
-    head = (getattr(Recording, name).__doc__ or "").splitlines()[0]
+    head = " ".join(getattr(Recording, name).__doc__.split("\n\n")[0].split())
     rows = [f"| `{column}` | {it.dtype} | {it.meaning} |" for column, it in TABLES[name].items()]
     return "\n".join(
         [

@@ -351,9 +351,8 @@ def test_unknown_places_and_read_modes_are_refused(led: Cluster):
 
 
 def test_each_control_is_explained_in_one_sentence_with_its_source():
-    sentences = re.findall(
-        r'about:\s+"([^"]+)"', Path("widgets/text/controls.js").read_text(encoding="utf-8")
-    )
+    code = Path("widgets/text/controls.js").read_text(encoding="utf-8")
+    sentences = re.findall(r'about:\s+"([^"]+)"', re.sub(r'" \+\s+"', "", code))
 
     assert len(sentences) == len(set(sentences)) == 34
     assert [

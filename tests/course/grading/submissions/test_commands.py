@@ -98,9 +98,9 @@ def test_the_table_has_the_points_and_the_first_mistake_of_each_student(graded: 
     assert points["ada"] > points["'=bob"] > points["eve"] == points["ivy"] == 0
     assert rows["ivy"]["first_difference"] == "Your function does not return (line 3 of ivy.py)."
     assert rows["'=bob"]["Vote for one candidate in a term"] == "0"
-    assert "already has it (§5.2)" in rows["'=bob"]["first_difference"]
+    assert "in this term already (§5.2)" in rows["'=bob"]["first_difference"]
     assert "ended the process that graded it" in rows["eve"]["first_difference"]
-    assert "already has it (§5.2)" in (graded / "results" / "grades.html").read_text()
+    assert "in this term already (§5.2)" in (graded / "results" / "grades.html").read_text()
 
 
 def test_a_mistake_can_be_watched(graded: Path) -> None:

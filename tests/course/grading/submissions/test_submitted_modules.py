@@ -19,36 +19,34 @@ def _forget_submitted_modules(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]
     """Outside of tests, each submission has a process of its own."""
     monkeypatch.setattr(sys, "meta_path", sys.meta_path.copy())
     yield
-    for name in [
-        name for name in sys.modules if name.partition(".")[0] in ("tools", "lib", "sums")
-    ]:
+    for name in [name for name in sys.modules if name.partition(".")[0] in ("aids", "lib", "sums")]:
         del sys.modules[name]
 
 
 def test_helpers_may_be_in_another_file(tmp_path: Path) -> None:
-    (tmp_path / "tools.py").write_text(
+    (tmp_path / "aids.py").write_text(
         "import math\nLIMIT = 4\ndef total(*numbers): return math.fsum(numbers)"
     )
     function = "def answer_request_vote(me, ask): return total(me, ask) + LIMIT"
-    notebook = write_notebook(tmp_path / "01.ipynb", "from tools import total, LIMIT", function)
-    assert find_function(read_submission([tmp_path / "tools.py", notebook]), EXERCISE)(1, 2) == 7
+    notebook = write_notebook(tmp_path / "01.ipynb", "from aids import total, LIMIT", function)
+    assert find_function(read_submission([tmp_path / "aids.py", notebook]), EXERCISE)(1, 2) == 7
 
 
-TOOLS = (
+AIDS = (
     "import lost\nfrom lib.sums import add\nLIMIT = 4\ndef total(*numbers): "
     "return add(numbers) + LIMIT"
 )
 IMPORTS = {
-    "import tools": "return tools.total(me, ask)",
-    "import tools as t": "return t.total(me, ask)",
-    "from tools import total as plus": "return plus(me, ask)",
-    "from tools import *": "return total(me, ask)",
+    "import aids": "return aids.total(me, ask)",
+    "import aids as t": "return t.total(me, ask)",
+    "from aids import total as plus": "return plus(me, ask)",
+    "from aids import *": "return total(me, ask)",
     "import lib.sums": "return lib.sums.add([me, ask, 4])",
     "from lib import sums": "return sums.add([me, ask, 4])",
     "import sys\nsys.path.append('lib')\nimport sums": "return sums.add([me, ask, 4])",
-    "import math": "import tools; return tools.total(me, ask)",
-    "import tools\ntools.LIMIT = 7": "return tools.total()",
-    "import tools\nLIMIT = 3\ndef total(): return tools.total() + LIMIT": "return total()",
+    "import math": "import aids; return aids.total(me, ask)",
+    "import aids\ntools.LIMIT = 7": "return aids.total()",
+    "import aids\nLIMIT = 3\ndef total(): return aids.total() + LIMIT": "return total()",
 }
 
 
@@ -56,9 +54,9 @@ IMPORTS = {
 def test_a_submitted_file_may_be_imported(cell: str, body: str, tmp_path: Path) -> None:
     write_notebook(tmp_path / "01.ipynb", cell, f"def answer_request_vote(me, ask):\n    {body}")
     for name, text in {
-        "tools.py": TOOLS,
+        "aids.py": AIDS,
         "lib/sums.py": "add = sum",
-        "old/tools.py": "OLD = 1",
+        "old/aids.py": "OLD = 1",
     }.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
@@ -68,21 +66,21 @@ def test_a_submitted_file_may_be_imported(cell: str, body: str, tmp_path: Path) 
 def test_a_syntax_error_in_an_imported_file_is_named(tmp_path: Path) -> None:
     notebook = write_notebook(
         tmp_path / "01.ipynb",
-        "import tools",
-        "def answer_request_vote(me, ask): return tools.LIMIT",
+        "import aids",
+        "def answer_request_vote(me, ask): return aids.LIMIT",
     )
-    (tmp_path / "tools.py").write_text("LIMIT = (")
-    with pytest.raises(NotFound, match=r"Line 1 of tools\.py has a syntax error"):
-        find_function(read_submission([notebook, tmp_path / "tools.py"]), EXERCISE)
+    (tmp_path / "aids.py").write_text("LIMIT = (")
+    with pytest.raises(NotFound, match=r"Line 1 of aids\.py has a syntax error"):
+        find_function(read_submission([notebook, tmp_path / "aids.py"]), EXERCISE)
 
 
 @pytest.mark.parametrize(
     "cells",
     [
         ("LIMITS = [7]", "def limit(): return LIMITS[-1]"),
-        ("from tools import limit",),
-        ("from tools import *",),
-        ("def limit(): return 0", "from tools import limit"),
+        ("from aids import limit",),
+        ("from aids import *",),
+        ("def limit(): return 0", "from aids import limit"),
     ],
     ids=["written", "imported", "imported with all names", "moved to a file"],
 )
@@ -93,8 +91,8 @@ def test_other_files_may_use_the_same_names(cells: tuple[str, ...], tmp_path: Pa
     write_notebook(
         tmp_path / "02.ipynb", "LIMITS = [1]", "LIMITS.append(2)", "def limit(): return 3"
     )
-    (tmp_path / "tools.py").write_text("def limit(): return 7")
-    (tmp_path / "tools_old.py").write_text("def limit(): return 4")
+    (tmp_path / "aids.py").write_text("def limit(): return 7")
+    (tmp_path / "aids_old.py").write_text("def limit(): return 4")
     assert find_function(read_submission(sorted(tmp_path.iterdir())), EXERCISE)(1, 2) == 7
 
 

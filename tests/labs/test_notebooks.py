@@ -1,0 +1,37 @@
+"""The notebooks in `labs` run from top to bottom in a real kernel."""
+
+import os
+from pathlib import Path
+
+import nbformat
+import pytest
+from helpers.paths import ROOT
+from nbclient import NotebookClient
+
+LABS = ROOT / "labs"
+# Grading takes long, so `make course-check` runs the other exercises.
+EXERCISES = "exercises/*.ipynb" if "COURSE_TOOLS" in os.environ else "exercises/0[14]*.ipynb"
+
+
+def notebooks(pattern: str) -> list[str]:
+    return sorted(path.relative_to(LABS).as_posix() for path in LABS.glob(pattern))
+
+
+def run(name: str, folder: Path) -> None:
+    """Run a notebook in this folder, where it saves its files. Raise the error of a cell."""
+    notebook = nbformat.read(LABS / name, as_version=4)
+    for cell in notebook.cells:
+        if "runs_in_tests" in cell.metadata:
+            cell.source += f"\nRUNS = {cell.metadata.runs_in_tests}"
+    NotebookClient(notebook, timeout=120, record_timing=False).execute(cwd=folder)
+
+
+@pytest.mark.parametrize("name", notebooks("*.ipynb"))
+def test_a_lab_runs(name: str, tmp_path: Path) -> None:
+    run(name, tmp_path)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", notebooks(EXERCISES) + notebooks("studies/*.ipynb"))
+def test_an_exercise_or_a_study_runs(name: str, tmp_path: Path) -> None:
+    run(name, tmp_path)

@@ -25,6 +25,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", INPUT_KINDS)
 def test_junk_gets_documented_errors(kind: str) -> None:
     for number in range(CASES[kind]):

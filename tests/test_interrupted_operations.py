@@ -102,6 +102,7 @@ def test_an_action_for_later_is_scheduled_in_the_run_and_its_forks_or_in_neither
 # ---- a lab
 
 
+@pytest.mark.slow
 def test_interrupts_of_cells_beside_a_lab_that_plays_change_no_run():
     chance = Random(3)
     cluster = Cluster(3, 4)
@@ -133,6 +134,7 @@ def test_interrupts_of_cells_beside_a_lab_that_plays_change_no_run():
     assert len(cluster.recording.events) == len(cluster.trace)
 
 
+@pytest.mark.slow
 def test_a_lab_whose_making_was_interrupted_makes_room_for_the_next_one():
     cluster = Cluster(3, 4)
     cluster.run_for(1)  # each lab executes the same lines: none skips to the first election
@@ -146,6 +148,7 @@ def test_a_lab_whose_making_was_interrupted_makes_room_for_the_next_one():
     assert cluster not in _players
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "act",
     [
@@ -173,6 +176,7 @@ def test_a_player_that_is_interrupted_can_be_closed(act: Callable[[Player], obje
 # ---- searches
 
 
+@pytest.mark.slow
 def test_an_exploration_that_was_interrupted_can_be_made_again():
     world = Bounds(terms=1, commands=0, duplications=1)
     model_path = ModelPath(world)
@@ -189,6 +193,7 @@ def test_an_exploration_that_was_interrupted_can_be_made_again():
     )
 
 
+@pytest.mark.slow
 def test_a_hunt_that_was_interrupted_can_be_made_again():
     rules = PLANTED_BUGS["2"].rules
 
@@ -202,6 +207,7 @@ def test_a_hunt_that_was_interrupted_can_be_made_again():
     assert search() == expected
 
 
+@pytest.mark.slow
 def test_a_hunt_on_several_cores_that_was_interrupted_leaves_no_process_and_can_be_made_again():
     rules = PLANTED_BUGS["2"].rules
 
@@ -228,6 +234,7 @@ def run() -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("break_off, error", [(interrupt, KeyboardInterrupt), (fail, MemoryError)])
 def test_tables_are_complete_after_one_was_broken_off(
     run: Cluster, break_off: Callable[[], None], error: type[BaseException]
@@ -256,6 +263,7 @@ SAVES: dict[str, Callable[[Cluster, Path], object]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SAVES)
 def test_a_save_that_was_interrupted_leaves_the_old_file_or_the_new(
     run: Cluster, tmp_path: Path, name: str
@@ -274,6 +282,7 @@ def test_a_save_that_was_interrupted_leaves_the_old_file_or_the_new(
     assert path.read_bytes() == whole
 
 
+@pytest.mark.slow
 def test_tables_whose_saving_was_interrupted_are_whole_or_absent(run: Cluster, tmp_path: Path):
     def save(folder: str) -> None:
         run.recording.save_tables(tmp_path / folder)

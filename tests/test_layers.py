@@ -39,6 +39,7 @@ def test_consensus_uses_only_the_vocabulary_the_standard_library_and_msgspec(pat
 TABLES_AND_PLOTS = {"pandas", "pyarrow", "plotly", "numpy"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "package, heavy",
     [
@@ -54,6 +55,7 @@ def test_an_import_loads_no_tables_and_no_plots(package: str, heavy: set[str]):
     assert said.strip() == "[]"
 
 
+@pytest.mark.slow
 def test_no_test_module_imports_another():
     """What several of them need stands in tests/helpers, or in a helper of tests/browser."""
     borrowed = [

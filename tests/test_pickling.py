@@ -37,6 +37,7 @@ def assert_same_run(one: Recording, other: Recording) -> None:
         assert getattr(one, name).equals(getattr(other, name)), name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", [sent, copy.copy, copy.deepcopy])
 def test_a_recording_comes_back_with_all_its_data(
     how: Callable[[Recording], Recording], tmp_path
@@ -78,6 +79,7 @@ def test_a_scenario_a_trace_and_a_view_come_back() -> None:
     assert trace.server_ids == cluster.trace.server_ids
 
 
+@pytest.mark.slow
 def test_what_a_hunt_a_swarm_and_an_exploration_find_comes_back() -> None:
     found = hunt(VOTE_TWICE.rules, seeds=300, wanted="Vote Once", cores=1, on_progress=silent)
     assert found is not None
@@ -136,6 +138,7 @@ def test_a_cluster_says_what_to_send_instead(how: Callable[[object], object]) ->
     cluster.run_for(100)  # and goes on
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", [pickle.dumps, cloudpickle.dumps, copy.copy, copy.deepcopy])
 def test_a_lab_and_its_parts_say_what_to_send_instead(how: Callable[[object], object]) -> None:
     cluster = Cluster(size=3)

@@ -3,6 +3,7 @@
 import re
 from contextlib import closing
 
+import pytest
 from helpers.paths import ROOT
 
 from raftcore.course.challenges import CHALLENGES, cluster_with_leader, verify
@@ -73,6 +74,7 @@ def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
     assert len(names["explored"].path) == 3
 
 
+@pytest.mark.slow
 def test_live_page_example_runs(capsys):
     [example] = examples((ROOT / "docs" / "live.md").read_text(encoding="utf-8"))
     exec(example, {})
@@ -89,6 +91,7 @@ def test_data_page_examples_run(tmp_path, monkeypatch):
     assert SHIVIZ_PARSER in page
 
 
+@pytest.mark.slow
 def test_studies_page_examples_run(tmp_path, monkeypatch):
     """With fewer runs, and in one process, since each takes a second to start."""
     monkeypatch.chdir(tmp_path)

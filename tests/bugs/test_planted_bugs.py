@@ -46,12 +46,14 @@ LASTING = [
 """Without 36 and 39, which show only while clients send commands or reads."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", LASTING, ids=bug_id)
 def test_cluster_that_does_not_converge_stays_so(bug: PlantedBug) -> None:
     with pytest.raises(ConditionNotReached):
         bug.reproduce().run_until(has_converged, limit_ms=3_000)
 
 
+@pytest.mark.slow
 @each_planted_bug
 def test_trigger_violates_nothing_with_correct_rules_and_the_cluster_converges_after_a_heal(
     bug: PlantedBug,
@@ -70,6 +72,7 @@ def test_trigger_violates_nothing_with_correct_rules_and_the_cluster_converges_a
     assert [violation.property for violation in cluster.violations] == expected
 
 
+@pytest.mark.slow
 @each_planted_bug
 def test_run_is_repeated_from_its_file_and_from_its_code(bug: PlantedBug) -> None:
     cluster = bug.reproduce()
@@ -115,6 +118,7 @@ FOUND_BEFORE = {
 """Seeds that exposed a bug before. They are tried first."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", FUZZ_CONFIGS)
 def test_random_testing_finds_the_bug_and_nothing_with_correct_rules(number: str) -> None:
     search, bug = FUZZ_CONFIGS[number], PLANTED_BUGS[number]

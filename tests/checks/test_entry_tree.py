@@ -4,6 +4,7 @@ import subprocess
 import sys
 from itertools import takewhile
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -73,6 +74,7 @@ def test_each_node_has_the_latest_configuration() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_long_log_is_released_without_a_crash() -> None:
     """In a process of its own, since the crash would end the tests."""
     program = """

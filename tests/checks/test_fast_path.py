@@ -150,6 +150,7 @@ def places_of(event_type: type) -> list[tuple[Sequence[ev.Event], int]]:
     return places
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("event_type", EVENT_TYPES, ids=lambda event_type: event_type.__name__)
 def test_inserted_events_of_every_type_have_the_same_result(event_type: type) -> None:
     for seed in range(10):
@@ -160,6 +161,7 @@ def test_inserted_events_of_every_type_have_the_same_result(event_type: type) ->
         compare([*run[:position], *inserted, *run[position : position + 100]], Config())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("event_type", EVENT_TYPES, ids=lambda event_type: event_type.__name__)
 def test_changed_events_of_every_type_have_the_same_result(event_type: type) -> None:
     """A single wrong field in an otherwise correct run is the hardest case for the fast path."""
@@ -176,6 +178,7 @@ def test_changed_events_of_every_type_have_the_same_result(event_type: type) -> 
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", PLANTED_BUGS.values(), ids=lambda bug: bug.number)
 def test_planted_bugs_have_the_same_result(bug: PlantedBug) -> None:
     cluster = bug.reproduce()

@@ -97,6 +97,7 @@ def test_lease_reads_are_not_checked_while_clocks_differ_too_much(
     assert said == dict.fromkeys(said, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", ["27a", "27b", "27c", "27d", "28", "38"])
 def test_every_part_finds_a_wrong_lease_while_clocks_are_within_the_drift(
     number: str, tmp_path: Path

@@ -34,6 +34,7 @@ def replayed(scenario: Scenario, at_ms: float) -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 def test_processes_with_other_hash_seeds_make_the_same_traces() -> None:
     """In each of them, sets of strings have another order."""
     outputs = []
@@ -52,6 +53,7 @@ def test_processes_with_other_hash_seeds_make_the_same_traces() -> None:
     assert outputs[0] == outputs[1] == outputs[2]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
 def test_a_scenario_repeats_a_run_with_actions(seed: int) -> None:
     """Among them actions between two events of one instant, refused ones, and links and syncs that

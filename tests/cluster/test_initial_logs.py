@@ -55,6 +55,7 @@ def logs_of(cluster: Cluster) -> list[str]:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("figure", FIGURES)
 def test_every_figure_is_the_state_at_0_ms_and_leads_to_equal_logs(figure: str) -> None:
     cluster = drawn(figure)
@@ -233,6 +234,7 @@ def test_random_logs_can_be_reached() -> None:
     assert len({str(logs) for logs, _ in found}) > 200
 
 
+@pytest.mark.slow
 def test_shrinking_leaves_out_logs_that_do_not_matter() -> None:
     rules = Rules(answer_request_vote=deny_every_vote)
     logs = {"S1": "1 1 2", "S3": "1"}
@@ -242,6 +244,7 @@ def test_shrinking_leaves_out_logs_that_do_not_matter() -> None:
     assert shrink(failure, rules, print).scenario.logs == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_random_runs_from_random_logs_are_correct(seed: int) -> None:
     assert (

@@ -265,6 +265,7 @@ def test_a_file_with_contradicting_values_is_refused() -> None:
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_leases_remain_valid_when_timeouts_change(seed: int) -> None:
     faults = only_faults(timing=3, reads=4, partitions=2, timeouts=1)

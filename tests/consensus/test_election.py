@@ -192,6 +192,7 @@ def test_pre_vote_can_be_withdrawn_again_in_a_later_term() -> None:
         assert network.state("S3").pre_votes == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("centre", ["S1", "S3", "S5"])
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_only_server_with_a_majority_is_elected_whatever_its_name(centre: str, seed: int) -> None:

@@ -80,6 +80,7 @@ def test_leader_becomes_follower_after_a_reply_of_a_later_term(answer: Message) 
     assert network.state("S1").progress == {}
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 99), st.booleans()), max_size=40))
 def test_at_most_one_candidate_wins_a_term(order: list[tuple[int, bool]]) -> None:
     """§5.2, Election Safety: whatever the order and number of messages."""

@@ -405,6 +405,7 @@ def test_next_leader_restarts_an_interrupted_snapshot_transfer() -> None:
     assert network.commit("S3") == 11
 
 
+@pytest.mark.slow
 @given(
     st.lists(
         st.tuples(

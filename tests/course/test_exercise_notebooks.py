@@ -13,6 +13,7 @@ from raftcore.course.grading import EXERCISES
 NUMBERS = list(EXERCISES) if "COURSE_TOOLS" in os.environ else ["01"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", NUMBERS)
 def test_a_correct_function_gets_all_points(number: str) -> None:
     rule = EXERCISES[number].rule

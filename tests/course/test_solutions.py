@@ -114,6 +114,7 @@ def wrong_ones() -> Iterator[Any]:
                 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule, function, seed", list(right_ones()))
 def test_a_right_solution_gets_all_points(
     rule: str, function: Callable[..., Any], seed: int, monkeypatch: pytest.MonkeyPatch
@@ -126,6 +127,7 @@ def test_a_right_solution_gets_all_points(
     assert report.first_difference == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule, function, sentence", list(wrong_ones()))
 def test_a_wrong_solution_loses_points_and_is_told_why(
     rule: str, function: Callable[..., Any], sentence: str, monkeypatch: pytest.MonkeyPatch
@@ -155,6 +157,7 @@ def test_a_function_that_runs_out_of_memory_is_not_called_again(
     assert capsys.readouterr().err == "called\n"
 
 
+@pytest.mark.slow
 def test_who_ignores_the_configuration_loses_no_points_for_other_steps() -> None:
     report = grade(advance_commit_index=dict(solutions("06", "WRONG"))["ignores the configuration"])
     lost = {result.name for result in report.grade.criteria if result.points < result.max_points}

@@ -45,6 +45,7 @@ def compared(**rules: Callable[..., Any]) -> Rulebook:
     return Rulebook(everywhere=Rules(**rules), reference=Rules())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", WRONG_RULES, ids=lambda bug: f"{bug.number} {bug.name}")
 def test_a_wrong_rule_is_reported_and_the_run_stays_the_same(bug: PlantedBug) -> None:
     book = Rulebook.of(bug.rules)
@@ -83,6 +84,7 @@ def test_the_first_difference_is_one_sentence_with_rule_server_time_and_both_out
     assert told.count("\n") == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", FIGURE_2)
 def test_a_correct_rule_written_in_another_way_is_not_reported(name: str) -> None:
     config = replace(FIGURE_2_CONFIG, reads=ReadMode.LOG)
@@ -92,6 +94,7 @@ def test_a_correct_rule_written_in_another_way_is_not_reported(name: str) -> Non
         assert run.cluster.rule_difference is None
 
 
+@pytest.mark.slow
 def test_copied_rules_are_not_reported_with_everything_switched_on() -> None:
     def answer(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
         return replication.answer_append_entries(me, request)

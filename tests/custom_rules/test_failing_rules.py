@@ -90,6 +90,7 @@ def frames_below(error: BaseException) -> int:
 # ---- rules that do not return
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", [forever, careful, polling], ids=lambda rule: rule.__name__)
 def test_a_rule_that_does_not_return_ends_the_run_which_can_still_be_forked(rule) -> None:
     cluster = Cluster(size=3, seed=1, rules=elections(rule))
@@ -151,6 +152,7 @@ def test_a_lab_names_a_rule_that_does_not_return_and_its_thread_ends() -> None:
     wait_until(lambda: set(threading.enumerate()) <= others)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cores", [1, 2])
 def test_a_hunt_reports_the_seed_of_a_rule_that_does_not_return(
     cores: int, monkeypatch: pytest.MonkeyPatch
@@ -228,6 +230,7 @@ def test_an_exception_in_a_rule_is_reported_with_its_line_and_a_short_traceback(
     assert caught.value.__suppress_context__ or caught.value.__context__ is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", RAISED, ids=lambda rule: rule.__name__)
 def test_a_hunt_finds_what_a_rule_raises_with_its_seed(rule) -> None:
     found = hunt(Rules(answer_request_vote=rule), seeds=1, cores=1, on_progress=silent)
@@ -245,6 +248,7 @@ def test_the_model_checker_reports_an_exception_in_a_rule() -> None:
     assert frames_below(caught.value) <= 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cores", [1, 2])
 def test_a_hunt_reports_the_seed_and_the_line_of_an_exception(cores: int) -> None:
     def forget(_me, _ask):
@@ -343,6 +347,7 @@ Cluster(size=1)
 """
 
 
+@pytest.mark.slow
 def test_a_debugger_can_be_used_after_a_rule_that_does_not_return() -> None:
     where = {**os.environ, "PYTHONPATH": str(ROOT)}
     done = subprocess.run(
@@ -369,6 +374,7 @@ if __name__ == "__main__":
 """
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(
     not Path("/proc/self/task").exists(), reason="children are found by way of /proc"
 )

@@ -73,6 +73,7 @@ RULES: dict[str, Callable[..., Any]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [2, 3, 4])
 def test_a_cluster_with_these_rules_is_correct(seed: int) -> None:
     assert run_seed(seed, Rules(**RULES)).failure is None

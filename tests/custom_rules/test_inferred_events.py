@@ -110,6 +110,7 @@ def test_transfer_with_such_rules_emits_its_result() -> None:
     ] == [(target, True)]
 
 
+@pytest.mark.slow
 def test_model_checker_accepts_such_rules() -> None:
     rules = Rules(
         **{name: FIGURE_2[name] for name in FIGURE_2 if name != "handle_append_entries_reply"}
@@ -118,6 +119,7 @@ def test_model_checker_accepts_such_rules() -> None:
     assert explored.passed, explored
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_rules_that_use_methods_emit_nothing_twice(seed: int) -> None:
     """Wrapping each of Raft's own rules in a function leaves the trace unchanged."""
@@ -144,6 +146,7 @@ def begin_a_term_and_vote_by_moves(me: NodeState) -> None:
             me.send(voter, request)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_assigned_role_is_emitted_before_the_events_of_that_role(seed: int) -> None:
     def trace_of(rules: AnyRules) -> bytes:
@@ -309,6 +312,7 @@ def step_5_word_for_word(me, request):
     return AppendEntriesReply(me.current_term, me.id, True, last_new_index, round=request.round)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 5, 6])
 def test_literal_step_5_of_append_entries_lowers_the_commit_index_and_is_found(seed):
     rules = Rules(answer_append_entries=step_5_word_for_word)

@@ -63,6 +63,7 @@ def is_begun_by(cluster: Cluster, whole: Cluster) -> bool:
     return whole.trace.to_bytes().startswith(cluster.trace.to_bytes())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS.values(), ids=WAYS)
 def test_an_interrupted_run_equals_its_scenario(way: Callable[[Cluster], object]):
     before = signal.getsignal(signal.SIGINT)
@@ -77,6 +78,7 @@ def test_an_interrupted_run_equals_its_scenario(way: Callable[[Cluster], object]
         assert len(cluster.recording.events) == len(cluster.trace)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS.values(), ids=WAYS)
 def test_after_an_exception_a_run_refuses_to_continue_or_equals_its_scenario(
     way: Callable[[Cluster], object],

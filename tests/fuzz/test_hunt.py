@@ -47,6 +47,7 @@ def found() -> Counterexample:
     return result
 
 
+@pytest.mark.slow
 def test_no_action_of_a_shrunk_failure_can_be_left_out(found: Counterexample) -> None:
     actions = found.scenario.actions
     assert 1 <= len(actions) <= 6
@@ -61,6 +62,7 @@ def test_no_action_of_a_shrunk_failure_can_be_left_out(found: Counterexample) ->
         assert again is None or again.signature != repeated.signature
 
 
+@pytest.mark.slow
 def test_figure_8_is_shrunk_to_five_actions() -> None:
     figure_8 = hunt(PLANTED_BUGS["1"].rules, seeds=[4], wanted="Commit Only Own Term", cores=1)
     assert figure_8
@@ -68,6 +70,7 @@ def test_figure_8_is_shrunk_to_five_actions() -> None:
     run_the_test(figure_8, fails=True)
 
 
+@pytest.mark.slow
 def test_planted_bug_hunts_itself() -> None:
     found = PLANTED_BUGS["14b"].hunt(cores=1, on_progress=silent)
     assert found
@@ -112,6 +115,7 @@ def run_the_test(found: Counterexample, fails: bool, correct: Callable[[str], st
         test()
 
 
+@pytest.mark.slow
 def test_two_cores_find_the_same_and_leave_no_process(found: Counterexample) -> None:
     """Also if the seeds have no end."""
     assert (
@@ -123,6 +127,7 @@ def test_two_cores_find_the_same_and_leave_no_process(found: Counterexample) -> 
     assert multiprocessing.active_children() == []
 
 
+@pytest.mark.slow
 def test_interrupted_hunt_leaves_no_process() -> None:
     def interrupt(message: str) -> None:
         raise KeyboardInterrupt
@@ -132,6 +137,7 @@ def test_interrupted_hunt_leaves_no_process() -> None:
     assert multiprocessing.active_children() == []
 
 
+@pytest.mark.slow
 def test_rules_that_cannot_be_pickled_are_tested_on_one_core() -> None:
     one_at_a_time = Lock()
 
@@ -153,6 +159,7 @@ def test_invalid_seed_is_refused_when_its_turn_comes() -> None:
         hunt(seeds=chain([7], ["many"]), cores=1)  # type: ignore[list-item]
 
 
+@pytest.mark.slow
 def test_undecided_run_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(runner, "MAX_CHECK_STEPS", 1)
     messages: list[str] = []
@@ -167,6 +174,7 @@ def test_undecided_run_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "Linearizability" in idle.split(", ")
 
 
+@pytest.mark.slow
 def test_correct_rules_have_no_counterexample() -> None:
     messages: list[str] = []
     assert hunt(seeds=[7, 11], cores=1, on_progress=messages.append) is None
@@ -174,11 +182,13 @@ def test_correct_rules_have_no_counterexample() -> None:
     assert messages[2].startswith("2 runs: no violation")
 
 
+@pytest.mark.slow
 def test_correct_raft_of_figure_2_is_not_blamed_for_retries() -> None:
     assert hunt(seeds=[8], cores=1, config=FIGURE_2) is None
     assert hunt(seeds=[8], cores=1, config=FIGURE_2, wanted="Client Integrity")
 
 
+@pytest.mark.slow
 def test_a_property_whose_violations_do_not_count_is_not_exercised() -> None:
     messages: list[str] = []
     assert hunt(seeds=[8], cores=1, config=FIGURE_2, on_progress=messages.append) is None
@@ -192,6 +202,7 @@ def test_a_property_whose_violations_do_not_count_is_not_exercised() -> None:
     assert "Client Integrity" in runner.run_seed(8).properties
 
 
+@pytest.mark.slow
 def test_cluster_without_a_leader_needs_no_action() -> None:
     never = hunt(Rules(answer_request_vote=deny_every_vote), seeds=[5], cores=1)
     assert never
@@ -202,6 +213,7 @@ def test_cluster_without_a_leader_needs_no_action() -> None:
     run_the_test(never, fails=True)
 
 
+@pytest.mark.slow
 def test_linearizability_violation_is_found() -> None:
     stale = hunt(
         Rules(answer_read=read_at_once), seeds=range(8, 100), wanted="Linearizability", cores=1
@@ -244,6 +256,7 @@ def test_exception_at_time_0_opens_as_a_cluster() -> None:
     assert broken.cluster().scenario.actions == broken.scenario.actions == (TimeOut(0.0, "S1"),)
 
 
+@pytest.mark.slow
 def test_lambda_is_tested_in_worker_processes() -> None:
     broken = hunt(
         Rules(

@@ -135,6 +135,7 @@ def test_client_that_has_waited_longest_is_named() -> None:
     assert not_live.sentence.startswith("C2 has waited since ")
 
 
+@pytest.mark.slow
 def test_hunt_finds_that_every_command_is_refused() -> None:
     found = hunt(REFUSING, seeds=[3], cores=1, on_progress=silent)
     assert found is not None
@@ -292,6 +293,7 @@ def test_time_limit_grows_with_the_number_of_servers() -> None:
     assert answer_limit_ms(Config(), 5) > answer_limit_ms(Config(), 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("block", range(2))
 def test_raft_answers_clients_in_random_partial_partitions(block: int) -> None:
     config = Config()
@@ -311,6 +313,7 @@ def test_a_heal_releases_held_messages() -> None:
     assert not cluster.view.held_ms
 
 
+@pytest.mark.slow
 def test_answers_may_take_longer_while_little_is_in_flight() -> None:
     config = Config(
         max_entries_per_message=1,
@@ -322,6 +325,7 @@ def test_answers_may_take_longer_while_little_is_in_flight() -> None:
     assert run_seed(18, config=config).failure is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "seed, sessions",
     [(2, True), (5, False), (24, False)],
@@ -435,6 +439,7 @@ def test_membership_change_of_an_earlier_leader_is_not_waited_for() -> None:
     assert why_not_live_after_heal(cluster) is None
 
 
+@pytest.mark.slow
 def test_hunt_finds_a_membership_change_that_never_ends() -> None:
     faults = FaultMix(**dict.fromkeys(FaultMix.__struct_fields__, 0) | {"membership": 1})
     found = hunt(Rules(advance_change=take_no_step), faults, seeds=5, cores=1, on_progress=silent)

@@ -22,6 +22,7 @@ def answering(times: int) -> Rules:
     return Rules(handle_append_entries_reply=again)
 
 
+@pytest.mark.slow
 def test_a_storm_ends_a_hunt() -> None:
     with pytest.raises(
         RuleError,
@@ -30,6 +31,7 @@ def test_a_storm_ends_a_hunt() -> None:
         hunt(answering(1), seeds=3, cores=1, on_progress=silent, size=5, config=FIGURE_2)
 
 
+@pytest.mark.slow
 def test_heartbeats_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(message_storm, "USUAL_MESSAGES", 0)
     assert not swarm(answering(0), seeds=5, cores=1, on_progress=silent).failed
@@ -97,6 +99,7 @@ def test_a_storm_on_slow_links_is_reported(monkeypatch: pytest.MonkeyPatch) -> N
         Cluster(3, config=config, rules=answering(2), trace=False).run_for(6_000)
 
 
+@pytest.mark.slow
 def test_a_storm_that_lasts_many_heartbeats_is_reported_at_the_limit(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -71,6 +71,7 @@ def requests_in(cluster: Cluster) -> list[type]:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "rules, expected",
     [
@@ -147,6 +148,7 @@ def test_only_requests_with_a_custom_rule_are_made() -> None:
     assert requests_in(cluster) == [TakeSnapshot]
 
 
+@pytest.mark.slow
 def test_counterexample_of_an_ignored_timeout_now_fails_until_the_rule_is_corrected() -> None:
     found = hunt(
         Rules(answer_timeout_now=ignore_timeout_now),

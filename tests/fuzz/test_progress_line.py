@@ -74,6 +74,7 @@ def test_log_gets_a_line_from_time_to_time(
     assert log.getvalue() == lines
 
 
+@pytest.mark.slow
 def test_hunt_shows_its_progress_by_default(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -43,6 +43,7 @@ def hold(seed: int) -> int:
     return len(re.findall("(a+)+b", "a" * 60)) if seed else seed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cores", [1, 2, 3])
 def test_results_are_in_the_order_of_the_seeds(cores: int) -> None:
     seeds = [5, 3, *range(40), 3]
@@ -86,6 +87,7 @@ def test_exit_of_a_worker_is_reported() -> None:
     assert multiprocessing.active_children() == []
 
 
+@pytest.mark.slow
 def test_worker_without_heartbeat_is_killed_and_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(process, "SILENCE_LIMIT_S", 1)
     results = map_seeds(hold, range(8), cores=2)

@@ -72,6 +72,7 @@ def test_shrinking_does_not_speed_up_the_messages_of_a_possible_livelock() -> No
     assert tried[0] == (16.0, 16.0)
 
 
+@pytest.mark.slow
 def test_shrinking_keeps_the_cause_of_a_convergence_failure() -> None:
     """The rules have two bugs.
 
@@ -140,6 +141,7 @@ def test_simplification_must_not_break_correct_rules() -> None:
     assert shrinking.try_scenario(replace(scenario, config=Config(snapshot_every=0)))
 
 
+@pytest.mark.slow
 def test_failure_of_correct_rules_is_shrunk() -> None:
     scenario = appended_twice(Config(client_sessions=False))
     for rules in (Rules(), Rules(answer_repeated_command=apply_again)):
@@ -149,6 +151,7 @@ def test_failure_of_correct_rules_is_shrunk() -> None:
         assert "C2" not in [action.client for action in found if isinstance(action, Submit)]
 
 
+@pytest.mark.slow
 def test_no_action_of_a_simplified_failure_can_be_left_out() -> None:
     """A simpler configuration may need fewer actions."""
     bug = PLANTED_BUGS["5"]

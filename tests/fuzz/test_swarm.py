@@ -24,6 +24,7 @@ from raftcore.vocabulary.events import MessageDropped
 from raftcore.vocabulary.reasons import Reason
 
 
+@pytest.mark.slow
 def test_raft_holds_in_random_runs_in_which_everything_happens() -> None:
     """A swarm in which nothing happens would find nothing."""
     result = swarm(seeds=150, cores=1, on_progress=silent)
@@ -34,6 +35,7 @@ def test_raft_holds_in_random_runs_in_which_everything_happens() -> None:
     assert not [name for name, runs in result.properties.items() if runs < 10]
 
 
+@pytest.mark.slow
 def test_run_is_deterministic_and_converges_after_a_heal() -> None:
     one, other = RandomRun(5), RandomRun(5)
     for run in (one, other):
@@ -49,6 +51,7 @@ def test_run_is_deterministic_and_converges_after_a_heal() -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [2, 6, 8])
 def test_disruption_by_removed_servers_is_no_violation_without_leader_guard(
     seed: int, monkeypatch: pytest.MonkeyPatch
@@ -75,6 +78,7 @@ def test_fault_mix_limits_the_actions() -> None:
 BROKEN = Rules(answer_request_vote=deny_every_vote)
 
 
+@pytest.mark.slow
 def test_each_failure_is_reported_at_once_and_counted() -> None:
     reported: list[tuple[int, Failure]] = []
     counts: list[int] = []
@@ -108,6 +112,7 @@ def test_swarm_counts_undecided_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     assert str(result).endswith(" s: 2 undecided")
 
 
+@pytest.mark.slow
 def test_two_cores_have_the_same_result() -> None:
     one, two = (swarm(seeds=range(3, 11), cores=cores, on_progress=silent) for cores in (1, 2))
     assert (one.runs, one.failed) == (two.runs, two.failed) == (8, ())
@@ -191,6 +196,7 @@ def test_invalid_arguments_are_refused(
     assert sentence in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_command_line_in_a_process() -> None:
     line = [sys.executable, "-m", "raftcore", "swarm", "--seeds", "8", "--cores", "2"]
     done = subprocess.run(line, capture_output=True, check=True, text=True)

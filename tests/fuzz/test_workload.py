@@ -86,6 +86,7 @@ def test_runs_with_the_shortest_heartbeat_may_change_it() -> None:
         ).run_faults(rounds=20)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [4, 70, 74, 78, 96, 342])
 def test_rule_that_truncates_without_appending_is_correct(seed: int) -> None:
     """The log must notice its new end, and the leader must not take a refusal for a
@@ -118,6 +119,7 @@ WRONG_RULES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WRONG_RULES)
 def test_wrong_rule_violates_an_invariant(name: str) -> None:
     rules, invariant = WRONG_RULES[name]

@@ -1,5 +1,6 @@
 """What lab 10 says about its runs and searches."""
 
+import pytest
 from helpers.notebooks import cluster_of, experiment, names_after
 
 from raftcore.bugs import PLANTED_BUGS
@@ -14,6 +15,7 @@ def test_crashes_in_a_healthy_network_do_not_show_the_mistake():
     assert (cluster.client("C1").get("x").value, cluster.violations) == ("19", ())
 
 
+@pytest.mark.slow
 def test_the_sixth_random_run_shows_it():
     found = names_after(experiment(LAB, 2))["found"]
     assert (found.seed, found.actions, len(found.scenario.actions)) == (5, 22, 6)
@@ -31,6 +33,7 @@ def test_the_sixth_random_run_shows_it():
     assert last_terms == {"S1": 2, "S3": 2}
 
 
+@pytest.mark.slow
 def test_a_model_of_one_term_shows_only_the_mistake_that_needs_no_other():
     missed, found = (names_after(experiment(LAB, number))["explored"] for number in (3, 4))
     assert (missed.complete, missed.violation) == (True, None)

@@ -25,6 +25,7 @@ def test_equal_timeouts_elect_nobody_until_a_person_helps():
     assert cluster.leader == "S3"
 
 
+@pytest.mark.slow
 def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):
     times = names["upper"]
     median = times.median()

@@ -16,6 +16,7 @@ def names(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
         return names_after("\n".join(code_cells(LAB)))
 
 
+@pytest.mark.slow
 def test_the_cut_is_short_for_the_cluster_and_long_for_two_clients(names):
     run = names["run"]
     crash, cut = run.outages["duration_ms"][1:]

@@ -24,6 +24,7 @@ def reporters(client: Client) -> dict[str, ServerId]:
     return {watch.key: watch.reporter for watch in client._watches}
 
 
+@pytest.mark.slow
 def test_a_watch_continues_with_another_server(cluster: LiveCluster):
     async def watch() -> None:
         async with Client(cluster.data) as watcher, Client(cluster.data) as writer:
@@ -100,6 +101,7 @@ def test_what_no_client_can_ask_is_refused(cluster: LiveCluster):
     run_async(ask())
 
 
+@pytest.mark.slow
 def test_a_watch_that_begins_without_a_leader_reports_the_value(cluster: LiveCluster):
     async def watch() -> None:
         def has_given_up() -> bool:
@@ -202,6 +204,7 @@ def test_a_client_numbers_no_command_as_an_earlier_one_of_its_name(cluster: Live
     assert later > number
 
 
+@pytest.mark.slow
 def test_a_watch_reports_what_changed_by_a_snapshot():
     async def watch(cluster: LiveCluster) -> None:
         async with Client(cluster.data) as watcher, Client(cluster.data) as writer:
@@ -240,6 +243,7 @@ def test_status_can_be_asked_for_several_times_at_once(
     run_async(ask())
 
 
+@pytest.mark.slow
 def test_a_client_whose_disk_becomes_full_says_so(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ):

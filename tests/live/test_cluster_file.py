@@ -101,6 +101,7 @@ def test_a_directory_that_others_may_enter_is_refused(tmp_path: Path):
             open_cluster(data.path)
 
 
+@pytest.mark.slow
 def test_a_server_that_has_lost_its_log_does_not_start(tmp_path: Path):
     """ZooKeeper had this bug (ZOOKEEPER-261): a server with an empty disk elected a leader without
     the acknowledged writes.

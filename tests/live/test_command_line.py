@@ -70,6 +70,7 @@ def test_output_that_nobody_reads_is_no_error(cluster: LiveCluster):
         assert main(["status", "--data", str(cluster.data)]) == 0
 
 
+@pytest.mark.slow
 def test_without_a_majority_the_client_says_so(
     cluster: LiveCluster, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
@@ -114,6 +115,7 @@ def test_a_missing_cluster_is_no_traceback(tmp_path: Path, capfd: pytest.Capture
     )
 
 
+@pytest.mark.slow
 def test_serve_runs_until_it_is_stopped(tmp_path: Path, capfd: pytest.CaptureFixture[str]):
     data = str(tmp_path / "data")
     line = [

@@ -54,6 +54,7 @@ async def kill_all(cluster: LiveCluster, after_s: float) -> None:
     await asyncio.to_thread(cluster.start)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [LiveCluster, PowerLossCluster], ids=["kill -9", "power failure"])
 def test_acknowledged_writes_survive_the_end_of_all_servers(kind: type[LiveCluster]):
     async def play() -> None:
@@ -67,6 +68,7 @@ def test_acknowledged_writes_survive_the_end_of_all_servers(kind: type[LiveClust
     assert cluster.violations == ()
 
 
+@pytest.mark.slow
 def test_a_missing_sync_is_exposed(monkeypatch: pytest.MonkeyPatch):
     """Otherwise the test above would prove nothing about power failures."""
 
@@ -90,6 +92,7 @@ class WithSmallFiles(LiveCluster):
     program = ("sh", "-c", 'ulimit -f 256; exec "$0" "$@"', sys.executable, "-m", "raftcore")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("value_bytes, file", [(100_000, "S1.trace"), (300_000, "S1/wal.1")])
 def test_a_server_with_a_full_disk_stops_and_says_so(value_bytes: int, file: str):
     """A trace has each value several times."""
@@ -129,6 +132,7 @@ class WithFailingDisks(LiveCluster):
     program = (sys.executable, "-c", FAILING)
 
 
+@pytest.mark.slow
 def test_a_server_that_cannot_write_a_membership_change_stops():
     """It would count itself for an entry that it does not have.
 

@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 from random import Random
 
+import pytest
 from helpers.waiting import run_async
 
 from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, read_edn
@@ -51,6 +52,7 @@ def disturb(cluster: LiveCluster, random: Random, until_s: float) -> None:
         time.sleep(random.uniform(0, 0.5))
 
 
+@pytest.mark.slow
 def test_clients_see_one_copy_while_servers_fail(cluster: LiveCluster, tmp_path: Path):
     executed: dict[str, int] = {}
 

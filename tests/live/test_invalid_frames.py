@@ -100,6 +100,7 @@ INVALID: dict[str, Callable[[LiveCluster, Random], bytes]] = {
 }
 
 
+@pytest.mark.slow
 def test_each_invalid_frame_is_refused_and_logged_once(cluster: LiveCluster):
     random = Random(1)
     before = len(complaints(cluster))

@@ -49,6 +49,7 @@ async def set_x(cluster: LiveCluster) -> None:
         assert (await client.set("x", "1")).ok
 
 
+@pytest.mark.slow
 def test_commands_that_arrive_together_share_a_sync():
     with LiveCluster(size=1, trace=False) as cluster:
         run_async(set_x(cluster))
@@ -67,6 +68,7 @@ def test_commands_that_arrive_together_share_a_sync():
         assert asyncio.run(syncs(cluster.data))["S1"] == before + 1
 
 
+@pytest.mark.slow
 def test_a_client_continues_with_the_next_leader(cluster: LiveCluster):
     async def kill_the_leader() -> None:
         async with Client(cluster.data) as client:
@@ -80,6 +82,7 @@ def test_a_client_continues_with_the_next_leader(cluster: LiveCluster):
     run_async(kill_the_leader())
 
 
+@pytest.mark.slow
 def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
     """A stopped leader transfers its leadership first."""
 
@@ -105,6 +108,7 @@ def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
     run_async(restart_each())
 
 
+@pytest.mark.slow
 def test_a_repeated_command_is_applied_once(cluster: LiveCluster):
     """The leader appends the command and can't commit it, since the others are paused.
 
@@ -176,6 +180,7 @@ def test_a_silent_server_keeps_no_other_link_whole(
     assert {*cluster.view.links.values()} == {cluster.view.config.healthy_link}
 
 
+@pytest.mark.slow
 def test_a_server_that_is_not_ready_does_not_run(
     cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch
 ):
@@ -308,6 +313,7 @@ def test_a_server_is_not_paused_before_it_is_ready(cluster: LiveCluster):
     cluster.resume("S1")
 
 
+@pytest.mark.slow
 def test_an_interrupted_action_ends_with_the_cluster(capfd: pytest.CaptureFixture[str]):
     """Otherwise asyncio would say that a task was destroyed."""
     with LiveCluster(size=3, trace=False) as cluster:
@@ -320,6 +326,7 @@ def test_an_interrupted_action_ends_with_the_cluster(capfd: pytest.CaptureFixtur
     assert capfd.readouterr().err == ""
 
 
+@pytest.mark.slow
 def test_a_temporary_directory_leaves_with_its_cluster():
     """Also if nobody closes it, as when a notebook cell runs again."""
     cluster = LiveCluster(size=1)
@@ -329,6 +336,7 @@ def test_a_temporary_directory_leaves_with_its_cluster():
     assert not data.exists()
 
 
+@pytest.mark.slow
 def test_a_full_disk_leaves_no_server_paused_and_is_cleared(monkeypatch: pytest.MonkeyPatch):
     def refuse(_file: int, _data: bytes, path: Path) -> None:
         raise DiskFullError(f"no space for {path}")
@@ -346,12 +354,14 @@ def test_a_full_disk_leaves_no_server_paused_and_is_cleared(monkeypatch: pytest.
     assert not cluster.data.exists()
 
 
+@pytest.mark.slow
 def test_servers_end_with_their_cluster(tmp_path: Path):
     for _ in range(2):  # else the second one could not use the data
         LiveCluster(size=1, data=tmp_path / "data", trace=False)
         gc.collect()
 
 
+@pytest.mark.slow
 def test_a_second_process_can_not_use_the_data(cluster: LiveCluster):
     with pytest.raises(ControlError, match=r"S1 did not start: .*another process uses"):
         LiveCluster(data=cluster.data)
@@ -364,6 +374,7 @@ def test_a_directory_keeps_its_cluster(cluster: LiveCluster):
         LiveCluster(size=5, data=cluster.data)
 
 
+@pytest.mark.slow
 def test_a_server_that_can_not_trust_its_log_does_not_start_and_the_others_do(tmp_path: Path):
     with LiveCluster(size=2, data=tmp_path / "data") as cluster:
         run_async(set_x(cluster))

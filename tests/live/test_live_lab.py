@@ -17,6 +17,7 @@ from widgets.page.html_export import page_html
 from widgets.play.player_commands import handle_command
 
 
+@pytest.mark.slow
 def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
     wait_until(lambda: cluster.leader)
     first = cluster.leader
@@ -56,6 +57,7 @@ def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
             assert lab.cluster
 
 
+@pytest.mark.slow
 def test_a_recording_keeps_what_clients_did_before_a_cluster_was_reopened(tmp_path: Path):
     for written in ("1", "11"):
         with LiveCluster(size=1, data=tmp_path / "data") as cluster:
@@ -74,6 +76,7 @@ def test_a_recording_keeps_what_clients_did_before_a_cluster_was_reopened(tmp_pa
         Cluster.from_scenario(loaded.scenario)
 
 
+@pytest.mark.slow
 def test_the_page_of_a_live_run_does_not_claim_that_it_can_be_repeated(cluster: LiveCluster):
     page = page_html(cluster.recording)
     assert "<title>A live Raft run: 3 servers</title>" in page

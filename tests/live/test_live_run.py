@@ -184,6 +184,7 @@ def test_a_server_that_has_written_nothing_restarts_too():
         assert cluster.view.servers["S1"].alive
 
 
+@pytest.mark.slow
 def test_without_its_beginning_a_run_is_not_recorded(tmp_path: Path):
     """Otherwise the checks would report commands that no client has sent, and the tables would lack
     entries.

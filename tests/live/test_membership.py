@@ -16,6 +16,7 @@ from widgets import Lab
 from widgets.play.player_commands import handle_command
 
 
+@pytest.mark.slow
 def test_a_server_joins_leads_and_leaves(
     capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
@@ -62,6 +63,7 @@ def test_a_server_joins_leads_and_leaves(
     assert cluster.violations == ()
 
 
+@pytest.mark.slow
 def test_of_two_changes_at_once_none_is_said_to_be_given_up():
     told: list[object] = []
 
@@ -93,6 +95,7 @@ def test_of_two_changes_at_once_none_is_said_to_be_given_up():
     assert told.count(None) >= 4
 
 
+@pytest.mark.slow
 def test_a_server_that_does_not_run_does_not_become_a_voter():
     async def add() -> None:
         async with Client(cluster.data) as client:
@@ -130,6 +133,7 @@ def test_an_action_reaches_the_leader_that_was_elected_meanwhile(
     run_async(transfer())
 
 
+@pytest.mark.slow
 def test_a_watch_continues_when_its_server_leaves():
     """Also if that server leads, and answers the request to leave."""
 

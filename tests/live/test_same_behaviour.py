@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import pytest
 from helpers.replayed_server import ReplayedServer
 from helpers.waiting import run_async, wait_until
 
@@ -9,6 +10,7 @@ from raftcore.live import Client, LiveCluster
 from raftcore.vocabulary.events import Crashed
 
 
+@pytest.mark.slow
 def test_simulated_servers_repeat_a_live_run(tmp_path: Path):
     async def use() -> None:
         async with Client(cluster.data) as client:

@@ -69,6 +69,7 @@ WITHOUT_UVLOOP = (
 WITH_ASYNCIO = (sys.executable, "-c", WITHOUT_UVLOOP)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("python", [WITH_UVLOOP, WITH_ASYNCIO], ids=["uvloop", "asyncio"])
 def test_strangers_do_not_stop_a_server(tmp_path: Path, python: tuple[str, ...]):
     """They open so many connections that the operating system allows no more.
@@ -136,6 +137,7 @@ def test_a_machine_that_does_not_answer_is_tried_again(
             run_async(data.address("S1").connect(asyncio.Protocol))
 
 
+@pytest.mark.slow
 def test_only_members_can_connect(tmp_path: Path):
     (tmp_path / "own").mkdir(0o700)
     (tmp_path / "own" / "S1.pem").touch(0o600)  # from a `create` that was interrupted

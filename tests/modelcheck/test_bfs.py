@@ -43,6 +43,7 @@ SMALL = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bounds", SMALL.values(), ids=SMALL)
 def test_raft_holds_in_every_state_within_small_bounds(bounds: Bounds) -> None:
     explored = explore(bounds)
@@ -112,6 +113,7 @@ WRONG = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bounds, property_, length", WRONG.values(), ids=WRONG)
 def test_shortest_path_to_each_planted_bug(bounds: Bounds, property_: str, length: int) -> None:
     explored = explore(bounds)
@@ -124,11 +126,13 @@ def test_shortest_path_to_each_planted_bug(bounds: Bounds, property_: str, lengt
     assert not explored.complete
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bounds", [bounds for bounds, _, _ in TOO_EARLY.values()], ids=TOO_EARLY)
 def test_no_reply_is_too_early_if_disks_sync_at_once(bounds: Bounds) -> None:
     assert explore(replace(bounds, slow_disks=False)).passed
 
 
+@pytest.mark.slow
 def test_search_from_a_path_finds_a_distant_violation() -> None:
     model_path = ModelPath(Bounds(terms=3, rules=PLANTED_BUGS["11"].rules))
     for choice in (
@@ -148,6 +152,7 @@ def test_search_from_a_path_finds_a_distant_violation() -> None:
     assert explored.model_path().violation == explored.violation
 
 
+@pytest.mark.slow
 def test_search_from_a_path_visits_only_its_successors() -> None:
     model_path = ModelPath(Bounds(terms=1))
     whole = explore(model_path)
@@ -163,6 +168,7 @@ def test_search_from_a_path_visits_only_its_successors() -> None:
     assert rest.model_path().path == model_path.path
 
 
+@pytest.mark.slow
 def test_search_from_a_violation_ends_at_once() -> None:
     explored = explore(ANY_TERM)
     again = explore(explored.model_path())
@@ -190,6 +196,7 @@ def test_path_repeats_the_violation_and_the_trace_checks_agree() -> None:
     }
 
 
+@pytest.mark.slow
 def test_symmetry_reduction_leaves_fewer_states(monkeypatch: pytest.MonkeyPatch) -> None:
     bounds = Bounds(terms=1, commands=1)
     fewer, soon = explore(bounds), explore(ANY_TERM)
@@ -233,6 +240,7 @@ def test_bounds_that_are_too_small_do_not_pass() -> None:
     assert "some things never happened: a leader is elected, an entry commits." in str(explored)
 
 
+@pytest.mark.slow
 def test_rule_that_is_never_called_does_not_pass() -> None:
     def nonsense(*_: object) -> None:
         raise AssertionError
@@ -284,6 +292,7 @@ def test_search_reports_progress_and_can_be_stopped(monkeypatch: pytest.MonkeyPa
     assert reported == sorted(reported)
 
 
+@pytest.mark.slow
 def test_search_is_deterministic() -> None:
     one, other = explore(Bounds(terms=1)), explore(Bounds(terms=1))
     assert replace(one, seconds=1.0) == replace(other, seconds=1.0)
@@ -438,6 +447,7 @@ def test_server_that_refuses_its_disk_stays_down() -> None:
     assert "S3 restarts" in model_path.enabled
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("slow_disks", [False, True])
 @pytest.mark.parametrize("seed", range(20))
 def test_trace_checks_hold_on_random_paths(seed: int, slow_disks: bool) -> None:

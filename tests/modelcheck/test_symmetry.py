@@ -60,6 +60,7 @@ def test_asymmetric_rule_is_searched_without_reduction() -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("slow_disks", [False, True])
 def test_servers_with_the_same_rules_are_symmetric(slow_disks: bool) -> None:
     explored = explore(
@@ -91,6 +92,7 @@ def emit_commit_twice(me: NodeState) -> None:
         me.emit(Committed(me.now_ms, me.id, me.commit_index))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "rules, about",
     [

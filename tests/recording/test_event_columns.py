@@ -86,6 +86,7 @@ def portions_of(events: list[Any], count: int) -> pa.Table:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", EVENT_TYPES.values(), ids=EVENT_TYPES)
 @settings(max_examples=8)
 @given(data=st.data())

@@ -212,6 +212,7 @@ def shiviz_of(cluster: Cluster, folder, **window) -> list[tuple[str, dict[str, i
     return [(match["host"], json.loads(match["clock"]), match["event"]) for match in found]
 
 
+@pytest.mark.slow
 @every_run
 @pytest.mark.parametrize("window", [{}, {"from_ms": 500, "to_ms": 900}])
 def test_each_host_counts_its_events(seed, window, tmp_path):
@@ -223,6 +224,7 @@ def test_each_host_counts_its_events(seed, window, tmp_path):
         assert all(count <= counted[other] for other, count in clock.items())
 
 
+@pytest.mark.slow
 @every_run
 def test_a_receivers_clock_includes_the_senders(seed, tmp_path):
     sent, arrived = {}, 0
@@ -321,6 +323,7 @@ def test_an_invalid_time_is_refused(tmp_path, from_ms, to_ms):
 # ---- Parquet
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "made", [lambda: run_of(3), lambda: Cluster(size=3)], ids=["full", "empty"]
 )

@@ -32,6 +32,7 @@ def table(run: Cluster) -> pa.Table:
     return EventEncoder().table(run.trace[:])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [1, 7, 100])
 def test_messages_in_flight_survive_the_chunks_in_any_order_of_reading(
     run: Cluster, table: pa.Table, count: int

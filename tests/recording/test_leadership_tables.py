@@ -22,6 +22,7 @@ from raftcore.vocabulary.messages import Entry
 # ---- pre-votes
 
 
+@pytest.mark.slow
 @every_run
 def test_pre_vote_rounds_equal_the_trace(seed: int) -> None:
     """Its server holds pre-votes in the views from its beginning to its end, but where it gave way
@@ -130,6 +131,7 @@ def test_votes_count_only_for_candidates() -> None:
 # ---- leaderships
 
 
+@pytest.mark.slow
 @every_run
 def test_leaderships_equal_the_trace(seed: int) -> None:
     cluster = run_of(seed)
@@ -189,6 +191,7 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
 # ---- removals
 
 
+@pytest.mark.slow
 @every_run
 def test_removals_equal_the_views(seed: int) -> None:
     """Each removal and each append, in order, gives the length and the beginning of each log of the

@@ -67,6 +67,7 @@ def can_commit(cluster: Cluster, at_ms: float) -> bool:
     )  # fmt: skip
 
 
+@pytest.mark.slow
 @every_run
 def test_an_outage_lasts_as_long_as_no_leader_can_commit(seed: int) -> None:
     cluster = run_of(seed)
@@ -227,6 +228,7 @@ def test_disks_slower_than_new_election_timeouts_are_the_cause_of_an_outage() ->
     assert cluster.recording.outages["cause"].iloc[-1] == "majority's disks stuck"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_no_leader_commits_anything_during_an_outage_of_disks(seed: int) -> None:
     """But for what was proposed before it."""

@@ -30,6 +30,7 @@ from raftcore.vocabulary.events import Created, SnapshotInstalled
 from widgets import Replay, to_html
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_a_recording_survives_a_round_trip(seed, tmp_path, monkeypatch):
     """In several parts, as a long one."""

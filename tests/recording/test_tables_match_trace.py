@@ -53,6 +53,7 @@ def nothing_happened() -> Recording:
     return Recording(cluster)
 
 
+@pytest.mark.slow
 @every_run
 def test_tables_are_sorted_by_time(seed: int) -> None:
     recording = run_of(seed).recording
@@ -91,6 +92,7 @@ def test_the_docstring_of_a_table_describes_its_columns() -> None:
 # ---- events and messages
 
 
+@pytest.mark.slow
 @every_run
 def test_events_equal_the_trace(seed: int) -> None:
     table, trace = run_of(seed).recording.events, run_of(seed).trace
@@ -170,6 +172,7 @@ def test_servers_equal_the_views(seed: int) -> None:
     assert plain(cluster.recording.servers) == expected
 
 
+@pytest.mark.slow
 @every_run
 def test_the_remaining_entries_are_those_of_the_logs(seed: int) -> None:
     """At the end, and after each of some moments: what was appended and not removed, above the
@@ -306,6 +309,7 @@ def test_operations_equal_the_client_events(seed: int) -> None:
     assert plain(run_of(seed).recording.operations) == expected
 
 
+@pytest.mark.slow
 @every_run
 def test_elections_are_the_terms_with_candidates(seed: int) -> None:
     trace = run_of(seed).trace

@@ -64,6 +64,7 @@ def test_typed_commands_are_parsed(text: str, command: Command) -> None:
     assert parse_command(text) == command
 
 
+@pytest.mark.slow
 @given(commands(keys, values))
 def test_formatted_command_parses_to_itself(command: Command) -> None:
     assert parse_command(format_command(command)) == command

@@ -103,6 +103,7 @@ def dict_apply(kv_store: dict[str, str], command: Command | None) -> tuple[bool,
     return True, None
 
 
+@pytest.mark.slow
 @given(entries, st.integers(1, 31))
 def test_batches_equal_a_dict(entries: list[Entry], batch: int) -> None:
     machine, model = machine_with(), {}
@@ -122,6 +123,7 @@ def test_batches_equal_a_dict(entries: list[Entry], batch: int) -> None:
     assert dict(machine.kv_store) == model
 
 
+@pytest.mark.slow
 @given(entries, entries)
 def test_kept_store_does_not_change(before: list[Entry], after: list[Entry]) -> None:
     machine = machine_with()
@@ -284,6 +286,7 @@ def logs(draw: st.DrawFn) -> list[Entry]:
     ]
 
 
+@pytest.mark.slow
 @given(logs(), st.data())
 def test_state_does_not_depend_on_batches_or_snapshots(
     log: list[Entry], data: st.DataObject

@@ -83,12 +83,14 @@ PLAYS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", PLAYS.values(), ids=list(PLAYS))
 def test_power_failure_at_any_point_loses_no_synced_record(steps: str) -> None:
     for seed in range(3):
         CrashPoints(seed).play(steps)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", PLAYS.values(), ids=list(PLAYS))
 def test_power_failure_during_recovery_recovers_the_same(steps: str) -> None:
     points = CrashPoints(0)

@@ -37,6 +37,7 @@ def check_refused(data: bytes, record_number: int, name: str = FIRST) -> str:
     return str(caught.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name, chunks", [(FIRST, CHUNKS), (SECOND, written(COMPACTED, 2))])
 def test_every_flipped_bit_is_found(name: str, chunks: list[bytes]) -> None:
     data = b"".join(chunks)

@@ -95,6 +95,7 @@ def record_sequences(draw: st.DrawFn) -> list[Record]:
 # ---- reading and writing
 
 
+@pytest.mark.slow
 @given(record_sequences())
 def test_appended_records_are_recovered(records: list[Record]) -> None:
     disk: Disk = disk_at_once()

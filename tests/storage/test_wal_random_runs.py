@@ -59,11 +59,13 @@ def play(writer: WalHarness, steps: int) -> None:
             writer.step(step)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(200))
 def test_synced_records_are_always_recovered(seed: int) -> None:
     play(wal_harness_with_seed(seed), steps=150)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(200))
 def test_failed_sync_or_full_disk_loses_no_synced_record(seed: int) -> None:
     writer = wal_harness_with_seed(seed)
@@ -88,6 +90,7 @@ def test_failed_sync_or_full_disk_loses_no_synced_record(seed: int) -> None:
     assert faults
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(200))
 def test_lost_writes_are_found_unless_they_are_the_latest(seed: int) -> None:
     writer = wal_harness_with_seed(seed)
@@ -102,6 +105,7 @@ def test_lost_writes_are_found_unless_they_are_the_latest(seed: int) -> None:
         assert writer.recover() in possible
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(200))
 def test_flipped_bit_is_found_or_harmless(seed: int) -> None:
     writer = wal_harness_with_seed(seed)

@@ -178,6 +178,7 @@ def test_measures_that_no_column_can_hold_are_converted(workers):
     assert rows["none"].isna().all()
 
 
+@pytest.mark.slow
 def test_violation_is_a_row_with_measures(workers):
     rows = measured(elect_two, seeds=2, executor=workers)
     assert rows["failure"].str.startswith("Vote Once").all()
@@ -191,6 +192,7 @@ def test_run_that_ends_its_worker_is_named_and_the_others_are_there(workers):
     assert "ended with exit code 5" in rows["failure"][3]
 
 
+@pytest.mark.slow
 def test_run_that_ends_its_process_does_not_break_a_process_pool(workers):
     with ProcessPoolExecutor(1, get_context("spawn")) as pool:
         assert measured(end_the_process, seeds=5, executor=pool).equals(
@@ -198,6 +200,7 @@ def test_run_that_ends_its_process_does_not_break_a_process_pool(workers):
         )
 
 
+@pytest.mark.slow
 def test_run_that_was_lost_with_its_worker_is_repeated_later(workers, tmp_path: Path):
     (tmp_path / "ended").mkdir()
     again = partial(
@@ -287,6 +290,7 @@ def test_campaigns_can_share_a_folder(workers, tmp_path: Path):
     ]
 
 
+@pytest.mark.slow
 def test_tables_of_all_runs_are_the_concatenated_ones_of_each(tmp_path: Path):
     run = elect_unless_three
     with ThreadPoolExecutor(1) as thread:

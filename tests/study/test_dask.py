@@ -42,12 +42,14 @@ def kill_the_worker_once(seed: int, workers: list[int], mark: Path) -> Cluster:
     return crash_leader(seed)
 
 
+@pytest.mark.slow
 def test_campaign_on_dask_gives_the_same_rows(client):
     there = elections(crash_leader, executor=client.get_executor())
     assert there["failure"].isna().all()
     assert there.equals(elections(crash_leader))
 
 
+@pytest.mark.slow
 def test_runs_that_end_their_process_are_named_and_cost_no_worker(client):
     workers = client.run(os.getpid)
     there = elections(end_the_process, executor=client.get_executor())
@@ -56,6 +58,7 @@ def test_runs_that_end_their_process_are_named_and_cost_no_worker(client):
     assert client.run(os.getpid) == workers
 
 
+@pytest.mark.slow
 def test_runs_of_a_dead_worker_are_repeated(client, tmp_path: Path):
     run = partial(
         kill_the_worker_once, workers=[*client.run(os.getpid).values()], mark=tmp_path / "killed"

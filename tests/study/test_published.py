@@ -25,6 +25,7 @@ def downtimes(timeout_ms: tuple[float, float], runs: int) -> pd.Series:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line, most",
     [("150–155", 0.15), ("150–200", 0.1), ("150–300", 0.1), ("50–100", 0.12), ("12–24", 0.15)],
@@ -34,6 +35,7 @@ def test_elections_take_as_long_as_in_figure_16(line, most):
     assert FIGURE_16[line].distance(downtimes((shortest, longest), runs=100)) < most
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "timer, line, most",
     [
@@ -57,6 +59,7 @@ def test_equal_timeouts_may_split_every_vote():
         crash_leader(0, (150, 150), limit_ms=2_000)
 
 
+@pytest.mark.slow
 def test_the_authors_candidates_come_closer_to_raft_refloated():
     def distance(rules) -> float:
         times = [

@@ -60,6 +60,7 @@ def test_failures_with_the_same_shortest_form_are_one_group():
     assert "time_out" in groups["code"][0]
 
 
+@pytest.mark.slow
 def test_failure_long_after_the_last_action_is_in_a_group():
     rules = Rules(answer_request_vote=vote_for_anybody)
     run = Cluster(3, 0, replace(FIGURE_2, election_timeout_ms=(15_000, 15_001)), rules)

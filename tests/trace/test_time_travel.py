@@ -22,6 +22,7 @@ BAD_TIMES = [-1, float("nan"), "now", None, True]
 # ---- view_at
 
 
+@pytest.mark.slow
 @settings(max_examples=60)
 @given(number=st.integers(0, 5), share=st.floats(0, 1.1))
 def test_view_at_any_time_is_the_fold_from_the_start(number: int, share: float) -> None:
@@ -74,6 +75,7 @@ def test_invalid_time_is_refused(at_ms: object) -> None:
 # ---- forks
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_fork_has_the_same_past(seed: int) -> None:
     cluster = run_of(seed)
@@ -110,6 +112,7 @@ def test_forks_are_sorted_by_time_then_creation() -> None:
     assert cluster.forks == (*forks[1:], forks[0])
 
 
+@pytest.mark.slow
 def test_unreferenced_fork_is_forgotten() -> None:
     """Without a callback, in which Python can't raise, so that an interrupt would be lost."""
     cluster = Cluster(size=3, seed=7)

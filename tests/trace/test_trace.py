@@ -42,6 +42,7 @@ def test_views_share_the_clients_and_links_that_did_not_change() -> None:
     assert peak_bytes < 10_000_000  # copies would take ten times as much
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_view_equals_the_fold_from_the_start_and_never_changes(seed: int) -> None:
     run = RandomRun(seed)
@@ -57,6 +58,7 @@ def test_view_equals_the_fold_from_the_start_and_never_changes(seed: int) -> Non
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(30))
 def test_view_matches_the_servers_states(seed: int) -> None:
     """The trace contains everything, so nobody needs to look into a server."""
@@ -146,6 +148,7 @@ def test_restarted_live_server_has_a_snapshot_that_it_could_not_record() -> None
     assert (dict(shown.kv_store), shown.log.base_term, shown.last_applied) == ({"x": "2"}, 3, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_leader_changes_only_with_leadership_events(seed: int) -> None:
     trace = run_of(seed).trace
@@ -247,6 +250,7 @@ moves = st.lists(
 )
 
 
+@pytest.mark.slow
 @given(moves, st.integers(0, 3))
 def test_log_views_never_change(steps: list[tuple[int, str, int]], chunks: int) -> None:
     """Appending to any earlier view must not change the others."""

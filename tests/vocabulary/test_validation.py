@@ -335,6 +335,7 @@ def test_seed_of_256_bits_survives_a_file() -> None:
         Cluster(3, seed=10**10_000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", ["'a ", "' ", '"a\\" ', "'", "''' ", "'a'b "])
 def test_long_invalid_text_is_refused_in_linear_time(words: str) -> None:
     """Otherwise this test would take forever."""

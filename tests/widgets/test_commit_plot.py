@@ -36,6 +36,7 @@ def partitioned() -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
     cluster = Cluster(seed=seed, config=Config(snapshot_every=4))

@@ -34,6 +34,7 @@ def pictures() -> dict[str, list[str]]:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cell", [name for name in CELLS if name.startswith("a ")])
 def test_the_picture_is_that_of_the_last_state(pictures: dict[str, list[str]], cell: str):
     (picture,) = pictures[cell]

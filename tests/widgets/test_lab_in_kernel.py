@@ -48,6 +48,7 @@ def execute(client: BlockingKernelClient) -> Execute:
     return execute
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shown", ["lab", "lab.dock()"])
 def test_running_a_cell_again_leaves_no_widgets_and_no_threads(
     execute: Execute, shown: str
@@ -58,6 +59,7 @@ def test_running_a_cell_again_leaves_no_widgets_and_no_threads(
     execute("lab.close()", "end")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "cell",
     [

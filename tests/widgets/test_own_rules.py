@@ -46,6 +46,7 @@ def play(lab: Lab, span_ms: float) -> None:
         lab._player.advance(10)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "wrong, said",
     [
@@ -94,6 +95,7 @@ def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_fi
     assert lab.cluster.leader is not None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "mistake", ["votes twice", "ignores the logs", "returns nothing when it refuses"]
 )
@@ -110,6 +112,7 @@ def test_a_mistake_that_the_run_of_the_lab_never_reaches_is_shown_in_another_run
     assert lab.notice == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", EXERCISES)
 def test_a_right_function_is_shown_no_other_run(number: str) -> None:
     _, right = next(solutions(number, "RIGHT"))
@@ -136,6 +139,7 @@ def test_a_rule_can_be_tried_on_one_server_alone(lab: Lab) -> None:
     assert swaps == [(None, []), ("S2", ["answer_request_vote"])]
 
 
+@pytest.mark.slow
 def test_it_opens_a_lab_if_there_is_none() -> None:
     for output in cell_outputs.all_outputs():  # of other tests
         output.close()

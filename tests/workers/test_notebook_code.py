@@ -64,6 +64,7 @@ def notebook(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delattr(sys.modules["__main__"], "__file__", raising=False)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("notebook")
 @pytest.mark.parametrize("cell", CELLS.values(), ids=CELLS)
 def test_function_of_a_cell_works_in_a_worker(cell: str) -> None:

@@ -124,6 +124,7 @@ CELLS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("file")
 @pytest.mark.parametrize("cell", CELLS.values(), ids=CELLS)
 def test_workers_see_a_change_of(cell: str) -> None:
@@ -145,6 +146,7 @@ def test_the_registry_of_cloudpickle_stays_as_it_was() -> None:
     assert cloudpickle.list_registry_pickle_by_value() == before
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("file")
 def test_a_rule_of_a_module_keeps_its_name_in_a_worker() -> None:
     work = notebook("""
@@ -166,6 +168,7 @@ def measure(cluster): return {"value": settings.LOSS * settings.fixed()}
 """
 
 
+@pytest.mark.slow
 def test_the_same_workers_follow_each_change_and_a_reload(file: Path) -> None:
     names = notebook(STUDY)
     with LocalProcesses(1) as workers:
@@ -177,6 +180,7 @@ def test_the_same_workers_follow_each_change_and_a_reload(file: Path) -> None:
         assert measured(names, workers) == 10
 
 
+@pytest.mark.slow
 def test_a_file_that_was_edited_but_not_reloaded_has_no_effect(file: Path) -> None:
     names = notebook(STUDY)
     file.write_text(SETTINGS.replace("LOSS = 1", "LOSS = 10").replace("return 1", "return 10"))
@@ -211,12 +215,14 @@ def work(seed):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("file")
 def test_imported_functions_of_a_generator_follow_its_seed() -> None:
     work = notebook(DRAWS)["work"]
     assert list(map_seeds(work, [7], cores=2)) == [(7, work(7))]
 
 
+@pytest.mark.slow
 def test_what_an_import_adds_to_another_module_is_there_once(file: Path) -> None:
     file.with_name("model.py").write_text("from . import settings\nsettings.TABLE['loss'] += 2")
     assert list(

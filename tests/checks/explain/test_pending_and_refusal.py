@@ -415,6 +415,7 @@ def test_other_arguments_are_rejected() -> None:
 # ---- all of them, anywhere
 
 
+@pytest.mark.slow
 def test_at_any_moment_of_any_run_every_question_has_an_answer_with_a_section() -> None:
     for seed in SEEDS:
         trace = run_of(seed).trace

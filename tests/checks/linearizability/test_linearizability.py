@@ -249,6 +249,7 @@ def test_an_unanswered_operation_is_found_if_an_answer_needs_it() -> None:
     assert (result.verdict, result.longest_prefix[0]) == (Verdict.LINEARIZABLE, needed)
 
 
+@pytest.mark.slow
 def test_a_search_stops_at_the_memory_limit() -> None:
     tracemalloc.start()
     result = check([*nine_open_appends(), read("never", 20, 21)], KEY_VALUE)
@@ -446,6 +447,7 @@ def is_legal(order: Sequence[Operation]) -> bool:
     return True
 
 
+@pytest.mark.slow
 @settings(max_examples=250, deadline=None)
 @given(histories())
 def test_the_verdict_equals_that_of_brute_force(history: list[Operation]) -> None:
@@ -465,6 +467,7 @@ def test_the_verdict_equals_that_of_brute_force(history: list[Operation]) -> Non
     assert {it for it in same_key if it.ended < refuting.ended} <= set(result.longest_prefix)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verdict", [Verdict.LINEARIZABLE, Verdict.NOT_LINEARIZABLE])
 def test_the_random_histories_have_both_verdicts(verdict: Verdict) -> None:
     assert find(

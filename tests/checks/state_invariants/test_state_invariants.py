@@ -220,6 +220,7 @@ def violated(cluster: Cluster, bug: PlantedBug) -> set[str]:
     return {violation.property for violation in again.violations} & NAMES
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", PLANTED_BUGS.values(), ids=lambda bug: bug.number)
 def test_planted_bugs_violate_state_invariants_and_raft_does_not(bug: PlantedBug) -> None:
     wanted = VIOLATED_BY.get(bug.number)

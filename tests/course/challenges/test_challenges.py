@@ -13,6 +13,7 @@ SEEDS = (1, 2, 3)
 each = pytest.mark.parametrize("challenge", CHALLENGES.values(), ids=CHALLENGES)
 
 
+@pytest.mark.slow
 @each
 @pytest.mark.parametrize("seed", SEEDS)
 def test_the_solution_solves_it_with_as_many_actions_as_it_says(
@@ -52,6 +53,7 @@ def lab_offers(action: Action, config: Config) -> bool:
             return True
 
 
+@pytest.mark.slow
 @each
 def test_waiting_does_not_solve_it(challenge: Challenge) -> None:
     for seed in SEEDS:

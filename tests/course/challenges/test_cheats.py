@@ -13,6 +13,7 @@ SHORTER_IN_CODE = {"All servers replaced", "Fast failover"}
 """In Python, one action does what takes two in the lab."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", [name for name, it in CHALLENGES.items() if it.par > 1 and name not in SHORTER_IN_CODE]
 )

@@ -1,5 +1,6 @@
 """The paper's figures, played with a solution on every server."""
 
+import pytest
 from helpers.solutions import solutions
 
 from raftcore.course.grading import EXERCISES
@@ -16,6 +17,7 @@ def test_a_commit_by_counting_old_entries_changes_the_end_of_figure_8() -> None:
     )
 
 
+@pytest.mark.slow
 def test_all_right_solutions_play_the_figures() -> None:
     for number, exercise in EXERCISES.items():
         for _, function in solutions(number, "RIGHT"):

@@ -34,6 +34,7 @@ def vote_and_print(me: NodeState, request: RequestVote) -> RequestVoteReply:
     return reply
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("function", [FIGURE_2["answer_request_vote"], vote_and_print])
 def test_a_correct_function_gets_all_points(function: Callable[..., Any]) -> None:
     report = grade(answer_request_vote=function)
@@ -42,6 +43,7 @@ def test_a_correct_function_gets_all_points(function: Callable[..., Any]) -> Non
         report.show()
 
 
+@pytest.mark.slow
 def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_and_line() -> None:
     report = grade(answer_request_vote=vote_twice)
     said, _, line = report.first_difference.partition(". Line ")
@@ -63,6 +65,7 @@ def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_
     assert msgspec.json.decode(msgspec.json.encode(report.grade), type=Grade) == report.grade
 
 
+@pytest.mark.slow
 def test_the_given_function_gets_no_points_and_is_shown_the_simplest_call() -> None:
     report = grade(answer_request_vote=EXERCISES["01"].given_names()["answer_request_vote"])
     assert report.points == 0
@@ -93,6 +96,7 @@ def use_the_original(me: NodeState, request: RequestVote) -> RequestVoteReply:
     return election.answer_request_vote(me, request)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "function, sentence",
     [

@@ -59,6 +59,7 @@ def test_a_timeout_during_validation_names_the_definition(
     assert str(caught.value) == f"Your function does not return{place}"
 
 
+@pytest.mark.slow
 def test_printing_works_after_an_interrupted_call(monkeypatch: pytest.MonkeyPatch) -> None:
     """Python handles a signal when a function starts, so each start is interrupted in turn."""
     exercise = next(it for it in EXERCISES.values() if it.rule == "answer_request_vote")

@@ -38,6 +38,7 @@ def hand_in(folder: Path, student: str) -> None:
         exec(save.replace("lab.cluster", "cluster"), {"cluster": cluster})
 
 
+@pytest.mark.slow
 def test_a_class_is_scored_and_copies_are_noticed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

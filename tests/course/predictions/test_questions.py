@@ -20,6 +20,7 @@ def wrong_answers(prediction: Prediction) -> Mapping[object, str]:
     return {wrong: answer.why[wrong] for wrong in answer.why if wrong != answer.right}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", QUESTIONS)
 def test_a_question_has_one_right_answer_for_every_seed(text: str) -> None:
     asked = {seed: Prediction(text, seed=seed) for seed in SEEDS}

@@ -81,6 +81,7 @@ FIGURES = [
 NAMES = ["timeline", "log_grid", "latency", "message_matrix", "throughput", "space_time"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("draw", FIGURES, ids=NAMES)
 def test_a_figure_is_transparent_and_the_same_for_a_cluster_its_recording_and_its_file(
     draw, tmp_path
@@ -101,6 +102,7 @@ def test_an_empty_run_has_figures(draw):
     assert type(draw(Cluster(size=3))) is Figure
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("draw", FIGURES, ids=NAMES)
 def test_a_figure_does_not_grow_with_the_run(draw):
     assert points(draw(long_run())) < 12_000

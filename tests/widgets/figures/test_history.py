@@ -118,6 +118,7 @@ def test_an_empty_history_is_an_empty_figure() -> None:
     assert len(traces(history_figure(Cluster(size=3)))["operations"].base) == 0
 
 
+@pytest.mark.slow
 def test_a_long_history_is_cut_to_the_part_before_the_contradiction() -> None:
     history = [
         Operation("C1", Set("x", str(number)), 2 * number, 2 * number + 1, True)

@@ -179,12 +179,14 @@ def test_the_replay_data_of_a_long_run_is_bounded_and_says_what_is_left_out(
     assert "are left out" in page_html(run)
 
 
+@pytest.mark.slow
 def test_a_run_of_a_minute_with_default_settings_is_a_small_page():
     cluster = Cluster()
     cluster.run_for(60_000)
     assert len(page_html(cluster).encode()) < MIB_3
 
 
+@pytest.mark.slow
 def test_the_same_run_gives_the_same_page_also_from_a_file(tmp_path):
     page = page_html(eventful())
     eventful().recording.save(tmp_path / "run.parquet")
@@ -274,6 +276,7 @@ def first_violations(cluster: Cluster) -> list[Violation]:
     )[::-1]
 
 
+@pytest.mark.slow
 def test_a_page_names_each_violation_and_its_moment():
     cluster = PLANTED_BUGS["9"].reproduce()
     violation = cluster.violations[0]

@@ -48,6 +48,7 @@ def test_there_are_commands_and_every_fault_with_its_repair():
     assert kinds == {act.Submit, act.Crash, act.Restart, act.Partition, act.SetLink, act.Heal}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 4, 5, 9])
 def test_the_mild_one_never_leaves_the_cluster_without_a_leader_for_long(size: int):
     cluster = Cluster(size, seed=size)

@@ -329,6 +329,7 @@ def promote_nobody(me: NodeState) -> None:
         advance_change(me)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("with_commands", [False, True])
 @pytest.mark.parametrize(
     "rule, sentence, waits",

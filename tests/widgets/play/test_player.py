@@ -206,6 +206,7 @@ def test_a_closed_lab_ignores_commands(cluster: Cluster):
     assert cluster.scenario.actions == ()
 
 
+@pytest.mark.slow
 def test_a_closed_lab_keeps_neither_cluster_nor_trace_alive():
     cluster = Cluster(size=3, seed=2)
     lab, alone = Lab(cluster), Ring(cluster)
@@ -247,6 +248,7 @@ def test_a_lab_plays_again_in_the_browser_only_if_it_was_playing_before(cluster:
         assert not lab.playing
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("speed", [float("nan"), "fast", None, True, [1], np.timedelta64(5, "ms")])
 def test_a_speed_that_is_no_number_is_refused(cluster: Cluster, speed):
     with Lab(cluster) as lab:

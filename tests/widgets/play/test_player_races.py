@@ -96,6 +96,7 @@ ACTS: dict[str, Callable[[Player, Cluster], object]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("act", ACTS.values(), ids=ACTS)
 def test_a_frame_is_of_one_run_at_one_moment_whatever_comes_while_it_is_made(
     player: Player, cluster: Cluster, fork: Cluster, act: Callable[[Player, Cluster], object]
@@ -163,6 +164,7 @@ def slow(monkeypatch: pytest.MonkeyPatch) -> threading.Event:
     return under_way
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "stop",
     [
@@ -250,6 +252,7 @@ def test_an_answer_is_computed_once_for_each_moment(
 # ---- unexpected errors
 
 
+@pytest.mark.slow
 def test_an_unexpected_error_is_logged_once_with_its_traceback(
     cluster: Cluster, caplog: pytest.LogCaptureFixture
 ):
@@ -385,6 +388,7 @@ def test_a_command_acts_on_the_run_that_was_shown_when_it_came(
     assert [type(action).__name__ for action in cluster.scenario.actions] == ["Heal"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make", [Lab, Ring, lambda _cluster: Challenge("Three split votes")])
 def test_an_interrupted_cell_leaves_no_player(make: Callable[[Cluster], Lab | Ring]) -> None:
     """Nobody has the lab, so its thread would play the run until the kernel ends."""

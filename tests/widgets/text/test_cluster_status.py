@@ -212,6 +212,7 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
         assert int(found[1] or found[2]) == len(following)
 
 
+@pytest.mark.slow
 @every_run
 def test_what_it_says_of_random_runs_is_true(seed: int) -> None:
     trace = run_of(seed).trace

@@ -254,6 +254,7 @@ EXAMPLES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "scenario, sentence", [(scenario, one) for scenario, all_ in EXAMPLES.items() for one in all_]
 )
@@ -298,6 +299,7 @@ def test_an_action_is_told_although_something_else_happened_at_the_same_time():
     )
 
 
+@pytest.mark.slow
 @every_run
 def test_what_is_told_of_random_runs_is_true(seed: int) -> None:
     trace = run_of(seed).trace

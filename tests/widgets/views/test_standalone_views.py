@@ -41,6 +41,7 @@ def executing(monkeypatch: pytest.MonkeyPatch):
     return execute
 
 
+@pytest.mark.slow
 def test_outside_a_notebook_a_view_of_another_run_releases_the_previous_one():
     runs, players = [], []
     for seed in range(15):

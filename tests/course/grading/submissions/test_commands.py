@@ -89,6 +89,7 @@ def graded(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
+@pytest.mark.slow
 def test_the_table_has_the_points_and_the_first_mistake_of_each_student(graded: Path) -> None:
     with (graded / "results" / "grades.csv").open(encoding="utf-8-sig", newline="") as file:
         rows = {row["student"]: row for row in csv.DictReader(file)}
@@ -111,6 +112,7 @@ def test_a_mistake_can_be_watched(graded: Path) -> None:
     assert 'href="replays/%3Dbob.html"' in (graded / "results" / "grades.html").read_text()
 
 
+@pytest.mark.slow
 def test_only_what_changed_is_graded_again(graded: Path) -> None:
     (graded / "submitted" / "eve.py").write_text("def other(): ...")
     (graded / "submitted" / "zoë").mkdir()
@@ -197,6 +199,7 @@ def write_submission(folder: Path, grader: Path) -> None:
     (grader / "sitecustomize.py").write_text(LITTLE_WORK)  # Python executes it before the command
 
 
+@pytest.mark.slow
 def test_the_autograder_for_gradescope_writes_results_json(tmp_path: Path) -> None:
     for folder in ("results", "source"):
         (tmp_path / folder).mkdir()
@@ -216,6 +219,7 @@ def test_the_autograder_for_gradescope_writes_results_json(tmp_path: Path) -> No
     ) == (0, 1)
 
 
+@pytest.mark.slow
 def test_the_autograder_for_github_writes_result_json_with_the_time_of_the_commit(
     tmp_path: Path,
 ) -> None:
@@ -253,6 +257,7 @@ def note(text):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(
     bool(missing_isolation()), reason="the submission would write the teacher's file"
 )

@@ -26,6 +26,7 @@ def top(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
         os.seteuid(user)
 
 
+@pytest.mark.slow
 def test_deeply_nested_and_locked_folders_are_removed(top: Path) -> None:
     scratch, outer = top / "scratch", top / "outer"
     scratch.mkdir()

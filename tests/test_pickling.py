@@ -94,6 +94,7 @@ def test_what_a_hunt_a_swarm_and_an_exploration_find_comes_back() -> None:
     assert sent(swarmed) == swarmed
 
 
+@pytest.mark.slow
 def test_what_was_found_with_a_local_rule_goes_by_cloudpickle_as_in_joblib_and_dask() -> None:
     def vote_twice(me, request):
         me.voted_for = None

@@ -378,6 +378,8 @@ class RaftNode:
         )
         save = self._records_to_save() if has_changed else ()
         apply_from = me.last_applied + 1
+        if me.installed_snapshot:  # its own event says how far it commits
+            self._emitted_commit = me.last_applied
         is_applied = me.commit_index == me.last_applied == self._emitted_commit
         apply = () if is_applied else self._newly_committed()  # all servers
         ready = Ready(

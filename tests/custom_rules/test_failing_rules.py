@@ -385,12 +385,10 @@ def test_workers_end_when_their_parent_is_killed(tmp_path: Path) -> None:
         [sys.executable, "script.py"], cwd=tmp_path, stdout=subprocess.PIPE, env=where
     ) as parent:
         children: list[int] = []
-        while len(children) < 2:
+        while len(children) < 3:  # two workers, and the resource tracker of multiprocessing
             assert parent.poll() is None, "the hunt ended"
-            children = [
-                int(it)
-                for it in Path(f"/proc/{parent.pid}/task/{parent.pid}/children").read_text().split()
-            ]
+            threads = Path(f"/proc/{parent.pid}/task").glob("*/children")
+            children = [int(it) for thread in threads for it in thread.read_text().split()]
             time.sleep(0.1)
         parent.send_signal(signal.SIGKILL)
     deadline = time.monotonic() + 60

@@ -14,7 +14,7 @@ from helpers.figure_2_rules import (
     majority_index,
 )
 
-from raftcore import AppendEntries, AppendEntriesReply, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.cluster.cluster import AnyRules
 from raftcore.consensus import election, replication
 from raftcore.consensus.state import NodeState

@@ -45,7 +45,7 @@ IMPORTS = {
     "from lib import sums": "return sums.add([me, ask, 4])",
     "import sys\nsys.path.append('lib')\nimport sums": "return sums.add([me, ask, 4])",
     "import math": "import aids; return aids.total(me, ask)",
-    "import aids\ntools.LIMIT = 7": "return aids.total()",
+    "import aids\naids.LIMIT = 7": "return aids.total()",
     "import aids\nLIMIT = 3\ndef total(): return aids.total() + LIMIT": "return total()",
 }
 

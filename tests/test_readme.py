@@ -23,6 +23,7 @@ def test_readme_is_short_and_names_both_commands():
     assert re.findall(r"^    make (\S+)", start, re.MULTILINE) == ["lab", "test"]
 
 
+@pytest.mark.slow
 def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     lab, exercise, analysis = examples(README)

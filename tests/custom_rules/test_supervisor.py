@@ -23,7 +23,7 @@ from raftcore.vocabulary.messages import AppendEntriesReply
 def too_far(me: NodeState, reply: AppendEntriesReply) -> None:
     Rules().handle_append_entries_reply(me, reply)
     for progress in me.progress.values():
-        progress.match_index = progress.next_index = me.log.last_index + 5
+        progress.match_index = me.log.last_index + 5
 
 
 RULES = Rules(handle_append_entries_reply=too_far)

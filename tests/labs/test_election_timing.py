@@ -33,6 +33,7 @@ def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):
     assert times["150 to 155"].max() > 2 * times["150 to 200"].max() > 2 * times["150 to 300"].max()
 
 
+@pytest.mark.slow
 def test_downtime_follows_the_timeout(names):
     mean = names["lower"].mean()
     assert mean["12 to 24"] == pytest.approx(30, abs=5)

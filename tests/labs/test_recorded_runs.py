@@ -26,6 +26,7 @@ def test_the_cut_is_short_for_the_cluster_and_long_for_two_clients(names):
     assert [latency_ms > 2_000 for latency_ms in slowest["latency_ms"]] == [True, True, False]
 
 
+@pytest.mark.slow
 def test_the_old_leader_loses_three_commands_that_were_sent_five_times(names):
     lost = names["run"].log.query("removed_by == 'conflict'")
     assert (set(lost["server"]), list(lost["client"])) == ({"S3"}, ["C2", "C3", "C1", "C1", "C2"])

@@ -480,6 +480,7 @@ def test_the_random_histories_have_both_verdicts(verdict: Verdict) -> None:
 
 
 @pytest.mark.skipif(not FOLDER.is_dir(), reason="the histories are not installed")
+@pytest.mark.slow
 def test_the_verdicts_equal_those_of_porcupine() -> None:
     rows = list(csv.DictReader((FOLDER / "verdicts.csv").read_text(encoding="utf-8").splitlines()))
     assert len(rows) == 54

@@ -104,6 +104,7 @@ def test_the_table_has_the_points_and_the_first_mistake_of_each_student(graded: 
     assert "in this term already (§5.2)" in (graded / "results" / "grades.html").read_text()
 
 
+@pytest.mark.slow
 def test_a_mistake_can_be_watched(graded: Path) -> None:
     assert {replay.name for replay in (graded / "results" / "replays").iterdir()} == {
         "=bob.html",

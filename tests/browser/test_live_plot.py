@@ -10,6 +10,13 @@ from widgets import Lab, LivePlot
 cluster = Cluster(size=3, seed=1)
 cluster.run_for(2_000)
 lab = Lab(cluster, playing=False).dock()"""
+# Any other figure in the notebook may bring its own copy of plotly.js.
+LOAD_ANOTHER_PLOTLY = """async () => {
+    const packed = await fetch(`data:application/gzip;base64,${window.rlPackedPlotly}`);
+    const unpacked = packed.body.pipeThrough(new DecompressionStream("gzip"));
+    const code = await new Response(unpacked).text();
+    await import(URL.createObjectURL(new Blob([code], { type: "text/javascript" })));
+}"""
 
 
 def time_shown(plot: Locator) -> list[float]:
@@ -30,6 +37,7 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     page.mouse.up()
     wait_until(page, lambda: time_shown(plot)[1] < 1_500)
     zoomed = time_shown(plot)
+    page.evaluate(LOAD_ANOTHER_PLOTLY)
     button(page, "play").click()
     wait_until(
         page,

@@ -17,8 +17,6 @@ const CONFIG = {
 const REST_FACTOR = 6;
 
 const page = /** @type {any} */ (window);
-/** @type {Promise<unknown> | undefined} */
-let loading;
 
 /**
  * The kernel puts plotly.js before this script, packed: as code, it may take longer than the two
@@ -33,6 +31,7 @@ async function loadPlotly() {
     headers: { "Content-Type": "text/javascript" },
   }).blob();
   await import(URL.createObjectURL(script));
+  return page.Plotly;
 }
 
 /**
@@ -94,16 +93,21 @@ export default defineView("live-plot", (root, send) => {
   const problem = html("p", { class: "rl-live-plot-problem", hidden: true });
   root.append(moment, plot, problem);
   let [latest, drawn, drawnWidth] = ["", "", 0];
+  /** @type {any} Other figures replace `window.Plotly`, and another copy would end the zoom. */
+  let plotly;
   const drawing = scheduleDrawing(plot, () => {
     const width = plot.clientWidth;
-    if (!page.Plotly || !latest || (latest === drawn && width === drawnWidth)) return;
+    if (!plotly || !latest || (latest === drawn && width === drawnWidth)) return;
     const { data, layout } = JSON.parse(latest);
-    page.Plotly.react(plot, data, { width, ...layout }, CONFIG);
+    plotly.react(plot, data, { width, ...layout }, CONFIG);
     if (!drawn) reportZoom(plot, send);
     [drawn, drawnWidth] = [latest, width];
   });
-  loading ??= loadPlotly();
-  loading.then(drawing.request);
+  page.rlLoadedPlotly ??= loadPlotly();
+  page.rlLoadedPlotly.then((/** @type {unknown} */ loaded) => {
+    plotly = loaded;
+    drawing.request();
+  });
   return {
     /** @param {LivePlotState} state */
     update(state) {
@@ -114,7 +118,7 @@ export default defineView("live-plot", (root, send) => {
     },
     stop() {
       drawing.stop();
-      page.Plotly?.purge(plot);
+      plotly?.purge(plot);
     },
   };
 });

@@ -16,7 +16,7 @@ from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import Command, Get, OpenSession, ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.events import Completed, Event, Invoked
+from raftcore.vocabulary.events import Completed, Event, Invoked, Queued
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.reasons import Reason
 
@@ -98,6 +98,8 @@ class SimClient:
         self._waiting.append(operation)
         if self._current is None:
             self._begin()
+        elif self._emit:
+            self._emit(Queued(self._clock.now_ms, self.id, operation.sequence_num, command))
         return operation
 
     def receive(self, message: Message) -> None:

@@ -18,8 +18,12 @@ from raftcore.vocabulary.events import Completed
 class Measurement(Struct, frozen=True):
     """The result. Latencies are milliseconds; half of the commands took at most `median_ms`.
 
-    commands_per_sync: at the server that has synced most often. unanswered: commands without an
-    answer.
+    A client submits nothing while it waits, so a stall of the cluster delays only one command of
+    each client. The percentiles can miss it, and `slowest_ms` shows it. A command without an answer
+    has the time until its client gave up.
+
+    per_second: answered commands. commands_per_sync: answered commands, at the server that has
+    synced most often. unanswered: commands without an answer.
     """
 
     commands: int
@@ -27,6 +31,7 @@ class Measurement(Struct, frozen=True):
     per_second: float
     median_ms: float
     p99_ms: float
+    slowest_ms: float
     commands_per_sync: float
     unanswered: int
 
@@ -34,7 +39,8 @@ class Measurement(Struct, frozen=True):
         lost = f"; {self.unanswered} had no answer" if self.unanswered else ""
         return (
             f"{self.commands:,} commands in {self.seconds:.1f} s: {self.per_second:,.0f} a second; "
-            f"median {self.median_ms:.2f} ms, 99 % within {self.p99_ms:.2f} ms; "
+            f"median {self.median_ms:.2f} ms, 99 % within {self.p99_ms:.2f} ms, "
+            f"slowest {self.slowest_ms:.2f} ms; "
             f"{self.commands_per_sync:.1f} commands for each sync{lost}"
         )
 
@@ -77,13 +83,15 @@ async def measure(
         default=0,
     )
     unanswered = sum(answer.ok is None for answer in answers)
+    answered = len(answers) - unanswered
     return Measurement(
         len(answers),
         took_s,
-        len(answers) / took_s,
+        answered / took_s,
         cuts[49],
         cuts[98],
-        len(answers) / max(most_syncs, 1),
+        max(latencies_ms),
+        answered / max(most_syncs, 1),
         unanswered,
     )
 

@@ -14,35 +14,39 @@ OUTCOMES = {True: "ok", False: "failed", None: "unknown"}
 
 
 def operations_frame(rows: EventRows) -> pd.DataFrame:
-    """One row for each client command, in the order of their calls."""
+    """One row for each client command, in the order in which they were submitted."""
     found: dict[tuple[ClientId, int], dict[str, Any]] = {}
-    for _, event in rows.events(ev.Invoked, ev.Completed):
-        row = found.setdefault((event.client, event.sequence_num), {})
+    for _, event in rows.events(ev.Queued, ev.Invoked, ev.Completed):
+        key = event.client, event.sequence_num
+        if key not in found:
+            found[key] = _submitted(event)
+        row = found[key]
         if type(event) is ev.Invoked:
-            row |= _called(event)
-        else:
-            row |= _returned(event)
+            row |= {"called_at_ms": event.at_ms, "outcome": "pending"}
+        elif type(event) is ev.Completed:
+            row |= _returned(event, row["submitted_at_ms"])
     return rows_to_frame(OPERATIONS, list(found.values()))
 
 
-def _called(event: ev.Invoked) -> dict[str, Any]:
+def _submitted(event: ev.Queued | ev.Invoked | ev.Completed) -> dict[str, Any]:
+    """The row for a command's first event. A live client may have lost those before its outcome."""
     return {
         "client": event.client,
         "sequence_num": event.sequence_num,
         "operation": type(event.command).__name__.lower(),
         "key": getattr(event.command, "key", None),
         "command": format_command(event.command),
-        "called_at_ms": event.at_ms,
-        "outcome": "pending",
+        "submitted_at_ms": event.at_ms - getattr(event, "latency_ms", 0.0),
+        "outcome": "unsent",
     }
 
 
-def _returned(event: ev.Completed) -> dict[str, Any]:
+def _returned(event: ev.Completed, submitted_at_ms: float) -> dict[str, Any]:
     return {
         "returned_at_ms": event.at_ms,
         "outcome": OUTCOMES[event.ok],
         "value": event.value,
         "index": event.index or None,
         "attempts": event.attempts,
-        "latency_ms": event.latency_ms,
+        "latency_ms": event.at_ms - submitted_at_ms,
     }

@@ -174,7 +174,7 @@ class Recording:
     @property
     @_document_columns
     def operations(self) -> pd.DataFrame:
-        """One row for each client command, in order of `called_at_ms`."""
+        """One row for each client command, in order of `submitted_at_ms`."""
         return self._frame("operations", operations_frame)
 
     @property

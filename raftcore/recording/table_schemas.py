@@ -162,14 +162,19 @@ OPERATIONS: Columns = {
     ),
     "key": Column(TEXT, "the key"),
     "command": Column(TEXT, "the whole command, such as SET x 1"),
-    "called_at_ms": Column(TIME, "when the client first sent it"),
+    "submitted_at_ms": Column(TIME, "when the client was given the command"),
+    "called_at_ms": Column(
+        TIME,
+        "when the client first sent it, after its earlier commands had ended; "
+        "linearizability counts from here",
+    ),
     "returned_at_ms": Column(TIME, "when the client received the outcome, or gave up"),
     "outcome": category(
         (
             "ok, failed (refused by the state machine), unknown (no usable answer), "
-            "or pending when the recording ends"
+            "pending (sent, and without an outcome yet), or unsent (it has not left its client)"
         ),
-        ("ok", "failed", "unknown", "pending"),
+        ("ok", "failed", "unknown", "pending", "unsent"),
     ),
     "value": Column(TEXT, "the value in the answer"),
     "index": Column(
@@ -180,7 +185,7 @@ OPERATIONS: Columns = {
         ),
     ),
     "attempts": Column(COUNT, "the number of requests sent"),
-    "latency_ms": Column(TIME, "from call to return"),
+    "latency_ms": Column(TIME, "from submission to return, so with the wait at the client"),
 }
 
 ELECTIONS: Columns = {

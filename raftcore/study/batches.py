@@ -6,7 +6,12 @@ from collections.abc import Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
 from functools import cache, partial
 from itertools import islice
-from multiprocessing import current_process
+from multiprocessing import (
+    current_process,
+    get_all_start_methods,
+    get_start_method,
+    set_start_method,
+)
 from secrets import token_hex
 
 from msgspec import Struct
@@ -119,4 +124,7 @@ def _children() -> LocalProcesses:
     """The child processes of this worker. They end with it."""
     # Dask's workers are daemons, for which multiprocessing refuses to start children
     current_process().daemon = False
+    # a child is told its parent's start method, and does not know joblib's "loky"
+    if get_start_method() not in get_all_start_methods():
+        set_start_method("spawn", force=True)
     return LocalProcesses()

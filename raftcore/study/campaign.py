@@ -60,8 +60,8 @@ def campaign(
         `dask.distributed.Client(…).get_executor()`. By default, processes on all cores.
     path: a folder for a Parquet dataset. Rows are written as they arrive, and the same campaign
         continues there after an interrupt.
-    tables: names of tables of a Recording, such as ["elections"], to write there too.
-        `read_table` reads them.
+    tables: names of tables of a Recording, such as ["elections"], to write to a folder beside it:
+        `runs-tables` for `runs`. `read_table` reads them.
     limit_s: processor time after which a run is ended.
     on_progress: receives progress messages instead of a progress bar.
 

@@ -138,13 +138,14 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
 def answered(cluster: Cluster) -> dict[str, Value]:
     """The shares of reads and of writes that have been answered since the crash.
 
-    Those sent in the last tenth of that time do not count.
+    All that were submitted in that time count, also if they still wait at their client, except for
+    those of its last tenth.
     """
     operations = cluster.recording.operations
-    sent = operations[
-        operations["called_at_ms"].between(
+    submitted = operations[
+        operations["submitted_at_ms"].between(
             cluster.now_ms - LEASE_MS, cluster.now_ms - LEASE_MS / 10
         )
     ]
-    shares = (sent["outcome"] == "ok").groupby(sent["operation"] == "get").mean()
+    shares = (submitted["outcome"] == "ok").groupby(submitted["operation"] == "get").mean()
     return {"reads": float(shares[True]), "writes": float(shares[False])}

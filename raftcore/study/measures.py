@@ -81,7 +81,7 @@ def failovers(run: Run) -> Measures:
 
     failovers: their number. failover_p50_ms …: from the crash until the next leader sends its first
     heartbeats. Left out are a leader that had been replaced before it crashed, and one that has no
-    successor when the run ends.
+    successor when the run ends. `availability` counts that last outage too.
     """
     leaders = recording_of(run).leaderships
     gaps_ms = leaders["from_ms"].shift(-1) - leaders["to_ms"]
@@ -94,6 +94,7 @@ def commit_latency(run: Run) -> Measures:
     it is committed (run.log; §5.3).
 
     Entries that were never committed are left out, and so are those that open a client's session.
+    The time before a command reaches a leader, as during an outage, is only in `client_latency`.
     """
     log = recording_of(run).log
     entries = log[log["client"].notna() & (log["sequence_num"] > 0)].groupby(["index", "term"])
@@ -106,9 +107,10 @@ def client_latency(run: Run) -> Measures:
     """What clients see (run.operations).
 
     answered_per_s: commands with an answer, for each simulated second of the run. unanswered: the
-        share of the others, of all commands. latency_p50_ms …: from sending a command for the first
-        time to its answer. Before that, a command may wait at its client for the ones before it.
-        That time does not count, so give a heavy load to many clients.
+        share of the others, of all submitted commands, also of those that still wait at their
+        client. latency_p50_ms …: from submitting a command to its answer, with the time that it
+        waits for its client's earlier commands. Only answered commands have a latency, so read it
+        together with `unanswered`.
     """
     table = recording_of(run).operations
     answered = table[table["outcome"].isin(["ok", "failed"])]

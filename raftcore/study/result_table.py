@@ -17,7 +17,13 @@ import pyarrow.parquet as pq
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.study.parameters import Value
-from raftcore.study.run_tables import FOLDER, concatenated, read_parquet, save_tables, write_parquet
+from raftcore.study.run_tables import (
+    concatenated,
+    read_parquet,
+    save_tables,
+    tables_folder,
+    write_parquet,
+)
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -58,10 +64,12 @@ class ResultTable:
         self._rows: list[Row] = []
         self._parts: list[pa.Table] = []
         self._watch = Stopwatch()
+        self._earlier_files: list[Path] = []
+        self._types_in_files: pa.Schema | None = None
         if path is not None:
-            path.mkdir(parents=True, exist_ok=True)
-            self._parts = [self._read(file) for file in sorted(path.glob("*.parquet"))]
-        self._was_resumed = bool(self._parts)
+            _make_folder(path)
+            self._earlier_files = sorted(path.glob("*.parquet"))
+            self._parts = [self._read(file) for file in self._earlier_files]
 
     def _read(self, file: Path) -> pa.Table:
         part = read_parquet(file)
@@ -119,14 +127,31 @@ class ResultTable:
     def missing_jobs(self, seeds: Collection[int]) -> tuple[Iterator[Job], int]:
         """The jobs that are not in the table yet, and their number.
 
-        All points of a seed come before the next seed.
+        All points of a seed come before the next seed. Runs that were lost are among them.
         """
+        self._remove_lost(seeds)
         here = {Job(*job) for part in self._parts for job in _jobs_of(part)}
         points = range(len(self._labels))
         count = len(points) * len(seeds) - sum(job.point >= 0 and job.seed in seeds for job in here)
         return (
             job for seed in seeds for point in points if (job := Job(point, seed)) not in here
         ), count
+
+    def _remove_lost(self, seeds: Collection[int]) -> None:
+        """Remove the rows of runs that were lost with their worker, and will be tried again.
+
+        Otherwise the files would have two rows for such a run.
+        """
+        for number, file in enumerate(self._earlier_files):
+            part = self._parts[number]
+            is_lost = pc.and_(pc.is_valid(part[FAILURE]), pc.is_null(part[SCENARIO])).to_pylist()
+            stays = [
+                not (lost and point >= 0 and seed in seeds)
+                for lost, (point, seed) in zip(is_lost, _jobs_of(part), strict=True)
+            ]
+            if not all(stays):
+                self._parts[number] = part.filter(stays)
+                write_parquet(file, self._parts[number].drop_columns(_POINT))
 
     def __enter__(self) -> Self:
         return self
@@ -140,9 +165,13 @@ class ResultTable:
         """
         with Uninterrupted():
             self.flush()  # also after an interrupt
-            if self._path is not None:
-                for folder in (self._path, *self._path.glob(f"{FOLDER}/*")):
-                    _unify_types(sorted(folder.glob("*.parquet")))
+            self._unify_files()
+
+    def _unify_files(self) -> None:
+        if self._path is not None:
+            self._types_in_files = _unify_types(self._path)
+            for folder in tables_folder(self._path).glob("*"):
+                _unify_types(folder)
 
     def add(self, row: Row) -> None:
         """Add a row.
@@ -185,6 +214,9 @@ class ResultTable:
                 write_parquet(file, part.drop_columns(_POINT))
             self._parts.append(part)
             self._rows, self._watch = [], Stopwatch()
+            # others may read the folder before the campaign ends
+            if part.drop_columns(_POINT).schema != self._types_in_files:
+                self._unify_files()
 
     def _to_columns(self, rows: Sequence[Row]) -> pa.Table:
         columns = {SEED: pa.array([row.job.seed for row in rows], pa.int64())}
@@ -202,11 +234,22 @@ class ResultTable:
         self.flush()
         table = concatenated(self._parts).replace_schema_metadata()
         rows: pd.DataFrame = table.to_pandas(types_mapper=DTYPES.get)
-        if self._was_resumed:
+        if self._earlier_files:
             rows = rows[rows[SEED].isin(seeds) & (rows[_POINT] >= 0)].drop_duplicates(
                 [_POINT, SEED], keep="last"
             )
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
+
+
+def _make_folder(path: Path) -> None:
+    """Raises FileError if the tables of a deleted or renamed folder would mix with new ones."""
+    tables = tables_folder(path)
+    if tables.exists() and not path.exists():
+        raise FileError(
+            f"{tables} has the tables of an earlier campaign; "
+            "give this campaign a new path, or delete that folder too"
+        )
+    path.mkdir(parents=True, exist_ok=True)
 
 
 def _sources_in(part: pa.Table) -> dict[str, str]:
@@ -219,12 +262,13 @@ def _sources_in(part: pa.Table) -> dict[str, str]:
         return {}
 
 
-def _unify_types(files: Sequence[Path]) -> None:
-    """Give these files the same types of columns, without which nothing else reads them as one
-    dataset.
+def _unify_types(folder: Path) -> pa.Schema:
+    """Give the files of a folder the same types of columns, and return these. Otherwise nothing
+    else reads them as one dataset.
 
     They differ if a measure has only whole numbers, or none at all, in some of them.
     """
+    files = sorted(folder.glob("*.parquet"))
     schemas = [pq.read_schema(file) for file in files]
     common = pa.unify_schemas(schemas, promote_options="permissive") if schemas else pa.schema([])
     for file, schema in zip(files, schemas, strict=True):
@@ -233,14 +277,12 @@ def _unify_types(files: Sequence[Path]) -> None:
                 pq.read_table(file, partitioning=None).select(common.names).cast(common, safe=False)
             )
             write_parquet(file, rows)
+    return common
 
 
 def _jobs_of(part: pa.Table) -> Iterator[tuple[int, int]]:
-    """The point and the seed of each run, except for those that were lost with their worker:
-    another attempt may succeed.
-    """
-    kept = part.filter(pc.or_(pc.is_null(part[FAILURE]), pc.is_valid(part[SCENARIO])))
-    return zip(kept[_POINT].to_pylist(), kept[SEED].to_pylist(), strict=True)
+    """The point and the seed of each run."""
+    return zip(part[_POINT].to_pylist(), part[SEED].to_pylist(), strict=True)
 
 
 def _column(values: Iterable[Value]) -> pa.Array:

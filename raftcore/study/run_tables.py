@@ -16,13 +16,16 @@ from raftcore.vocabulary.errors import ConfigError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.validation import check_path
 
-FOLDER = "_tables"
-"""Inside the campaign's folder.
-
-Because of the underscore, pandas and others ignore it when they read the rows.
-"""
-
 _FILE = "(file)"
+
+
+def tables_folder(folder: Path) -> Path:
+    """Where a campaign with this folder has its tables: `runs-tables` for `runs`.
+
+    It is not inside, since Dask, polars and DuckDB take all files there for rows of the campaign.
+    """
+    absolute = folder.resolve()
+    return absolute.parent / f"{absolute.name}-tables"
 
 
 def save_tables(folder: Path, file: str, runs: pa.Table, rows: Sequence[Row]) -> None:
@@ -42,8 +45,9 @@ def save_tables(folder: Path, file: str, runs: pa.Table, rows: Sequence[Row]) ->
             for column in part.column_names
         }
         with_dtypes = pa.table(columns).replace_schema_metadata(all_rows.schema.metadata)
-        (folder / FOLDER / name).mkdir(parents=True, exist_ok=True)
-        write_parquet(folder / FOLDER / name / file, with_dtypes)
+        target = tables_folder(folder) / name
+        target.mkdir(parents=True, exist_ok=True)
+        write_parquet(target / file, with_dtypes)
 
 
 def write_parquet(file: Path, rows: pa.Table) -> None:
@@ -88,7 +92,12 @@ def read_table(path: str | Path, name: str) -> pd.DataFrame:
         raise ConfigError(
             f"there is no table {short_repr(name)}; a recording has {', '.join(TABLES)}"
         )
-    files = sorted((check_path(path) / FOLDER / name).glob("*.parquet"))
+    folder = check_path(path)
+    files = [
+        file
+        for file in sorted((tables_folder(folder) / name).glob("*.parquet"))
+        if (folder / file.name).exists()  # else its runs were deleted, or never written
+    ]
     if not files:
         raise FileError(
             f"{path} has no table {name}; campaign(…, tables=[{name!r}], path=…) writes it"
@@ -105,6 +114,6 @@ def read_table(path: str | Path, name: str) -> pd.DataFrame:
         for column in rows.columns.astype(str)
         if column not in TABLES[name] and column != _FILE
     ]
-    # a run may have been repeated after a crash
+    # two campaigns in one folder may have made the same run
     is_first = rows[_FILE] == rows.groupby(keys, dropna=False)[_FILE].transform("first")
     return rows[is_first].drop(columns=_FILE).sort_values([*keys[1:], SEED], ignore_index=True)

@@ -419,6 +419,14 @@ class Acted(Event, frozen=True, gc=False, tag=True):
     action: Action
 
 
+class Queued(Event, frozen=True, gc=False, tag=True):
+    """A command was submitted to a client that is busy with an earlier one, so it waits there."""
+
+    client: ClientId
+    sequence_num: int
+    command: Command
+
+
 class Invoked(Event, frozen=True, gc=False, tag=True):
     """A client started a command."""
 
@@ -431,7 +439,8 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     """A client's command ended.
 
     ok: the state machine's result; None if the client gave up and the outcome is unknown. attempts:
-    number of servers asked.
+    number of servers asked. latency_ms: since the client started the command, so without the time
+    for which it was queued.
     """
 
     client: ClientId
@@ -487,6 +496,7 @@ AnyEvent: TypeAlias = (
     | LinkChanged
     | ConfigChanged
     | Acted
+    | Queued
     | Invoked
     | Completed
 )

@@ -85,7 +85,9 @@ class Worker:
         ended = f"a worker process ended with exit code {self._process.exitcode}"
         if not self._began:
             advice = 'in a script, put the call below `if __name__ == "__main__":`'
-            return BrokenExecutor(f"{ended}; {advice}")
+            return BrokenExecutor(
+                f"{ended}; {advice}. If it is there, see what the process printed when it started"
+            )
         return WorkerLostError(f"{ended}; a rule called exit, or there was not enough memory")
 
     @property

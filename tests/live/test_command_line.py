@@ -78,7 +78,8 @@ def test_without_a_majority_the_client_says_so(
     cluster.kill("S1", "S2")
     try:
         assert run(cluster, "bench", "--clients", "1", "--seconds", "0.1", "--limit", "0.1") == 1
-        assert "; 1 had no answer" in capfd.readouterr().out
+        said = capfd.readouterr().out
+        assert all(part in said for part in (": 0 a second", "slowest", "; 1 had no answer"))
         assert run(cluster, "set", "x", "2", "--limit", "0.3") == 3
         assert capfd.readouterr().err == (
             "no answer to SET x 2: only 1 of 3 servers can be reached, and a leader needs 2. "

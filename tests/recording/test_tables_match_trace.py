@@ -1,6 +1,6 @@
 """Each table is compared with a simple loop over the trace."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from math import isnan
 
 import pytest
@@ -15,6 +15,7 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
@@ -22,7 +23,7 @@ from raftcore.vocabulary.messages import Entry
 SORTED_BY = {
     "messages": "sent_at_ms",
     "log": "appended_at_ms",
-    "operations": "called_at_ms",
+    "operations": "submitted_at_ms",
     "elections": "started_at_ms",
     "outages": "from_ms",
     "pre_votes": "started_at_ms",
@@ -279,19 +280,23 @@ def test_operations_equal_the_client_events(seed: int) -> None:
         for event in trace
         if isinstance(event, ev.Completed)
     }
+    calls = {(it.client, it.sequence_num): it.at_ms for it in trace if isinstance(it, ev.Invoked)}
     words = {True: "ok", False: "failed", None: "unknown"}
-    expected = []
-    for call in trace:
-        if isinstance(call, ev.Invoked):
-            end = ends.get((call.client, call.sequence_num))
+    expected, counts = [], Counter[str]()
+    for event in trace:
+        if isinstance(event, ev.Acted) and isinstance(event.action, Submit):
+            client, command = event.action.client, event.action.command
+            counts[client] += 1
+            key = client, counts[client]
+            end = ends.get(key)
             expected.append(
                 (
-                    call.client,
-                    call.sequence_num,
-                    type(call.command).__name__.lower(),
-                    call.command.key,
-                    format_command(call.command),
-                    call.at_ms,
+                    *key,
+                    type(command).__name__.lower(),
+                    command.key,
+                    format_command(command),
+                    event.at_ms,
+                    calls.get(key),
                     *(
                         (
                             end.at_ms,
@@ -299,10 +304,10 @@ def test_operations_equal_the_client_events(seed: int) -> None:
                             end.value,
                             end.index or None,
                             end.attempts,
-                            end.latency_ms,
+                            end.at_ms - event.at_ms,
                         )
                         if end
-                        else (None, "pending", None, None, None, None)
+                        else (None, "pending" if key in calls else "unsent", None, None, None, None)
                     ),
                 )
             )

@@ -22,7 +22,7 @@ from raftcore.consensus import election
 from raftcore.study import LocalProcesses, batches, campaign, draws, grid, result_table
 from raftcore.study.campaign import check_numbers
 from raftcore.study.parameters import Value
-from raftcore.study.run_tables import read_table
+from raftcore.study.run_tables import read_table, tables_folder
 from raftcore.study.trial import Run
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -303,7 +303,7 @@ def test_tables_of_all_runs_are_the_concatenated_ones_of_each(tmp_path: Path):
                 executor=thread,
                 path=tmp_path,
             )
-    [*_, latest] = tmp_path.glob("_tables/*/*")
+    [*_, latest] = tables_folder(tmp_path).glob("*/*")
     # as if these runs had been repeated after a crash
     copyfile(latest, latest.with_name("part-9.parquet"))
     for name in ("elections", "outages"):

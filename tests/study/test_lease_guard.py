@@ -61,3 +61,9 @@ def test_a_new_leader_waits_as_long_after_a_change_of_the_timeouts():
     assert write.answer is None, f"{former} may still answer that x is 1"
     cluster.run_for(LEASE_MS)
     assert write.answer
+
+
+@pytest.mark.slow
+def test_reads_that_wait_behind_a_write_count_as_unanswered():
+    shares = lease_guard.answered(lease_guard.lose_leader(1, METHODS["LeaseGuard"]))
+    assert 0.3 < shares["reads"] < 0.5

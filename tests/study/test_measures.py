@@ -191,3 +191,25 @@ def test_wrong_options_are_named(wrong):
     [name] = wrong
     with pytest.raises((ConfigError, TypeError), match=name):
         under_load(1, **wrong)
+
+
+def test_commands_that_wait_at_their_client_count_for_latency_and_as_unanswered():
+    run = Cluster(3, 1, Config(delay_ms=(10, 10), sync_ms=0))
+    run.client("C1").set("x", "0")
+    begin_ms = run.now_ms
+    for value in range(10):
+        run.submit("C1", f"SET x {value}")
+    run.run_for(170)  # each takes 40 ms
+    table = run.recording.operations[1:]
+    assert list(table["outcome"]) == [*["ok"] * 4, "pending", *["unsent"] * 5]
+    assert list(table["called_at_ms"][:5] - begin_ms) == pytest.approx([0, 40, 80, 120, 160])
+    assert list(table["latency_ms"][:4]) == pytest.approx([40, 80, 120, 160])
+    assert measures.client_latency(run)["unanswered"] == pytest.approx(6 / 11)
+
+
+@pytest.mark.slow
+def test_on_a_lossy_network_the_unanswered_share_is_that_of_all_submitted_commands():
+    run = under_load(0, loss=0.3)
+    answered = run.recording.operations["outcome"].isin(["ok", "failed"]).sum()
+    unanswered = measures.client_latency(run)["unanswered"]
+    assert unanswered == 1 - answered / len(run.scenario.actions) > 0.8

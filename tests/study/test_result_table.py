@@ -7,16 +7,20 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from math import nan
 from pathlib import Path
+from shutil import rmtree
 
+import duckdb
 import pandas as pd
+import polars as pl
 import pyarrow.parquet as pq
 import pytest
-from helpers.interrupt_at_line import at_call, fail, interrupt
+from helpers.interrupt_at_line import at_call, interrupt
 
 from raftcore import Cluster
 from raftcore._support.atomic_files import save_atomically
 from raftcore.study import batches, campaign, grid, result_table
 from raftcore.study.run_tables import read_table
+from raftcore.study.trial import run_batch
 from raftcore.vocabulary.errors import ConfigError, FileError
 
 
@@ -123,10 +127,66 @@ def test_a_campaign_that_is_interrupted_at_its_end_leaves_files_that_are_one_dat
 
 
 def test_a_campaign_without_missing_runs_repairs_the_types_that_a_killed_one_left(
-    in_order, tmp_path: Path
+    in_order, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     mixed = partial(in_order, measure=lambda run: {"a": [1, 0.5][run.scenario.seed]})
-    with pytest.raises(MemoryError), at_call(result_table._unify_types.__code__, fail):
+    with monkeypatch.context() as killed:
+        killed.setattr(result_table, "_unify_types", lambda _folder: None)
         mixed()
     mixed()
     assert list(pd.read_parquet(tmp_path)["a"]) == [1, 0.5]
+
+
+def read_with_dask(folder: Path) -> pd.DataFrame:
+    dataframe = pytest.importorskip("dask.dataframe", reason="needs the extra scale")
+    return dataframe.read_parquet(folder).compute(scheduler="sync")
+
+
+READERS = {
+    "pandas": pd.read_parquet,
+    "Dask": read_with_dask,
+    "polars": lambda folder: pl.read_parquet(folder).to_pandas(),
+    "DuckDB": lambda folder: duckdb.read_parquet(str(folder)).df(),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("read", READERS.values(), ids=READERS)
+def test_other_readers_find_each_run_once_during_a_campaign_and_after_it_was_continued(
+    in_order, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, read
+):
+    def values() -> list[float]:
+        return list(read(tmp_path).sort_values("seed")["a"].astype(float).fillna(0))
+
+    def lose_seed_3(packed, jobs, unique):
+        if jobs[0].seed == 3:
+            meanwhile.append(values())
+            raise OSError("the worker is lost")
+        return run_batch(packed, jobs, unique)
+
+    meanwhile: list[list[float]] = []
+    mixed = partial(
+        in_order,
+        measure=lambda run: {"a": [None, 1, 0.5, 3, 4][run.scenario.seed]},
+        tables=["outages"],
+    )
+    monkeypatch.setattr(batches, "MAX_BATCH", 1)
+    with monkeypatch.context() as patch:
+        patch.setattr(batches, "run_batch", lose_seed_3)
+        mixed(seeds=4)
+    assert meanwhile[-1] == [0, 1, 0.5]
+    mixed(seeds=3)
+    assert values() == [0, 1, 0.5, 0], "the lost run stays until it is tried again"
+    mixed(seeds=5)
+    assert values() == [0, 1, 0.5, 3, 4]
+    assert sorted(read(Path(f"{tmp_path}-tables/outages"))["seed"]) == [0, 1, 2, 3, 4]
+
+
+def test_tables_of_deleted_runs_do_not_mix_with_new_ones(in_order, tmp_path: Path):
+    in_order(tables=["outages"])
+    rmtree(tmp_path)
+    with pytest.raises(FileError, match="-tables has the tables of an earlier campaign"):
+        in_order(tables=["outages"])
+    tmp_path.mkdir()
+    in_order(tables=["outages"], seeds=[7])
+    assert list(read_table(tmp_path, "outages")["seed"]) == [7]

@@ -22,15 +22,16 @@ LOGARITHMIC = {
 ERROR = 1.96  # standard errors on each side of a 95 % interval
 
 
-def sweep(table: pd.DataFrame, x: str, y: str, by: str | None = None) -> Figure:
+def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = None) -> Figure:
     """How the measure `y` of a campaign depends on its parameter `x`, with one line for each value
-    of `by`.
+    of `by`, or for each combination if that is a list of columns.
 
     For numbers, it shows the median and the range of 90 % of the runs. For True and False, it shows
     the share of True and its 95 % confidence interval (Wilson). Runs without a value are left out.
     Raises ConfigError for columns that the table does not have, and if `y` is a text.
     """
-    check_columns(table, x, y, *([] if by is None else [by]))
+    names = _column_names(by)
+    check_columns(table, x, y, *names)
     known = table.dropna(subset=[x, y])
     if known.empty:
         return empty(f"no run has a value of {y}")
@@ -39,8 +40,8 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | None = None) -> Figure:
     in_order = pd.api.types.is_numeric_dtype(table[x])
     mode = "lines+markers" if in_order else "markers"  # nothing lies between two texts
     lines = []
-    groups = known.groupby(by, sort=False, dropna=False) if by else [(y, known)]
-    for colour, (name, runs) in zip(COLOURS * len(table), groups, strict=False):
+    groups = known.groupby(names, sort=False, dropna=False) if names else [((y,), known)]
+    for colour, (cells, runs) in zip(COLOURS * len(table), groups, strict=False):
         rows = [(at, *summary(one[y])) for at, one in runs.groupby(x, sort=in_order)]
         at, low, middle, high = zip(*rows, strict=True)
         bars = {
@@ -54,7 +55,7 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | None = None) -> Figure:
             go.Scatter(
                 x=at,
                 y=middle,
-                name=str(name),
+                name=", ".join(map(str, cells)),
                 mode=mode,
                 line=line,
                 error_y={"type": "data", **bars},
@@ -66,7 +67,16 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | None = None) -> Figure:
         else f"{y}: median, and the range of 90 % of the runs"
     )
     axes = {"xaxis": {"title": x, **GRID}, "yaxis": {"title": y, "rangemode": "tozero", **GRID}}
-    return canvas(lines, what, height=340, showlegend=by is not None, legend={"title": by}, **axes)
+    legend = {"title": ", ".join(map(str, names))}
+    return canvas(lines, what, height=340, showlegend=bool(names), legend=legend, **axes)
+
+
+def _column_names(by: object) -> list[Any]:
+    """The columns that `by` names: none, one or several."""
+    if by is None:
+        return []
+    given = as_list(by)
+    return [by] if given is None else given
 
 
 def _numbers(values: "pd.Series[float]") -> Numbers:
@@ -114,8 +124,7 @@ def distributions(
     A line ends below 100 % if some runs have no value. Raises ConfigError for columns that the
     table does not have, and if `x` is a text.
     """
-    given = as_list(by)
-    names: list[Any] = [by] if given is None else given
+    names = _column_names(by)
     check_columns(table, x, *names)
     traces = []
     groups = table.groupby(names, sort=False, dropna=False) if names else [((x,), table)]

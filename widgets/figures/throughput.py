@@ -35,7 +35,7 @@ def throughput(run: Run) -> Figure:
     """
     recording = recorded(run)
     operations = recording.operations
-    ended = operations[operations["outcome"] != "pending"]
+    ended = operations[operations["returned_at_ms"].notna()]
     if not len(ended) or run.now_ms <= 0:
         return empty("No command ended in this run.")
     edges = np.linspace(0, run.now_ms, min(max(len(ended) // COMMANDS_PER_STEP, 12), BINS) + 1)

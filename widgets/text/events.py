@@ -258,6 +258,10 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.LinkChanged: ("faults", link_changed),
     events.ConfigChanged: ("faults", lambda e: f"timing: {timing_text(e.config)}"),
     events.Acted: ("faults", lambda e: f"action: {action_text(e.action)}"),
+    events.Queued: (
+        "clients",
+        lambda e: f"{e.client} queues {command_text(e.command)} behind an earlier command",
+    ),
     events.Invoked: ("clients", lambda e: f"{e.client} sends {command_text(e.command)}"),
     events.Completed: ("clients", outcome_text),
 }

@@ -88,3 +88,10 @@ def test_only_numbers_are_joined_by_a_line():
         "lines+markers",
         "markers",
     ]
+
+
+def test_sweep_has_a_line_for_each_combination_of_several_columns():
+    figure = sweep(TABLE, "size", "waited_ms", by=["kind", "split"])
+    assert [line.name for line in figure.data] == ["a, False", "b, False", "a, True", "b, True"]
+    assert (list(figure.data[2].x), list(figure.data[2].y)) == ([5], [124])
+    assert figure.layout.legend.title.text == "kind, split"

@@ -412,3 +412,13 @@ def test_an_argument_that_is_no_run_is_refused(figure: str, what: object) -> Non
 @pytest.mark.parametrize("figure", FUNCTIONS)
 def test_a_path_through_the_model_has_figures(figure: str) -> None:
     assert draw(figure, ModelPath(Bounds(), [0, 0]))
+
+
+def test_commands_that_were_not_sent_have_no_answer_and_have_not_ended():
+    cluster = Cluster(size=3, seed=1)
+    for value in range(3):
+        cluster.submit("C1", f"SET x {value}")
+    cluster.run_for(10)
+    assert throughput(cluster).layout.annotations[0].text == "No command ended in this run."
+    cluster.run_until(lambda view: bool(view.completed))
+    assert latency(cluster).layout.title.text.endswith("2 without an answer")

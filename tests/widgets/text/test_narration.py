@@ -29,6 +29,7 @@ BY_ACTIONS = (
     ev.ClockRateChanged,
     ev.Paused,
     ev.Resumed,
+    ev.Queued,
 )
 """Events that are told with the action that causes them."""
 

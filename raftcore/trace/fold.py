@@ -200,6 +200,11 @@ def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
     )
 
 
+def _queued(view: ClusterView, event: ev.Queued) -> ClusterView:
+    """A view has only the command that a client works on."""
+    return replace(view, at_ms=event.at_ms)
+
+
 def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
     operation = OperationView(event.client, event.sequence_num, event.command, event.at_ms)
     return replace(view, at_ms=event.at_ms, pending=view.pending.set(event.client, operation))
@@ -227,6 +232,7 @@ FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
     ev.LinkChanged: _link_changed,
     ev.ConfigChanged: _config_changed,
     ev.Acted: _acted,
+    ev.Queued: _queued,
     ev.Invoked: _invoked,
     ev.Completed: _completed,
 }

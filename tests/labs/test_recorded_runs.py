@@ -22,8 +22,10 @@ def test_the_cut_is_short_for_the_cluster_and_long_for_two_clients(names):
     crash, cut = run.outages["duration_ms"][1:]
     assert (round(crash), round(cut)) == (243, 183)
     slowest = run.operations.nlargest(3, "latency_ms")
-    assert list(slowest["client"]) == ["C2", "C1", "C1"]
+    assert list(slowest["client"]) == ["C2", "C1", "C2"]
     assert [latency_ms > 2_000 for latency_ms in slowest["latency_ms"]] == [True, True, False]
+    assert list(slowest["attempts"]) == [9, 9, 1], "the third only waited behind the first"
+    assert round(run.operations["latency_ms"].median(), -1) == 60
 
 
 @pytest.mark.slow

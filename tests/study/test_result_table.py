@@ -121,8 +121,10 @@ def test_a_campaign_that_is_interrupted_while_it_writes_has_each_run_once_in_its
 def test_a_campaign_that_is_interrupted_at_its_end_leaves_files_that_are_one_dataset(
     in_order, tmp_path: Path
 ):
+    mixed = partial(in_order, measure=lambda run: {"a": [1, 0.5][run.scenario.seed]})
+    mixed(seeds=1)
     with pytest.raises(KeyboardInterrupt), at_call(result_table._unify_types.__code__, interrupt):
-        in_order(measure=lambda run: {"a": [1, 0.5][run.scenario.seed]})
+        mixed()
     assert list(pd.read_parquet(tmp_path)["a"]) == [1, 0.5]
 
 

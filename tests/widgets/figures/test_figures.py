@@ -15,8 +15,10 @@ from raftcore.vocabulary.events import (
     Committed,
     Completed,
     Crashed,
+    Invoked,
     MessageDropped,
     MessageSent,
+    Queued,
     RoleChanged,
 )
 from widgets import figures
@@ -220,7 +222,12 @@ def test_a_compacted_log_begins_with_a_hatched_block():
 
 def test_the_histogram_counts_every_answer_and_the_distribution_gives_its_percentiles():
     figure = latency(recorded())
-    waited = sorted(event.latency_ms for event in of(Completed) if event.ok is not None)
+    submitted_ms = {(it.client, it.sequence_num): it.at_ms for it in (*of(Invoked), *of(Queued))}
+    waited = sorted(
+        it.at_ms - submitted_ms[it.client, it.sequence_num]
+        for it in of(Completed)
+        if it.ok is not None
+    )
     bars = trace(figure, "histogram")
     assert sum(bars.y) == len(waited)
     assert bars.x[0] - bars.width[0] / 2 == pytest.approx(waited[0])

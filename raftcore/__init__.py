@@ -61,6 +61,7 @@ from raftcore.vocabulary.errors import (
     RaftLabError,
     RuleError,
     ServerNotFound,
+    UnknownOutcomeError,
 )
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -165,6 +166,7 @@ __all__ = [
     "TimeOut",
     "TimeoutNow",
     "TransferLeadership",
+    "UnknownOutcomeError",
     "diff",
 ]
 

@@ -69,6 +69,7 @@ class Server:
     format must stay the same.
     """
 
+    node_type = RaftNode
     wal_type = WriteAheadLog
     machine_type = StateMachine
 
@@ -93,7 +94,7 @@ class Server:
         self._on_halt = on_halt
         self._wal = self.wal_type(disk)
         recovered = self._wal.recover()
-        self.node = RaftNode(
+        self.node = self.node_type(
             server_id,
             bootstrap,
             config,

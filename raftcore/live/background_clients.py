@@ -34,9 +34,13 @@ class BackgroundClients:
         """Let a client send a command. If it waits for an answer, the command waits too."""
         self._loop.call_soon_threadsafe(self._start, action)
 
-    def act(self, action: ServerAction) -> None:
+    def act(self, action: ServerAction, force: bool = False) -> None:
         """Ask a server for this, and wait until it has accepted it. Raises ControlError."""
-        asyncio.run_coroutine_threadsafe(self._act(action), self._loop).result()
+        asking = asyncio.run_coroutine_threadsafe(self._act(action, force), self._loop)
+        try:
+            asking.result()
+        finally:  # after an interrupt, it must not be sent later
+            asking.cancel()
 
     def close(self) -> None:
         """Give up the commands without an answer, and end the thread."""
@@ -55,12 +59,11 @@ class BackgroundClients:
     async def _run(self, action: Submit) -> None:
         await self._clients[action.client].run(action.command, action.through)
 
-    async def _act(self, action: ServerAction) -> None:
+    async def _act(self, action: ServerAction, force: bool) -> None:
         async with Client(self._data, limit_ms=LEADER_LIMIT_MS) as client:
-            await client.act(action)
+            await client.act(action, force)
 
     async def _close(self) -> None:
-        # also an action whose caller was interrupted
         others = asyncio.all_tasks() - {asyncio.current_task()}
         for task in others:
             task.cancel()

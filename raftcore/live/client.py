@@ -4,8 +4,9 @@ What it sends, and when it retries, is decided by the same code as in the simula
 """
 
 import asyncio
+import logging
 from collections import deque
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from contextlib import nullcontext, suppress
 from functools import partial
 from pathlib import Path
@@ -23,6 +24,7 @@ from raftcore.live.wire import (
     TO_CLIENT,
     VERSION,
     Changed,
+    FrameError,
     Hello,
     Parcel,
     ServerAction,
@@ -34,12 +36,14 @@ from raftcore.live.wire import (
 )
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot
-from raftcore.vocabulary.basic_types import ClientId, Role, ServerId, is_client_name
+from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, is_client_name
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
-from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.errors import ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, Envelope
+from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.validation import (
     check_action,
@@ -48,29 +52,45 @@ from raftcore.vocabulary.validation import (
     sorted_names,
 )
 
+LOG = logging.getLogger("raftcore.live")
+
 STATUS_LIMIT_S = 1.0
 """How long a server may take to report its status."""
 
 POLL_S = 0.02
 """The time between two questions whether something has happened."""
 
-WAKE_S = 0.5
-"""The longest time in which the event loop sleeps during a watch.
+CHECK_S = 0.5
+"""The time between two checks whether the server of a watch keeps up.
 
-In a notebook, an interrupt has no effect before the loop wakes up.
+They also wake the event loop: in a notebook, an interrupt has no effect before that.
 """
 
 CLOSED = "this client was closed; make a new one"
 
 
 class _Watch(Struct, eq=False):
-    """A key that is watched: its changes, with None where the connection to their
-    reporter ended.
+    """A key that is watched: its changes, with None where their reporter was lost.
+
+    committed: the highest commit index that a server had at the last check.
     """
 
     key: str
     changes: "asyncio.Queue[Changed | None]"
     reporter: ServerId = ""
+    committed: Index = 0
+
+    def possible_reporters(self, servers: Mapping[ServerId, Status | None]) -> list[ServerId]:
+        """The members that keep up. None without a majority: the others may know more."""
+        answering = {server: status for server, status in servers.items() if status}
+        latest = max(answering.values(), key=lambda status: status.commit_index, default=None)
+        if latest is None or not is_quorum(latest.configuration, answering):
+            return []
+        return [
+            server
+            for server, status in answering.items()
+            if server in latest.configuration.members and status.applied_index >= self.committed
+        ]
 
 
 class Client:
@@ -79,7 +99,8 @@ class Client:
 
     It executes one command at a time; further ones wait. Every command returns a Completed, as in a
     simulated cluster: `ok` is False if the command failed, and None if its outcome is unknown,
-    because no server answered within `limit_ms`.
+    because no server answered within `limit_ms`. A call that is cancelled sends nothing more; what
+    it has sent may still be executed.
     name: C1, C2 …, for recordings; by default one that no other client has. Raises ConfigError,
     FileError and OSError.
     """
@@ -101,6 +122,7 @@ class Client:
         )
         self.id = name or new_client_name(directory)
         self._limit_s = config.client_limit_ms / 1_000
+        self._heartbeat_limit_s = STATUS_LIMIT_S + config.election_timeout_ms[1] / 1_000
         clock = start_clock(directory)
         self._address_of = directory.address
         self._trace = trace_file(directory, "clients")
@@ -123,7 +145,8 @@ class Client:
         self._why_closed: Exception | None = None
         if self._trace:
             self._trace.on_error = self._close
-        self._answers: dict[int, asyncio.Future[Completed]] = {}
+        self._turn = asyncio.Lock()  # commands wait here, where they can be cancelled
+        self._answer: asyncio.Future[Completed] | None = None
         self._watches: set[_Watch] = set()
         # oldest first
         self._statuses: dict[ServerId, deque[asyncio.Future[Status | None]]] = {
@@ -156,7 +179,8 @@ class Client:
         if self._why_closed:
             return
         self._why_closed = error
-        self._fail_answers(error)
+        if self._answer and not self._answer.done():
+            self._answer.set_exception(error)
         self._client.stop()
         for link in self._links.values():
             link.close()
@@ -172,18 +196,28 @@ class Client:
 
         through: the server to ask first.
 
-        Raises CommandError and ServerNotFound, ControlError if a server refuses or this client is
-        closed, and OSError if it can't be recorded.
+        Raises CommandError, ServerNotFound, and ControlError if this client is closed; then nothing
+        was sent. Raises OSError if it can't be recorded; then the outcome is unknown.
         """
-        self._refuse_if_closed()
         if through is not None:
             self._address_of(through)
         checked = parse_command(command) if isinstance(command, str) else check_command(command)
-        operation = self._client.submit(checked, through)
-        self._refuse_if_closed()  # it can't be recorded
-        answer: asyncio.Future[Completed] = self._loop.create_future()
-        self._answers[operation.sequence_num] = answer
-        return await answer
+        async with self._turn:
+            self._refuse_if_closed()
+            answer = self._answer = self._loop.create_future()
+            self._client.submit(checked, through)
+            try:
+                return await answer
+            except asyncio.CancelledError:
+                self._give_up()
+                raise
+
+    def _give_up(self) -> None:
+        """Send the current command no more, also where it waits for a connection."""
+        self._client.stop()
+        for server, link in self._links.items():
+            for parcel in link.take_back():
+                self._post.lose(server, parcel, Reason.SERVER_DOWN)
 
     async def set(self, key: str, value: str) -> Completed:
         """Set the key to this value."""
@@ -205,55 +239,69 @@ class Client:
         """Set the key to a new value if it has the expected one (compare-and-set)."""
         return await self.run(Cas(key, expected, value))
 
-    async def watch(self, key: str) -> AsyncIterator[str | None]:
+    async def watch(
+        self, key: str, on_gap: Callable[[str], None] = LOG.warning
+    ) -> AsyncIterator[str | None]:
         """The value of the key now, and then each new one; None while it is absent.
 
-        Raises CommandError.
+        If the server that reports the changes fails or falls behind, values may be missing. Then
+        `on_gap` is called with a sentence, and the watch goes on at another server with the current
+        value. A timeout around `anext` ends the watch, as it ends every asynchronous generator.
 
-        If the server fails that reports the changes, another one continues, and some may be
-        skipped. A timeout around `anext` ends the watch, as it ends every asynchronous generator.
+        Raises CommandError, and ControlError if this client is closed.
         """
         check_command(Get(key))
         watch = _Watch(key, asyncio.Queue())
         self._watches.add(watch)
+        checks = self._loop.create_task(self._check_reporter(watch))
         latest: object = self  # no value yet
         try:
             while True:
                 await self._start_watch(watch)
-                now = await self.get(key)
+                now = await self.get(key, ReadMode.READ_INDEX)  # not older than the watch
                 if now.ok is None:  # there is no leader; later changes would not tell the value now
                     continue
                 if now.value != latest:
                     latest = now.value
                     yield now.value
-                while change := await self._next_change(watch):
+                while change := await watch.changes.get():
                     if change.index > now.index:
                         latest = change.value
                         yield change.value
+                self._refuse_if_closed()
+                on_gap(
+                    f"values of {short_repr(key)} may be missing from here on, since "
+                    f"{watch.reporter} may not report them all; the watch goes on with the current "
+                    "value as soon as a majority answers"
+                )
         finally:
+            checks.cancel()
             self._watches.remove(watch)
-
-    async def _next_change(self, watch: _Watch) -> Changed | None:
-        while True:
-            with suppress(TimeoutError):
-                return await asyncio.wait_for(watch.changes.get(), WAKE_S)
 
     async def _start_watch(self, watch: _Watch) -> None:
         """Let a server report changes that answers and receives the log."""
         while True:
-            answering = [status for status in (await self.status()).values() if status]
-            latest = max(answering, key=lambda status: status.commit_index, default=None)
-            members = [
-                status.server
-                for status in answering
-                if latest and status.server in latest.configuration.members
-            ]
-            if members:
-                watch.reporter = members[0]
-                self._links[members[0]].send(WatchRequest(watch.key))
-                if (await self.status())[members[0]]:  # it answers in order, so it has the request
+            if reporters := watch.possible_reporters(await self.status()):
+                watch.reporter, watch.changes = reporters[0], asyncio.Queue()
+                if await self._ask(watch.reporter, WatchRequest(watch.key)):
                     return
             await asyncio.sleep(POLL_S)
+
+    async def _check_reporter(self, watch: _Watch) -> None:
+        """Notice a reporter that is paused or cut off: its connection stays open."""
+        while True:
+            await asyncio.sleep(CHECK_S)
+            changes = watch.changes  # another reporter has another queue
+            try:
+                servers = await self.status()
+            except (ControlError, OSError):  # this client is closed, which the watch then raises
+                watch.changes.put_nowait(None)
+                return
+            if watch.reporter not in watch.possible_reporters(servers):
+                changes.put_nowait(None)
+            watch.committed = max(
+                (status.commit_index for status in servers.values() if status), default=0
+            )
 
     async def status(self) -> dict[ServerId, Status | None]:
         """The state of each server; None for those that don't answer."""
@@ -273,54 +321,95 @@ class Client:
 
     # ---- the servers
 
-    async def act(self, action: ServerAction) -> Status:
+    async def act(self, action: ServerAction, force: bool = False) -> Status:
         """Ask a server for a snapshot, or the leader for a membership change or a transfer of its
         leadership.
 
-        Returns the state of this server. Raises ControlError if it refuses, ServerNotFound and
-        ConfigError.
+        force: change the membership also if no majority of the new voters can be reached.
+
+        Returns the state of this server. Raises UnknownOutcomeError if it does not answer. Any
+        other ControlError, ServerNotFound and ConfigError mean that nothing was done.
         """
         for _, name in names_in_action(check_action(action)):
             self._address_of(cast("ServerId", name))
-        server = (
-            action.server if isinstance(action, TakeSnapshot) else (await self._leader()).server
-        )
+        if isinstance(action, TakeSnapshot):
+            server = action.server
+        elif isinstance(action, ChangeMembership) and action.voters and not force:
+            server = await self._leader_that_reaches(action.configuration)
+        else:
+            server = (await self._leader()).server
         status = await self._ask(server, action)
         if status is None:
-            raise ControlError(f"{server} does not answer")
+            raise UnknownOutcomeError(
+                f"{server} does not answer, so it is unknown whether it did, or will do, this"
+            )
         if status.objection and status.role is not Role.LEADER:  # it has just lost its leadership
-            return await self.act(action)
+            return await self.act(action, force)
         if status.objection:
             raise ControlError(status.objection)
         return status
 
     async def change_membership(
-        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()
+        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = (), force: bool = False
     ) -> None:
         """Make these servers the voters, and these the learners (§6).
 
-        Returns when that is committed.
+        Returns when that is committed. If the leader changes before, the next one is asked again.
 
-        If the leader changes before, the next one is asked again. Raises ControlError if one
-        refuses, or if a new server does not catch up.
+        Raises ControlError if the leader refuses, if a new server does not catch up, or if no
+        majority of these voters can be reached and `force` is not set. Raises UnknownOutcomeError
+        if the change may have been made, or may still be.
         """
         action = ChangeMembership(0.0, sorted_names(voters), sorted_names(learners))
-        while True:
-            asked = await self.act(action)
+        asked = await self.act(action, force)
+        try:
+            leader = await self._after_change(asked)
+            while leader.term != asked.term and leader.configuration != action.configuration:
+                asked = await self.act(action, force)
+                leader = await self._after_change(asked)
+        except ControlError as error:
+            raise UnknownOutcomeError(
+                f"the change has begun, and it is unknown how it ends: {error}"
+            ) from None
+        if leader.term == asked.term and leader.given_up == asked.changes:
+            raise ControlError(
+                f"the change was given up; the voters are {', '.join(leader.configuration.voters)}"
+            )
+
+    async def _after_change(self, asked: Status) -> Status:
+        """The state of the leader when this change has ended. Another one may have followed."""
+        leader = await self._leader()
+        while leader.is_changing and (leader.term != asked.term or leader.changes == asked.changes):
+            await asyncio.sleep(POLL_S)
             leader = await self._leader()
-            while leader.is_changing and (
-                leader.term != asked.term or leader.changes == asked.changes
-            ):
-                await asyncio.sleep(POLL_S)
-                leader = await self._leader()
-            if leader.term == asked.term and leader.given_up == asked.changes:
+        return leader
+
+    async def _leader_that_reaches(self, wanted: Configuration) -> ServerId:
+        """The leader, once a majority of these voters has answered. Raises ControlError.
+
+        A member must answer a heartbeat that is sent from now on. Other servers get none, so they
+        must answer this client; the leader gives them no vote before they have caught up.
+        """
+        first = await self._leader()
+        members, old_round = first.configuration.members, first.answered[first.server]
+        others = [server for server in wanted.voters if server not in members]
+        answers = await asyncio.gather(*(self._ask(server, StatusRequest()) for server in others))
+        reached = {first.server, *(status.server for status in answers if status)}
+        limit_s = self._loop.time() + self._heartbeat_limit_s
+        while not is_quorum(wanted, reached):
+            if self._loop.time() >= limit_s:
+                silent = ", ".join(server for server in wanted.voters if server not in reached)
                 raise ControlError(
-                    "the change was given up; the voters are "
-                    f"{', '.join(leader.configuration.voters)}"
+                    f"{silent} can't be reached, so the voters {', '.join(wanted.voters)} would "
+                    "have no majority, and the cluster would stop. Nothing was changed; name "
+                    "servers that run, or force the change (--force, force=True)"
                 )
-            # in the same term, another change may have followed
-            if leader.term == asked.term or leader.configuration == action.configuration:
-                return
+            await asyncio.sleep(POLL_S)
+            leader = await self._ask(first.server, StatusRequest())
+            if leader is None or leader.term != first.term or not leader.has_committed:
+                return await self._leader_that_reaches(wanted)
+            reached |= {server for server, last in leader.answered.items() if last > old_round}
+        return first.server
 
     async def _leader(self) -> Status:
         """The state of the leader, once it has committed an entry: before, it changes nothing else.
@@ -356,15 +445,23 @@ class Client:
     def _receive(self, server: ServerId, body: bytes) -> None:
         message: ToClient = decode(TO_CLIENT, body)
         if isinstance(message, Parcel):
+            self._check_names(server, message.message.server_id, message.message.leader_id)
             self._client.receive(self._post.unpack(server, message))
         elif isinstance(message, Changed):
             for watch in self._watches:
                 if (watch.key, watch.reporter) == (message.key, server):
                     watch.changes.put_nowait(message)
         elif isinstance(message, Status):
+            self._check_names(server, message.server, None)
             self._report(server, message)
-        else:
-            self._refuse(message.reason)
+        else:  # the connection ends, and another server is asked
+            self._links[server].log_unreachable(message.reason)
+
+    def _check_names(self, server: ServerId, sender: ServerId, leader: ServerId | None) -> None:
+        if sender != server:
+            raise FrameError(f"its message is in the name of {short_repr(sender)}")
+        if leader is not None and leader not in self._links:
+            raise FrameError(f"its leader {short_repr(leader)} is not in this cluster.json")
 
     def _lose(self, server: ServerId, message: Struct) -> None:
         """Handle a message that was not sent: the server has not accepted it, so another one can be
@@ -393,15 +490,6 @@ class Client:
         if self._statuses[server]:
             self._statuses[server].popleft().set_result(status)
 
-    def _refuse(self, reason: str) -> None:
-        self._fail_answers(ControlError(f"a server refused the connection: {reason}"))
-
-    def _fail_answers(self, error: Exception) -> None:
-        for answer in self._answers.values():
-            if not answer.done():  # its caller may have stopped waiting
-                answer.set_exception(error)
-        self._answers.clear()
-
     def _refuse_if_closed(self) -> None:
         if self._why_closed:
             raise self._why_closed
@@ -409,7 +497,5 @@ class Client:
     def _record(self, event: Event) -> None:
         if self._trace:
             self._trace.emit(event)
-        if isinstance(event, Completed):
-            answer = self._answers.pop(event.sequence_num, None)
-            if answer and not answer.done():
-                answer.set_result(event)
+        if isinstance(event, Completed) and self._answer and not self._answer.done():
+            self._answer.set_result(event)

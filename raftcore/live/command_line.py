@@ -25,7 +25,7 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.errors import ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.keywords import shortened
 
@@ -133,6 +133,11 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
         default=[],
         metavar="S4",
         help="servers that shall receive the log without a vote",
+    )
+    command.add_argument(
+        "--force",
+        action="store_true",
+        help="also if no majority of these voters can be reached; the cluster stops until one can",
     )
     _add_client(commands, "status", "print the state of each server", _status)
 
@@ -304,7 +309,11 @@ def _execute(wanted: argparse.Namespace) -> int:
 
 async def _ask(wanted: argparse.Namespace, command: Command) -> int:
     async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
-        answer = await client.run(command)
+        try:
+            answer = await client.run(command)
+        except OSError as error:  # of its recording
+            _print_error(f"{error}{_unknown_effect(command)}")
+            return NO_ANSWER
         servers = await client.status() if answer.ok is None else {}
     if wanted.json:
         _print(
@@ -338,18 +347,20 @@ def _print_answer(answer: Completed, as_json: bool) -> int:
 
 def _no_answer(command: Command, servers: Mapping[ServerId, Status | None]) -> str:
     """What is wrong with the cluster, and what that means for the command."""
-    effect = (
-        ""
-        if isinstance(command, Get)
-        else ". It is unknown whether the command was, or will be, executed"
-    )
-    return f"no answer to {shortened(format_command(command))}: {_why_no_answer(servers)}{effect}"
+    why = _why_no_answer(servers)
+    return f"no answer to {shortened(format_command(command))}: {why}{_unknown_effect(command)}"
+
+
+def _unknown_effect(command: Command) -> str:
+    if isinstance(command, Get):
+        return ""
+    return ". It is unknown whether the command was, or will be, executed"
 
 
 def _why_no_answer(servers: Mapping[ServerId, Status | None]) -> str:
     known = [status.configuration.all_voters for status in servers.values() if status]
     voters = max(known, key=len, default=()) or tuple(servers)
-    running = [server for server in voters if servers[server]]
+    running = [server for server in voters if servers.get(server)]
     majority = len(voters) // 2 + 1
     if len(running) < majority:
         return (
@@ -371,7 +382,7 @@ async def _print_values(wanted: argparse.Namespace) -> int:
     async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
         try:
             async with asyncio.timeout(wanted.limit) as limit:
-                async for value in client.watch(wanted.key):
+                async for value in client.watch(wanted.key, _print_error):
                     limit.reschedule(None)
                     if wanted.json:
                         _print(json.dumps({"key": wanted.key, "value": value}, ensure_ascii=False))
@@ -409,20 +420,20 @@ def _change_membership(wanted: argparse.Namespace) -> int:
 
 
 async def _members(wanted: argparse.Namespace) -> str:
-    """Change the membership. Returns why that is not committed within the limit, or ""."""
+    """Change the membership. Returns why its outcome is unknown, or ""."""
     async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
         try:
             await asyncio.wait_for(
-                client.change_membership(wanted.voters, wanted.learners), wanted.limit
+                client.change_membership(wanted.voters, wanted.learners, wanted.force), wanted.limit
             )
+        except UnknownOutcomeError as error:
+            return str(error)
         except TimeoutError:
             servers = await client.status()
-            if _has_leader(servers):
-                return (
-                    "the change is not committed yet; python -m raftcore status "
-                    "shows how it goes on"
-                )
-            return f"the change is not committed: {_why_no_answer(servers)}"
+            return (
+                f"it is unknown whether the change was, or will be, made: {_why_no_answer(servers)}"
+                "; python -m raftcore status shows how it goes on"
+            )
     return ""
 
 

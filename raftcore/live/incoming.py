@@ -6,7 +6,7 @@ Whatever arrives on it can only end the connection.
 import asyncio
 import logging
 from collections.abc import Callable
-from typing import Any, Protocol
+from typing import Any, Protocol, get_args
 
 from msgspec import Struct
 
@@ -31,18 +31,24 @@ from raftcore.live.wire import (
     decode,
     encode_frame,
 )
-from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
-from raftcore.vocabulary.commands import MAX_KEY_BYTES, OpenSession
+from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, is_server_name
+from raftcore.vocabulary.commands import MAX_KEY_BYTES, Get, OpenSession
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.messages import ClientRequest
-from raftcore.vocabulary.validation import check_command
+from raftcore.vocabulary.messages import ClientRequest, Rpc
+from raftcore.vocabulary.validation import check_command, names_in_action
 
 LOG = logging.getLogger("raftcore.live")
 
-MAX_UNREAD_BYTES = 4 * MAX_FRAME_BYTES
-"""Replies that may wait for a client that does not read them. Then its connection ends."""
+MAX_UNREAD_BYTES = 16 * MAX_FRAME_BYTES
+"""Replies that may wait for all clients together. Then the connections with the most end."""
+
+WRITE_BYTES = 1 << 16
+"""Replies are collected up to this size. TLS counts as unread only what follows a full buffer."""
+
+MAX_NAMES = 10_000
+"""Clients and watched keys of one connection."""
 
 LONGEST_CLIENT_ID = 64
 
@@ -57,19 +63,25 @@ TOO_MANY = f"this server has {MAX_CONNECTIONS} connections already"
 HELLO_LIMIT_S = 5.0
 """How long the other side may take to introduce itself."""
 
+_SENDER_FIELD = {
+    kind: next(field for field in kind.__struct_fields__ if field.endswith("_id"))
+    for kind in get_args(Rpc)
+}
+
 
 class Host(Protocol):
     """What a connection needs from its server.
 
     connections: all of them. clients: the connection of each client, for replies. watches: those
     that watch a key. last_refusal: what was logged last of those that were refused, since many are
-    refused again and again.
+    refused again and again. unchecked_bytes: what was written since unread replies were counted.
     """
 
     connections: "set[Incoming]"
     clients: "dict[ClientId, Incoming]"
     watches: "dict[str, set[Incoming]]"
     last_refusal: str
+    unchecked_bytes: int
 
     def why_refused(self, hello: Hello) -> str: ...
     def heard_from(self, server: ServerId) -> None: ...
@@ -97,23 +109,47 @@ class Incoming(asyncio.Protocol):
         """Send a message back, together with all others of this moment: a system call takes longer
         than a command.
         """
+        if not self._transport or self._transport.is_closing():
+            return
         if not self._unsent:
             asyncio.get_running_loop().call_soon(self._flush)
-        self._unsent += encode_frame(message)
+        try:
+            self._unsent += encode_frame(message)
+        except FrameError as error:  # it repeats what another server has sent
+            self._refuse(str(error))
+        if len(self._unsent) >= WRITE_BYTES:
+            self._flush()
 
     def close(self) -> None:
-        """End the connection after what was sent."""
+        """End the connection after what was sent, but don't wait for a side that does not read."""
         self._flush()
-        if self._transport:
+        if self._transport and self._unread_bytes() > WRITE_BYTES:
+            self._transport.abort()
+        elif self._transport:
             self._transport.close()
 
     def _flush(self) -> None:
         unsent, self._unsent = self._unsent, bytearray()
         if unsent and self._transport and not self._transport.is_closing():
             self._transport.write(unsent)
-            if self._transport.get_write_buffer_size() > MAX_UNREAD_BYTES:
-                LOG.warning("%s does not read its replies; the connection ends", self._source)
-                self._transport.abort()
+            self._host.unchecked_bytes += len(unsent)
+            if self._host.unchecked_bytes >= MAX_FRAME_BYTES:
+                self._host.unchecked_bytes = 0
+                self._limit_unread()
+
+    def _unread_bytes(self) -> int:
+        if not self._transport or self._transport.is_closing():
+            return 0
+        return self._transport.get_write_buffer_size()
+
+    def _limit_unread(self) -> None:
+        """End connections until few enough replies wait: a short request may have a long reply."""
+        total_bytes = 0
+        for connection in sorted(self._host.connections, key=Incoming._unread_bytes):
+            total_bytes += Incoming._unread_bytes(connection)
+            if total_bytes > MAX_UNREAD_BYTES:
+                LOG.warning("a client does not read its replies; its connection ends")
+                connection.close()
 
     # ---- called by asyncio
 
@@ -133,6 +169,10 @@ class Incoming(asyncio.Protocol):
                 self._handle(body)
         except (FrameError, CommandError) as error:
             self._refuse(str(error))
+
+    def eof_received(self) -> None:
+        """End the connection. asyncio would keep its replies until they are read."""
+        self.close()
 
     def connection_lost(self, _error: Exception | None) -> None:
         """Forget the clients of this connection."""
@@ -175,6 +215,7 @@ class Incoming(asyncio.Protocol):
                 f"this server speaks version {VERSION} of the protocol, "
                 f"and the other side version {hello.version}"
             )
+        _check_server_names(hello.target, hello.source or hello.target)
         assert self._transport
         if not is_of(self._transport.get_extra_info("peercert"), hello.source or CLIENT):
             raise FrameError(f"its certificate is not that of {hello.source or 'a client'}")
@@ -191,7 +232,11 @@ class Incoming(asyncio.Protocol):
             self._handle = self._receive_from_client
 
     def _receive_rpc(self, body: bytes) -> None:
-        self._host.receive(self._source, decode(RPC, body))
+        parcel: Parcel[Rpc] = decode(RPC, body)
+        sender = getattr(parcel.message, _SENDER_FIELD[type(parcel.message)])
+        if sender != self._source:
+            raise FrameError(f"its message is in the name of {short_repr(sender)}")
+        self._host.receive(self._source, parcel)
 
     def _receive_from_client(self, body: bytes) -> None:
         message: ToServer = decode(TO_SERVER, body)
@@ -199,14 +244,17 @@ class Incoming(asyncio.Protocol):
             case Parcel():
                 self._receive_command(message, len(body))
             case WatchRequest():
-                self._watched.add(message.key)
+                check_command(Get(message.key))
+                self._remember(self._watched, message.key)
                 self._host.watch(message.key, self)
+                self.send(self._host.status())
             case LinkRequest():
                 self._host.set_link(message.target, message.link)
                 self.send(self._host.status())
             case StatusRequest():
                 self.send(self._host.status())
             case _:
+                _check_server_names(*(name for _, name in names_in_action(message)))
                 self.send(self._host.status(self._host.act(message)))
 
     def _receive_command(self, parcel: Parcel[ClientRequest], size_bytes: int) -> None:
@@ -223,5 +271,17 @@ class Incoming(asyncio.Protocol):
         """Send the replies to this client over this connection from now on."""
         if not (name.startswith("C") and len(name) <= LONGEST_CLIENT_ID):
             raise FrameError(f"no client can have the name {short_repr(name)}; it begins with C")
-        self._clients.add(name)
+        self._remember(self._clients, name)
         self._host.clients[name] = self
+
+    def _remember(self, names: set[str], name: str) -> None:
+        if name not in names and len(self._clients) + len(self._watched) >= MAX_NAMES:
+            raise FrameError(f"a connection may have {MAX_NAMES:,} clients and watched keys")
+        names.add(name)
+
+
+def _check_server_names(*names: object) -> None:
+    """Raise FrameError unless servers can have these names: replies and the log repeat them."""
+    for name in names:
+        if not is_server_name(name):
+            raise FrameError(f"no server can be called {short_repr(name)}; they are named S1, S2 …")

@@ -11,6 +11,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.live.outgoing import MAX_WAITING_MESSAGES
 from raftcore.live.wire import Parcel
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
@@ -69,9 +70,10 @@ class LinkFaults:
     def send(self, target: ServerId, parcel: Parcel[Any]) -> None:
         """Send a message over this link."""
         link = self._links.get(target, HEALTHY)
+        is_full = len(self._waiting[target]) >= MAX_WAITING_MESSAGES  # a delay may be days long
         if not link.up:
             self._lose(target, parcel, Reason.LINK_CUT)
-        elif link.loss and self._random.random() < link.loss:
+        elif is_full or (link.loss and self._random.random() < link.loss):
             self._lose(target, parcel, Reason.LOST)
         elif link.delay_ms == HEALTHY.delay_ms and not self._waiting[target]:
             self._carry(target, parcel)

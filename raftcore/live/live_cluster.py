@@ -259,13 +259,15 @@ class LiveCluster(LiveRun):
                 )
 
     def change_membership(
-        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()
+        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = (), force: bool = False
     ) -> None:
         """Ask the leader to make these servers the voters, and these the learners (§6).
 
-        `view.configuration` shows when that is done.
+        `view.configuration` shows when that is done. Raises ControlError if no majority of these
+        voters can be reached, unless `force` is set.
         """
-        self._act_now(act.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners)))
+        action = act.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners))
+        self._clients_for(action).act(action, force)
 
     def transfer_leadership(self, target: ServerId) -> None:
         """Ask the leader to transfer its leadership to this voter (thesis 3.10)."""

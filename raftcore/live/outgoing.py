@@ -4,11 +4,12 @@ import asyncio
 import logging
 from collections.abc import Callable
 from ssl import SSLError
+from typing import Any
 
 from msgspec import Struct
 
 from raftcore.live.addresses import ServerAddress
-from raftcore.live.wire import FrameError, FrameReader, Hello, encode_frame
+from raftcore.live.wire import FrameError, FrameReader, Hello, Parcel, encode_frame
 
 LOG = logging.getLogger("raftcore.live")
 
@@ -62,7 +63,7 @@ class Outgoing(asyncio.Protocol):
         """Send a message, if the server can be reached."""
         if self._transport and not self._transport.is_closing():
             if self._transport.get_write_buffer_size() < MAX_WAITING_BYTES:
-                self._transport.write(encode_frame(message))
+                self._transport.write(self._frame(message))
             else:
                 self._loop.call_soon(self._lose, message)
         elif len(self._waiting) < MAX_WAITING_MESSAGES and (
@@ -72,6 +73,12 @@ class Outgoing(asyncio.Protocol):
             self._connecting = self._connecting or self._loop.create_task(self._connect())
         else:
             self._loop.call_soon(self._lose, message)
+
+    def take_back(self) -> list[Parcel[Any]]:
+        """The parcels that wait for the connection. They will not be sent."""
+        parcels = [it for it in self._waiting if isinstance(it, Parcel)]
+        self._waiting = [it for it in self._waiting if not isinstance(it, Parcel)]
+        return parcels
 
     def log_unreachable(self, reason: str) -> None:
         """Log why the server can't be reached, unless that is known from the last attempt."""
@@ -95,6 +102,15 @@ class Outgoing(asyncio.Protocol):
             self._transport.abort()
         elif self._transport:
             self._transport.close()
+
+    def _frame(self, message: Struct) -> bytes:
+        """The message as a frame. One that is too long is lost: it repeats what a peer has sent."""
+        try:
+            return encode_frame(message)
+        except FrameError as error:
+            self.log_unreachable(str(error))
+            self._loop.call_soon(self._lose, message)
+            return b""
 
     async def _connect(self) -> None:
         try:
@@ -122,7 +138,7 @@ class Outgoing(asyncio.Protocol):
         self._reader = FrameReader()
         self._accepted_at_s = self._loop.time() + LONGEST_PAUSE_S
         waiting, self._waiting = self._waiting, []
-        transport.write(b"".join(map(encode_frame, (self._hello, *waiting))))
+        transport.write(b"".join(map(self._frame, (self._hello, *waiting))))
 
     def data_received(self, data: bytes) -> None:
         """Pass on each complete frame. An invalid one ends the connection."""

@@ -24,6 +24,7 @@ from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
 from raftcore.consensus.rule_table import Rules
 from raftcore.live.addresses import ServerAddress
 from raftcore.live.cluster_file import NEW, DataDirectory, start_clock, trace_file
+from raftcore.live.guarded_server import GuardedServer
 from raftcore.live.incoming import MAX_CONNECTIONS, Incoming
 from raftcore.live.link_faults import LinkFaults
 from raftcore.live.os_disk import OsDisk
@@ -40,7 +41,6 @@ from raftcore.live.wire import (
     Status,
     decode,
 )
-from raftcore.server import Server
 from raftcore.storage.wal import generations
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.basic_types import Address, ClientId, Role, ServerId
@@ -78,6 +78,9 @@ OWNER = "owner"
 another server.
 """
 
+LONGEST_BUFFERED_VALUE = 4_096
+"""Longer ones are recorded at once: one step may apply thousands of APPENDs to a long value."""
+
 READY = "ready"
 """The line on standard output when a server accepts connections."""
 
@@ -102,6 +105,7 @@ class ServerProcess:
         self.watches: dict[str, set[Incoming]] = {}
         self.connections: set[Incoming] = set()
         self.last_refusal = ""
+        self.unchecked_bytes = 0
         self._faults = LinkFaults(
             self._loop, lambda target, parcel: self._links[target].send(parcel), self._lose
         )
@@ -122,7 +126,7 @@ class ServerProcess:
         self._is_changing = False  # a membership change was accepted and has not ended
         self._changes = self._given_up = 0
         self._first_voters = data.cluster.first_voters
-        self._server = Server(
+        self._server = GuardedServer(
             server_id,
             Configuration(self._first_voters),
             data.cluster.config,
@@ -267,6 +271,8 @@ class ServerProcess:
             if type(event) is SnapshotTaken or type(event) is SnapshotInstalled:
                 # before the sync: if the server is killed then, its log begins with this snapshot
                 self._trace.flush()
+            elif type(event) is Applied and len(event.new_value or "") > LONGEST_BUFFERED_VALUE:
+                self._trace.flush()
         if type(event) is RoleChanged:
             LOG.info("%s is %s in term %s", self.id, event.role.value, event.term)
             self._role_changed.set()
@@ -386,6 +392,8 @@ class ServerProcess:
     def act(self, action: ServerAction) -> str:
         """Start this action. Returns why that is not possible, as a sentence, or ""."""
         state = self._server.node.state
+        if self._server.is_full():  # it would drop the proposal
+            return f"{self.id} has too many requests; try again"
         self._process_soon()
         match action:
             case TakeSnapshot():
@@ -435,6 +443,7 @@ class ServerProcess:
             self._is_changing or configuration.is_joint or not is_committed,
             self._changes,
             self._given_up,
+            state.leader_state.answered if state.leader_state else {},
             self._disk.syncs,
             os.getpid(),
             objection,

@@ -20,7 +20,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Rpc
 from raftcore.vocabulary.validation import as_plain_str
 
-VERSION = 2
+VERSION = 3
 """The version of this protocol. Both sides of a connection must have the same one."""
 
 MAX_FRAME_BYTES = 4 << 20
@@ -79,7 +79,10 @@ class LinkRequest(Struct, frozen=True, tag=True):
 
 
 class WatchRequest(Struct, frozen=True, tag=True):
-    """A client wants to know when the value of this key changes, until its connection ends."""
+    """A client wants to know when the value of this key changes, until its connection ends.
+
+    The server answers with its Status.
+    """
 
     key: str
 
@@ -103,6 +106,8 @@ class Status(Struct, frozen=True, tag=True):
     is_changing: whether the configuration, or a change of it, is not committed yet. changes: the
         number of changes that it has begun since it started. given_up: the number of the last one
         that it gave up, or 0.
+    answered: if it leads, the latest heartbeat round that each server has answered; its own entry
+        is the latest round of all.
     syncs: how often the server has synced its disk since it started. objection: why it refused a
         ServerAction, or "".
     """
@@ -120,6 +125,7 @@ class Status(Struct, frozen=True, tag=True):
     is_changing: bool
     changes: int
     given_up: int
+    answered: dict[ServerId, int]
     syncs: int
     process_id: int
     objection: str = ""
@@ -150,9 +156,12 @@ TO_CLIENT: msgspec.msgpack.Decoder[ToClient] = msgspec.msgpack.Decoder(ToClient)
 
 
 def encode_frame(message: Struct) -> bytes:
-    """The message as a frame."""
+    """The message as a frame. Raises FrameError if it is too long."""
     body = ENCODER.encode(message)
-    assert len(body) <= MAX_FRAME_BYTES
+    if len(body) > MAX_FRAME_BYTES:
+        raise FrameError(
+            f"a message has {len(body):,} bytes, and the longest frame has {MAX_FRAME_BYTES:,}"
+        )
     return _LENGTH.pack(len(body)) + body
 
 

@@ -35,6 +35,10 @@ class ControlError(RaftLabError, RuntimeError):
     """An operation that is not possible in the current state of the server or the run."""
 
 
+class UnknownOutcomeError(ControlError):
+    """A request to a live cluster that may have been carried out, or may still be."""
+
+
 class NotSendableError(RaftLabError, TypeError):
     """An object that can't be pickled, copied or sent to another process."""
 

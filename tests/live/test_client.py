@@ -13,10 +13,13 @@ from helpers.waiting import run_async, wait_until
 from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, read_edn
 from raftcore.live import Client, LiveCluster, client
 from raftcore.live.cluster_file import DataDirectory, create_cluster
+from raftcore.live.wire import Parcel, Refused, encode_frame
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, ServerNotFound
 from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.messages import ClientReply
+from raftcore.vocabulary.reasons import Reason
 
 
 def reporters(client: Client) -> dict[str, ServerId]:
@@ -272,3 +275,95 @@ def test_a_client_whose_disk_becomes_full_says_so(
         with LiveCluster(size=1, data=tmp_path / str(free)) as cluster:
             run_async(write())
     assert capfd.readouterr().err == ""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["crash", "pause", "isolate"])
+def test_a_watch_says_that_it_missed_values_and_goes_on(fault: str):
+    async def watch() -> None:
+        gaps: list[str] = []
+        async with Client(cluster.data) as client:
+            values = client.watch("x", gaps.append)
+            assert await anext(values) is None
+            getattr(cluster, fault)(reporters(client)["x"])
+            await client.set("x", "missed")
+            await client.set("x", "new")
+            assert await anext(values) == "new"
+            assert gaps[0].startswith("values of 'x' may be missing")
+            await client.set("x", "next")
+            assert await anext(values) == "next"
+
+    with LiveCluster(size=3, trace=False) as cluster:
+        run_async(watch())
+
+
+@pytest.mark.slow
+def test_a_watch_that_reaches_no_majority_says_so():
+    """The others could go on without its server."""
+
+    async def watch() -> None:
+        told = asyncio.Event()
+        async with Client(cluster.data) as client:
+            values = client.watch("x", lambda _sentence: told.set())
+            await anext(values)
+            cluster.kill("S2", "S3")
+            waiting = asyncio.create_task(anext(values))
+            await told.wait()
+        with pytest.raises(ControlError, match="this client was closed"):
+            await waiting
+
+    with LiveCluster(size=3, trace=False) as cluster:
+        run_async(watch())
+
+
+def test_cancelled_calls_are_not_sent_later(cluster: LiveCluster):
+    """The first waits for its connection, and the others for the first."""
+
+    async def cancel() -> None:
+        async with Client(cluster.data) as client:
+            await client.set("cancelled", "")
+            for link in client._links.values():
+                link.close()
+            await asyncio.sleep(0.01)
+            for link in client._links.values():
+                link.retry_now()
+            calls = [asyncio.create_task(client.append("cancelled", it)) for it in "abc"]
+            await asyncio.sleep(0)
+            for call in calls:
+                call.cancel()
+            await client.append("cancelled", "d")
+            assert (await client.get("cancelled")).value == "d"
+
+    run_async(cancel())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "answer, complaint",
+    [
+        (Refused("it is full"), "it is full"),
+        (Parcel(1, ClientReply("C1", 1, "S2", True)), "its message is in the name of 'S2'"),
+        (
+            Parcel(1, ClientReply("C1", 1, "S1", False, leader_id="S9", reason=Reason.NOT_LEADER)),
+            "its leader 'S9' is not in this cluster.json",
+        ),
+    ],
+)
+def test_a_server_that_refuses_or_talks_nonsense_fails_no_command(
+    answer: Refused | Parcel[ClientReply], complaint: str, caplog: pytest.LogCaptureFixture
+):
+    def refuse(_reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        writer.write(encode_frame(answer))
+        asyncio.get_running_loop().call_later(0.01, writer.close)
+
+    async def append() -> None:
+        listener = await asyncio.start_unix_server(refuse, cluster.data / "S1.sock")
+        async with listener, Client(cluster.data) as client:
+            assert (await client.append("x", "a")).ok
+            assert (await client.get("x")).value == "a"
+            await asyncio.sleep(0.02)
+
+    with LiveCluster(size=3, trace=False) as cluster:
+        cluster.crash("S1")
+        run_async(append())
+    assert f"no connection to S1: {complaint}" in caplog.messages

@@ -7,6 +7,8 @@ import json
 import os
 import socket
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack, suppress
+from pathlib import Path
 from random import Random
 
 import pytest
@@ -14,9 +16,10 @@ from helpers.waiting import run_async, wait_until
 
 from raftcore.live import Client, LiveCluster
 from raftcore.live.cluster_file import open_cluster
-from raftcore.live.incoming import MAX_CONNECTIONS
+from raftcore.live.incoming import MAX_CONNECTIONS, MAX_NAMES
 from raftcore.live.link_faults import HEALTHY
 from raftcore.live.wire import (
+    MAX_FRAME_BYTES,
     TO_CLIENT,
     VERSION,
     FrameReader,
@@ -25,11 +28,13 @@ from raftcore.live.wire import (
     Parcel,
     Refused,
     StatusRequest,
+    WatchRequest,
     decode,
     encode_frame,
 )
-from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.messages import ClientRequest
+from raftcore.vocabulary.actions import ChangeMembership, TransferLeadership
+from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
+from raftcore.vocabulary.messages import ClientRequest, RequestVoteReply
 
 
 @pytest.fixture(scope="module")
@@ -40,6 +45,7 @@ def cluster() -> Iterator[LiveCluster]:
 
 
 FRAMES = int(os.environ.get("LIVE_FRAMES", "300"))
+LONG_NAME = "S" * 1_000
 REQUEST = encode_frame(Parcel(1, ClientRequest("C9", 1, Set("x", "1"))))
 
 
@@ -94,6 +100,15 @@ INVALID: dict[str, Callable[[LiveCluster, Random], bytes]] = {
     ),
     "a link to nobody": lambda cluster, _random: (
         hello(cluster) + encode_frame(LinkRequest("S9", HEALTHY))
+    ),
+    "a long name of a voter": lambda cluster, _random: (
+        hello(cluster) + encode_frame(ChangeMembership(0.0, (LONG_NAME,)))
+    ),
+    "a long name of a successor": lambda cluster, _random: (
+        hello(cluster) + encode_frame(TransferLeadership(0.0, "T" + LONG_NAME))
+    ),
+    "a long key to watch": lambda cluster, _random: (
+        hello(cluster) + encode_frame(WatchRequest("k" * 257))
     ),
     "another version": lambda cluster, _random: hello(cluster, version=VERSION + 1),
     "another cluster": lambda cluster, _random: hello(cluster, cluster_id="?"),
@@ -169,3 +184,76 @@ def test_connections_of_clients_are_limited(cluster: LiveCluster):
             one.close()
     wait_until(lambda: cluster.is_running("S1"))
     status(cluster)
+
+
+def refusal(cluster: LiveCluster, data: bytes) -> str:
+    reader = FrameReader()
+    with connection(cluster) as sender:
+        sender.sendall(data)
+        while received := sender.recv(1 << 20):
+            for body in reader.feed(received):
+                if isinstance(message := decode(TO_CLIENT, body), Refused):
+                    return message.reason
+    return ""
+
+
+def test_a_name_that_fills_a_frame_is_not_repeated(cluster: LiveCluster):
+    name = "S" * (MAX_FRAME_BYTES - 100)
+    for data in (
+        hello(cluster) + encode_frame(ChangeMembership(0.0, (name,))),
+        hello(cluster) + encode_frame(TransferLeadership(0.0, name)),
+        hello(cluster, target=name, lease_settings=""),
+        hello(cluster, source=name, lease_settings=""),
+    ):
+        reason = refusal(cluster, data)
+        assert reason.startswith("no server can be called 'SSS")
+        assert len(reason) < 200
+
+
+def test_a_server_can_not_vote_in_the_name_of_another(cluster: LiveCluster):
+    vote = encode_frame(Parcel(1, RequestVoteReply(1, "S1", True)))
+    reason = refusal(cluster, hello(cluster, source="S2") + vote)
+    assert reason == "its message is in the name of 'S1'"
+
+
+@pytest.mark.slow
+def test_the_watched_keys_of_a_connection_are_limited(cluster: LiveCluster):
+    watches = (encode_frame(WatchRequest(f"k{number}")) for number in range(MAX_NAMES + 1))
+    refusal(cluster, hello(cluster) + b"".join(watches))
+    assert complaints(cluster)[-1].endswith("may have 10,000 clients and watched keys")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="needs Linux")
+@pytest.mark.parametrize(
+    "command, connections, requests, half_closed",
+    [
+        (Get("long", ReadMode.STALE), 1, 500, False),
+        (Get("long", ReadMode.STALE), 40, 12, False),
+        (Get("long", ReadMode.STALE), 40, 12, True),
+        (Append("long", "x"), 1, 500, False),
+    ],
+)
+def test_short_requests_of_clients_that_do_not_read_take_little_memory(
+    command: Get | Append, connections: int, requests: int, half_closed: bool
+):
+    """Each is about a value of a megabyte."""
+
+    async def write(key: str, value: str) -> None:
+        async with Client(cluster.data) as client:
+            assert (await client.set(key, value)).ok
+
+    with LiveCluster(size=1, trace=False) as cluster, ExitStack() as opened:
+        run_async(write("long", "x" * 1_000_000))
+        for number in range(connections):
+            request = encode_frame(Parcel(1, ClientRequest(f"C-{number}", 1, command)))
+            sender = opened.enter_context(connection(cluster))
+            sender.sendall(hello(cluster) + request * requests)
+            status(cluster)
+            if half_closed:
+                with suppress(OSError):  # the server may have ended it
+                    sender.shutdown(socket.SHUT_WR)
+        run_async(write("x", "1"))
+        process = Path(f"/proc/{cluster._processes['S1'].pid}/status").read_text(encoding="utf-8")
+        peak_kb = int(process.partition("VmHWM:")[2].split()[0])
+        assert peak_kb < 250_000

@@ -7,6 +7,7 @@ from unittest.mock import Mock
 from helpers.waiting import run_async
 
 from raftcore.live.link_faults import HEALTHY, LinkFaults
+from raftcore.live.outgoing import MAX_WAITING_MESSAGES
 from raftcore.live.wire import Parcel
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import TimeoutNow
@@ -62,3 +63,12 @@ def test_a_lossy_link_loses_some_messages():
         assert sorted(arrived + lost) == [*range(200)]
 
     run_async(send())
+
+
+def test_a_very_slow_link_keeps_a_limited_number_of_messages():
+    lost: list[int] = []
+    faults = LinkFaults(Mock(), Mock(), lambda _target, parcel, _reason: lost.append(parcel.number))
+    faults.set_link("S2", Link((1e9, 1e9)))
+    for number in range(MAX_WAITING_MESSAGES + 1):
+        faults.send("S2", Parcel(number, TimeoutNow(1, "S1")))
+    assert lost == [MAX_WAITING_MESSAGES]

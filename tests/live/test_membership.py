@@ -8,9 +8,10 @@ from helpers.waiting import run_async, wait_until
 from raftcore.__main__ import main
 from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS
 from raftcore.live import Client, LiveCluster, command_line
-from raftcore.vocabulary.actions import TransferLeadership
+from raftcore.live.wire import Status
+from raftcore.vocabulary.actions import TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.errors import ControlError, ServerNotFound
+from raftcore.vocabulary.errors import ControlError, ServerNotFound, UnknownOutcomeError
 from raftcore.vocabulary.membership import Configuration
 from widgets import Lab
 from widgets.play.player_commands import handle_command
@@ -153,3 +154,77 @@ def test_a_watch_continues_when_its_server_leaves():
 
     with LiveCluster(size=2, trace=False) as cluster:
         run_async(watch())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["crash", "pause", "isolate"])
+def test_voters_without_a_reachable_majority_are_refused(
+    fault: str, capfd: pytest.CaptureFixture[str]
+):
+    """Also directly after the fault, when the leader has just heard from the server."""
+
+    async def change() -> None:
+        async with Client(cluster.data) as client:
+            await client.set("x", "1")
+            getattr(cluster, fault)("S3")
+            with pytest.raises(ControlError, match="S3 can't be reached, so the voters S1, S3"):
+                await client.change_membership(["S1", "S3"])
+            assert (await client.set("x", "2")).ok
+
+    with LiveCluster(size=3) as cluster:
+        run_async(change())
+        assert cluster.view.configuration == Configuration(("S1", "S2", "S3"))
+        assert main(["members", "--data", str(cluster.data), "S1", "S2"]) == 0
+    assert capfd.readouterr().err == ""
+
+
+@pytest.mark.slow
+def test_a_change_without_a_majority_can_be_forced(capfd: pytest.CaptureFixture[str]):
+    """A learner that is down has the whole log, so it seems to have caught up."""
+    with LiveCluster(size=3, voters=1) as cluster:
+        members = ["members", "--data", str(cluster.data), "S1"]
+        assert main([*members, "--learners", "S2"]) == 0
+        cluster.kill("S2", "S3")
+        assert main([*members, "S2"]) == 1
+        assert "Nothing was changed; name servers that run, or force" in capfd.readouterr().err
+        with pytest.raises(ControlError, match="S3 can't be reached"):
+            cluster.change_membership({"S1", "S3"})
+        assert main([*members, "S2", "--force", "--limit", "0.5"]) == 3
+        assert "it is unknown whether the change was, or will be, made" in capfd.readouterr().err
+
+
+@pytest.mark.slow
+def test_an_action_without_an_answer_is_not_said_to_have_failed(cluster: LiveCluster):
+    async def ask() -> None:
+        async with Client(cluster.data) as client:
+            with pytest.raises(UnknownOutcomeError, match="S1 does not answer, so it is unknown"):
+                await client.act(TakeSnapshot(0.0, "S1"))
+
+    cluster.pause("S1")
+    try:
+        run_async(ask())
+    finally:
+        cluster.resume("S1")
+
+
+@pytest.mark.slow
+def test_a_change_whose_leader_is_lost_is_not_said_to_have_failed(monkeypatch: pytest.MonkeyPatch):
+    async def change() -> None:
+        async with Client(cluster.data, limit_ms=1_000) as client:
+            while not (await client.set("x", "1")).ok:
+                pass
+            act = client.act
+
+            async def act_and_crash(*arguments: object) -> Status:
+                asked = await act(*arguments)
+                cluster.kill()
+                return asked
+
+            monkeypatch.setattr(client, "act", act_and_crash)
+            await client.change_membership(["S1", "S2"])
+
+    with (
+        LiveCluster(size=2, voters=1, trace=False) as cluster,
+        pytest.raises(UnknownOutcomeError, match="the change has begun, and it is unknown how"),
+    ):
+        run_async(change())

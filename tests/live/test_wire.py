@@ -62,3 +62,8 @@ def test_clients_and_servers_have_different_messages():
     assert decode(TO_SERVER, encode_frame(StatusRequest())[4:]) == StatusRequest()
     with pytest.raises(FrameError):
         decode(RPC, request)
+
+
+def test_a_message_that_fits_no_frame_is_refused():
+    with pytest.raises(FrameError, match="and the longest frame has 4,194,304"):
+        encode_frame(Set("x", "1" * MAX_FRAME_BYTES))

@@ -81,16 +81,25 @@ class _Watch(Struct, eq=False):
     committed: Index = 0
 
     def possible_reporters(self, servers: Mapping[ServerId, Status | None]) -> list[ServerId]:
-        """The members that keep up. None without a majority: the others may know more."""
-        answering = {server: status for server, status in servers.items() if status}
-        latest = max(answering.values(), key=lambda status: status.commit_index, default=None)
-        if latest is None or not is_quorum(latest.configuration, answering):
-            return []
+        """The members that answer and keep up."""
+        answering = [status for status in servers.values() if status]
+        latest = max(answering, key=lambda status: status.commit_index, default=None)
         return [
-            server
-            for server, status in answering.items()
-            if server in latest.configuration.members and status.applied_index >= self.committed
+            status.server
+            for status in answering
+            if latest
+            and status.server in latest.configuration.members
+            and status.applied_index >= self.committed
         ]
+
+    def check(self, servers: Mapping[ServerId, Status | None]) -> bool:
+        """Whether the reporter keeps up. Only a majority is sure to know what is committed."""
+        answering = {server: status for server, status in servers.items() if status}
+        keeps_up = self.reporter in self.possible_reporters(servers) and is_quorum(
+            answering[self.reporter].configuration, answering
+        )
+        self.committed = max((status.commit_index for status in answering.values()), default=0)
+        return keeps_up
 
 
 class Client:
@@ -297,11 +306,8 @@ class Client:
             except (ControlError, OSError):  # this client is closed, which the watch then raises
                 watch.changes.put_nowait(None)
                 return
-            if watch.reporter not in watch.possible_reporters(servers):
+            if not watch.check(servers):
                 changes.put_nowait(None)
-            watch.committed = max(
-                (status.commit_index for status in servers.values() if status), default=0
-            )
 
     async def status(self) -> dict[ServerId, Status | None]:
         """The state of each server; None for those that don't answer."""
@@ -393,8 +399,7 @@ class Client:
         first = await self._leader()
         members, old_round = first.configuration.members, first.answered[first.server]
         others = [server for server in wanted.voters if server not in members]
-        answers = await asyncio.gather(*(self._ask(server, StatusRequest()) for server in others))
-        reached = {first.server, *(status.server for status in answers if status)}
+        reached = {first.server}
         limit_s = self._loop.time() + self._heartbeat_limit_s
         while not is_quorum(wanted, reached):
             if self._loop.time() >= limit_s:
@@ -405,6 +410,8 @@ class Client:
                     "servers that run, or force the change (--force, force=True)"
                 )
             await asyncio.sleep(POLL_S)
+            asked = (self._ask(server, StatusRequest()) for server in others)
+            reached |= {status.server for status in await asyncio.gather(*asked) if status}
             leader = await self._ask(first.server, StatusRequest())
             if leader is None or leader.term != first.term or not leader.has_committed:
                 return await self._leader_that_reaches(wanted)

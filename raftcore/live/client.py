@@ -213,7 +213,8 @@ class Client:
         checked = parse_command(command) if isinstance(command, str) else check_command(command)
         async with self._turn:
             self._refuse_if_closed()
-            answer = self._answer = self._loop.create_future()
+            answer: asyncio.Future[Completed] = self._loop.create_future()
+            self._answer = answer
             self._client.submit(checked, through)
             try:
                 return await answer

@@ -421,7 +421,8 @@ def _change_membership(wanted: argparse.Namespace) -> int:
 
 async def _members(wanted: argparse.Namespace) -> str:
     """Change the membership. Returns why its outcome is unknown, or ""."""
-    async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
+    # the client's own limit is later, so that the exit code does not depend on which comes first
+    async with Client(wanted.data, limit_ms=(wanted.limit + 1) * 1_000) as client:
         try:
             await asyncio.wait_for(
                 client.change_membership(wanted.voters, wanted.learners, wanted.force), wanted.limit

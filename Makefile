@@ -29,7 +29,7 @@ AS_ROOT := $(shell test "$$(id -u)" != 0 || echo --allow-root)
 # Without a screen no browser can open; Jupyter prints the address.
 SCREEN  := $(shell test "$$(uname)" != Linux || test -n "$$DISPLAY$$WAYLAND_DISPLAY$$BROWSER" || echo --no-browser)
 
-.PHONY: help setup lab test test-all check course-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab test test-all check course-check conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
@@ -37,6 +37,8 @@ help:
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome'
 	@echo 'make check    check format, lint, types, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and ask each prediction 50 times (20 minutes of processor time)'
+	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'
+	@echo 'make wheel-check   check that the lab installs without a compiler, for each supported Python and system'
 	@echo 'make fuzz     test Raft in $(RUNS) random runs, and pass random input to every public function (CASES=$(CASES) of each kind)'
 	@echo 'make mutants  change the code in small ways, and list changes that no test detects (PACKAGE=raftcore/storage SAMPLE=200)'
 	@echo 'make bench    measure speed and memory'
@@ -122,6 +124,32 @@ build/course/.ready: $(READY)
 course-check: $(TOOLS) build/course/.ready
 	@COURSE_TOOLS='$(CURDIR)/build/course/bin' PREDICTION_SEEDS=50 $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 tests/course tests/labs/test_notebooks.py
 
+CONDA ?= $(firstword $(foreach name,micromamba mamba conda,$(shell command -v $(name))))
+
+conda-check:
+	@test -n '$(CONDA)' || { echo 'micromamba, mamba and conda were not found. Install one, or name it: make conda-check CONDA=/path/to/conda' >&2; exit 1; }
+	@rm -rf build/conda
+	@'$(CONDA)' env create --yes --quiet --prefix '$(CURDIR)/build/conda' --file environment.yml
+	@'$(CONDA)' run --prefix '$(CURDIR)/build/conda' python -m pytest -q -m 'not slow' \
+	    'tests/labs/test_notebooks.py::test_a_lab_runs[00_tour.ipynb]' tests/test_tour.py tests/test_installation.py tests/consensus tests/recording
+
+# pip download would choose the dependencies of this machine, whichever system it is asked for. uv chooses those of that system.
+build/wheels/.ready:
+	@'$(PYTHON)' -m venv build/wheels
+	@build/wheels/bin/python -m pip --disable-pip-version-check -qq install uv
+	@touch $@
+
+PYTHONS := 3.11 3.12 3.13 3.14
+SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarch64-apple-darwin x86_64-pc-windows-msvc
+
+wheel-check: build/wheels/.ready
+	@for python in $(PYTHONS); do for system in $(SYSTEMS); do \
+	    echo "Python $$python on $$system"; \
+	    build/wheels/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: \
+	        --python build/wheels/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
+	done; done
+	@echo 'Every dependency of the lab has wheels for all of these.'
+
 fuzz: $(TOOLS)
 	@$(HERE)/python -m raftcore swarm --seeds $(RUNS)
 	@$(HERE)/python -m tools.input_fuzz --cases $(CASES)
@@ -152,9 +180,11 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@$(HERE)/python -c '$(WRITE_SCHEMA)' > docs/scenario.schema.json
 	@$(if $(NPM),npm run --silent tidy)
 
-# Run this with the oldest supported Python, so that the versions work with newer ones too.
+# Run this with the oldest supported Python, so that the versions work with newer ones too. Then run make wheel-check.
+# Later versions of soupsieve refuse Python 3.11.4 and older, as in Debian 12. Those of argon2-cffi-bindings have no wheel for Intel Macs.
 pins: build/pins/bin/python
-	@build/pins/bin/python -m pip --disable-pip-version-check -qq install --upgrade --editable '.[test,dev,scale,bench,mutation]'
+	@build/pins/bin/python -m pip --disable-pip-version-check -qq install --upgrade --editable '.[test,dev,scale,bench,mutation]' \
+	    'soupsieve<3' 'argon2-cffi-bindings<26'
 	@{ sed -n '/^#/p' constraints.txt; build/pins/bin/python -m pip --disable-pip-version-check freeze --exclude-editable; } > build/constraints.txt
 	@mv build/constraints.txt constraints.txt
 	@echo "$$(grep -c == constraints.txt) versions in constraints.txt"

@@ -1,4 +1,5 @@
-# For conda, and for Binder (repo2docker): the same names and bounds as pyproject.toml, held by tests/test_environment.py.
+# For conda, and for Binder (repo2docker): the lab and pytest, with the bounds of pyproject.toml, held by tests/test_environment.py.
+# `make conda-check` creates this environment and tries it.
 #
 #     conda env create -f environment.yml && conda activate raft-lab && jupyter lab labs/00_tour.ipynb
 name: raft-lab
@@ -12,13 +13,15 @@ dependencies:
   - ipywidgets>=8.1.5,<9
   - plotly>=6.1
   - anywidget>=0.11
-  - sidecar>=0.8.1
   - pandas>=3
   - pyarrow>=18
   - msgspec>=0.20
-  - immutables>=0.21
   - cloudpickle>=3.1
   - tqdm>=4.67
   - jsonschema<4.25
+  - pytest>=8.3
+  - pytest-xdist>=3.8
+  - hypothesis>=6.100
   - pip:
+      - sidecar>=0.8.1  # not every mirror of conda-forge has it
       - -e .

@@ -27,6 +27,7 @@ COMMANDS = {
         "bench",
         "members",
     ),
+    "raftcore.course.copy_labs": ("labs",),
     "raftcore.fuzz.command_line": ("swarm",),
     "raftcore.course.grading.submissions.commands": ("grade", "assignment"),
     "raftcore.course.predictions.class_scores": ("score",),

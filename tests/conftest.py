@@ -10,6 +10,8 @@ import pytest
 from hypothesis import settings
 from xdist.scheduler import LoadScopeScheduling
 
+from raftcore.workers import count_cores
+
 # A slow machine is no failure, and a test that is run twice finds the same thing.
 settings.register_profile("steady", deadline=None, derandomize=True)
 settings.load_profile("steady")
@@ -58,6 +60,11 @@ class FixturesMadeOnce(LoadScopeScheduling):
             (folder for folder in ("tests/browser/", "tests/live/") if nodeid.startswith(folder)),
             nodeid.partition("::")[0],
         )
+
+
+def pytest_xdist_auto_num_workers() -> int:
+    """By itself, pytest-xdist counts the cores of the whole machine."""
+    return count_cores(None)
 
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> FixturesMadeOnce:

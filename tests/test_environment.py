@@ -44,17 +44,15 @@ def needed_by(name: str) -> dict[str, Requirement]:
 
 
 def test_conda_environment_has_the_same_dependencies_and_bounds():
-    own = {"python", "pip"}
+    *from_conda, last = ENVIRONMENT["dependencies"]
+    own = {"python", "pip", "-e ."}
     packages = by_name(
-        [
-            line
-            for line in ENVIRONMENT["dependencies"]
-            if isinstance(line, str) and re.split("[<>=]", line)[0] not in own
-        ]
+        [line for line in from_conda + last["pip"] if re.split("[<>=]", line)[0] not in own]
     )
+    for_tests = {name: EXTRAS[name] for name in ("pytest", "pytest-xdist", "hypothesis")}
 
     assert {name: str(need.specifier) for name, need in packages.items()} == {
-        name: str(need.specifier) for name, need in RUNTIME.items()
+        name: str(need.specifier) for name, need in (RUNTIME | for_tests).items()
     }
 
 
@@ -68,7 +66,7 @@ def test_conda_environment_suits_binder():
     exact = re.fullmatch(r"python=(3\.\d+)", python)
     assert exact, f"Binder needs a version such as python=3.12, not {python}"
     assert Requirement(f"python{PROJECT['requires-python']}").specifier.contains(exact[1])
-    assert {"pip": ["-e ."]} in ENVIRONMENT["dependencies"]
+    assert "-e ." in ENVIRONMENT["dependencies"][-1]["pip"]
 
 
 @pytest.mark.parametrize("name", sorted(RUNTIME | EXTRAS))

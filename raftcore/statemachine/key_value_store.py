@@ -6,8 +6,6 @@ All functions are deterministic, so every server gets the same state and the sam
 from collections.abc import Callable, Mapping
 from typing import Any, TypeAlias
 
-from immutables import MapMutation
-
 from raftcore.vocabulary.commands import (
     MAX_VALUE_BYTES,
     Append,
@@ -21,7 +19,7 @@ from raftcore.vocabulary.commands import (
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 
-_Store: TypeAlias = MapMutation[str, str]
+_Store: TypeAlias = dict[str, str]
 
 
 def _nothing(_store: _Store, _command: Configuration | None) -> Result:

@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable
 from math import inf
 
 import msgspec
-from immutables import Map, MapMutation
 
 from raftcore.statemachine.key_value_store import EFFECTS, FAILURES
 from raftcore.vocabulary.basic_types import ClientId, Index
@@ -28,13 +27,12 @@ _DECODER = msgspec.msgpack.Decoder(SnapshotData)
 class StateMachine:
     """The key-value store, and the sessions by id, the least recently active first.
 
-    session_timeout_ms: inactivity, in log time, after which a session expires. kv_store: an
-    immutable map, so a reference to it is a copy of the current state. answer_repeated: the rule
-    that recognizes repeated commands.
+    session_timeout_ms: inactivity, in log time, after which a session expires.
+    answer_repeated: the rule that recognizes repeated commands.
     """
 
     def __init__(self, session_timeout_ms: float) -> None:
-        self.kv_store: Map[str, str] = Map()
+        self.kv_store: dict[str, str] = {}
         self.sessions: OrderedDict[Index, Session] = OrderedDict()
         self.answer_repeated: Callable[[Session | None, Entry], Result | None] = (
             answer_repeated_command
@@ -51,8 +49,7 @@ class StateMachine:
 
         The first one has index `first_index`.
         """
-        # One mutation for all entries takes less than half the time of a new map for each.
-        store, results = self.kv_store.mutate(), []
+        store, results = self.kv_store, []
         for index, entry in enumerate(entries, first_index):
             expired = (
                 self._expire(entry.at_ms) if entry.at_ms > self._none_expires_before_ms else ()
@@ -64,7 +61,6 @@ class StateMachine:
             else:
                 result = EFFECTS[type(entry.command)](store, entry.command)
             results.append(msgspec.structs.replace(result, expired=expired) if expired else result)
-        self.kv_store = store.finish()
         return results
 
     def read(self, key: str) -> str | None:
@@ -81,7 +77,7 @@ class StateMachine:
         )
         return Result(True)
 
-    def _apply_once(self, store: MapMutation[str, str], entry: Entry) -> Result:
+    def _apply_once(self, store: dict[str, str], entry: Entry) -> Result:
         """Apply the command unless its session has seen it (thesis, Figure 6.1).
 
         Sequence numbers increase within a session.
@@ -126,7 +122,7 @@ class StateMachine:
 
         Equal states give equal bytes on every server and in every process.
         """
-        # The order of an immutables.Map differs between processes, hence the sorting.
+        # Equal stores may have got their keys in different orders, hence the sorting.
         kv_store = self.kv_store
         return _ENCODER.encode(
             SnapshotData({key: kv_store[key] for key in sorted(kv_store)}, dict(self.sessions))
@@ -144,7 +140,7 @@ class StateMachine:
                 f"a snapshot's data is not a store with its sessions ({shortened(error)}); "
                 "take a new one from a healthy server"
             ) from None
-        self.kv_store = Map(saved.kv_store)
+        self.kv_store = saved.kv_store
         self.sessions = OrderedDict(saved.sessions)
         times_ms = [session.active_at_ms for session in self.sessions.values()]
         self._none_expires_before_ms = min(times_ms, default=inf) + self._session_timeout_ms

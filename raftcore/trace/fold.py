@@ -10,9 +10,9 @@ from collections.abc import Callable, Iterable, Mapping
 from math import inf
 from typing import Any
 
-from immutables import Map
 from msgspec.structs import replace
 
+from raftcore._support.persistent_map import Map
 from raftcore.trace.server_fold import SERVER_FOLDS
 from raftcore.trace.view import ClusterView, OperationView, ServerView
 from raftcore.vocabulary import events as ev

@@ -7,9 +7,9 @@ shows, the chunk is copied first. So the cost of a view does not depend on the l
 
 from collections.abc import Iterator
 
-from immutables import Map
 from msgspec import Struct
 
+from raftcore._support.persistent_map import Map
 from raftcore.vocabulary.basic_types import Index, Term
 from raftcore.vocabulary.messages import Entry
 

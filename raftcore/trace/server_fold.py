@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 import msgspec
-from immutables import Map
 from msgspec.structs import replace
 
+from raftcore._support.persistent_map import Map
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ProgressView, ServerView, SessionView, SnapshotView
 from raftcore.vocabulary import events as ev

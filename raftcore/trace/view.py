@@ -2,9 +2,9 @@
 
 from collections.abc import Mapping
 
-from immutables import Map
 from msgspec import Struct
 
+from raftcore._support.persistent_map import Map
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.basic_types import (
     LEADER,
@@ -195,7 +195,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     largest_snapshot_bytes: the size of the largest snapshot so far, which a leader may still be
         sending.
 
-    The order of a Map differs between processes: sort what is shown.
+    The order of a large Map may differ between processes: sort what is shown.
     """
 
     at_ms: float

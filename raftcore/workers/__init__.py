@@ -4,7 +4,8 @@
 of a notebook there.
 """
 
-from raftcore.workers.executor import LocalProcesses, count_cores
+from raftcore.workers.cores import count_cores
+from raftcore.workers.executor import LocalProcesses
 from raftcore.workers.packing import pack, unpack
 from raftcore.workers.process import WorkerLostError
 

@@ -5,41 +5,23 @@ ends is replaced and fails only its own call, and `shutdown` ends the others wha
 doing.
 """
 
-import os
 from collections.abc import Callable
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from functools import partial
 from threading import Lock
 from typing import ParamSpec, TypeVar
 
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.scalars import as_int
+from raftcore.workers.cores import count_cores
 from raftcore.workers.process import Worker
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
 
-def count_cores(cores: int | None) -> int:
-    """The number of worker processes: the given one, or the number of cores for None.
-
-    Raises ConfigError.
-    """
-    if cores is None:
-        return os.cpu_count() or 1
-    count = as_int(cores)
-    if count is None or count < 1:
-        raise ConfigError(
-            f"cores={short_repr(cores)} must be a whole number, 1 or more; None takes all there are"
-        )
-    return count
-
-
 class LocalProcesses(Executor):
     """Calls importable functions in processes of this machine, which start when they are needed.
 
-    cores: their number; None for the number of cores. Raises ConfigError.
+    cores: their number; None for the cores that this process may use. Raises ConfigError.
     """
 
     def __init__(self, cores: int | None = None) -> None:

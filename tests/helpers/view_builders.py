@@ -1,8 +1,8 @@
 """Views for tests of the widgets."""
 
-from immutables import Map
 from msgspec.structs import replace
 
+from raftcore._support.persistent_map import Map
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
 from raftcore.vocabulary.basic_types import FollowerState, Role

@@ -123,18 +123,6 @@ def test_batches_equal_a_dict(entries: list[Entry], batch: int) -> None:
     assert dict(machine.kv_store) == model
 
 
-@pytest.mark.slow
-@given(entries, entries)
-def test_kept_store_does_not_change(before: list[Entry], after: list[Entry]) -> None:
-    machine = machine_with()
-    machine.apply_all(1, before)
-    kept = machine.kv_store
-    copy = dict(kept)
-    machine.apply_all(len(before) + 1, after)
-
-    assert dict(kept) == copy
-
-
 # ---- sessions (thesis 6.3)
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 from msgspec import Struct
 
+from raftcore.workers import count_cores
 from tools.bench.measurement import Measurement, Point
 
 LATEST = Path(__file__).parents[2] / "build" / "bench.json"
@@ -78,7 +79,7 @@ def summarize(runs: Sequence[Sequence[Measurement]]) -> Result:
         **{name: version(name) for name in ("msgspec", "pandas", "pyarrow")},
     }
     machine = (
-        f"{platform.system()}, {platform.machine()}, {os.cpu_count()} cores, "
+        f"{platform.system()}, {platform.machine()}, {count_cores(None)} cores, "
         f"load average {os.getloadavg()[0]:.0f}"
     )
     return Result(datetime.now(UTC).date().isoformat(), machine, versions, rows)

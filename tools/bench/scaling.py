@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from itertools import count
 
-from immutables import Map
 from msgspec.structs import replace
 
+from raftcore._support.persistent_map import Map
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.messages import Entry

@@ -2,12 +2,11 @@
 of their table.
 """
 
-import os
-
 from raftcore import Cluster
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.study import LocalProcesses, campaign
 from raftcore.study.failover import crash_leader, downtime
+from raftcore.workers import count_cores
 from tools.bench.measurement import Measurement, best_of, processor_s, timed
 
 ELECTIONS, ON_ALL_CORES = 1_000, 2_000
@@ -50,7 +49,7 @@ def measurements() -> list[Measurement]:
     first_s, failovers_s = (
         min(processor_s(work) for _ in range(ROUNDS)) for work in (first_elections, failovers)
     )
-    cores = os.cpu_count() or 1
+    cores = count_cores(None)
     share = efficiency(cores)
     run_s, table_s = elections_table()
     return [

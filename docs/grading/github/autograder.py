@@ -13,7 +13,7 @@ from pathlib import Path
 EXERCISE = "01"
 
 subprocess.run(
-    [sys.executable, "-m", "pip", "install", "--quiet", "msgspec", "immutables", "cloudpickle"],
+    [sys.executable, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle"],
     check=True,
 )
 commit_time = subprocess.run(

@@ -4,4 +4,4 @@ set -euo pipefail
 apt-get update -qq
 apt-get install -qq --yes python3-venv
 python3 -m venv /autograder/python
-/autograder/python/bin/pip install --quiet msgspec immutables cloudpickle
+/autograder/python/bin/pip install --quiet msgspec cloudpickle

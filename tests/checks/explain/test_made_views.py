@@ -5,10 +5,10 @@ from collections.abc import Iterable
 import pytest
 from helpers.trace_builder import no_op
 from helpers.view_builders import cluster_view, server
-from immutables import Map
 from msgspec.structs import replace
 
 from raftcore import Role
+from raftcore._support.persistent_map import Map
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.checks.explain.connectivity import majority_needed
 from raftcore.checks.explain.election import first_election_timeout

@@ -5,10 +5,10 @@ that depends.
 import pytest
 from helpers.recorded_runs import run_of
 from helpers.view_builders import cluster_view, server
-from immutables import Map
 from msgspec.structs import replace
 
 from raftcore import Config
+from raftcore._support.persistent_map import Map
 from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
     ANSWERED,

@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 import pytest
 from helpers.view_builders import cluster_view, server
-from immutables import Map
 from msgspec.structs import replace
 
 from raftcore import Config
+from raftcore._support.persistent_map import Map
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     CONVERGENCE,
@@ -354,7 +354,7 @@ def test_the_time_for_a_snapshot_counts_from_the_last_fault(
     quiet_ms: float, is_overdue: bool
 ) -> None:
     """Ten chunks take 42 ms each."""
-    leader = member("S1", 5, progress=Map(S2=ProgressView(1, 0, SNAPSHOT)))
+    leader = member("S1", 5, progress=Map({"S2": ProgressView(1, 0, SNAPSHOT)}))
     now = view(leader, member("S2", 0), entries=5, largest_snapshot_bytes=1_000)
     assert (
         found(now, since_ms=NOW_MS - quiet_ms, config=Config(snapshot_chunk_bytes=100)) is not None

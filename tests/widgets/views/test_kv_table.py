@@ -3,9 +3,9 @@
 from collections import UserDict
 
 from helpers.view_builders import cluster_view, server, split_brain
-from immutables import Map
 
 from raftcore import Cluster
+from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import Applied, Crashed, Restarted, SnapshotInstalled
 from widgets.play.frame import Frame, changed_keys

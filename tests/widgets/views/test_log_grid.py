@@ -1,10 +1,10 @@
 """The logs: snapshots, configurations, sessions and the progress of followers."""
 
 from helpers.view_builders import cluster_view, long_view, server
-from immutables import Map
 from msgspec.structs import replace
 
 from raftcore import Cluster
+from raftcore._support.persistent_map import Map
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
 from raftcore.course.recipes import by_hand

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 from helpers.drawn_views import draw_ring, sent
 from helpers.view_builders import cluster_view, server, split_brain
-from immutables import Map
 from msgspec.structs import replace
 
 from raftcore import Cluster
+from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ProgressView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Role

@@ -3,9 +3,9 @@
 import re
 
 from helpers.view_builders import cluster_view, server
-from immutables import Map
 
 from raftcore import Cluster
+from raftcore._support.persistent_map import Map
 from raftcore.trace.view import SessionView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode

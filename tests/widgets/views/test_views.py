@@ -7,10 +7,10 @@ from xml.etree import ElementTree as ET
 import pytest
 from helpers.drawn_views import draw_ring, sent
 from helpers.view_builders import CUT, cluster_view, long_view, server, split_brain
-from immutables import Map
 from msgspec.structs import replace
 
 from raftcore import Cluster
+from raftcore._support.persistent_map import Map
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import OperationView, ProgressView
 from raftcore.vocabulary.basic_types import FollowerState, Role

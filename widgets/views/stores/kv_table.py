@@ -7,8 +7,7 @@ again only for a new filter, after a missed frame, and when a server lost or rep
 from bisect import bisect_left
 from itertools import islice
 
-from immutables import Map
-
+from raftcore._support.persistent_map import Map
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import MAX_KEY_BYTES

@@ -1,0 +1,115 @@
+"""An immutable mapping whose changed copies share most of their memory with it.
+
+It is a hash trie with dicts as leaves, so a small map is one dict, and a change copies one leaf and
+the branches above it. docs/decisions/0001-dependencies.md says why it is not from a library.
+"""
+
+import sys
+from collections.abc import ItemsView, Iterable, Iterator, Mapping, ValuesView
+from itertools import chain
+from typing import Any, Self, TypeAlias, TypeVar
+
+K = TypeVar("K")
+V = TypeVar("V")
+
+_BITS = 5
+_WIDTH = 1 << _BITS
+"""The children of a branch, and the most keys of a leaf."""
+
+_Node: TypeAlias = dict[Any, Any] | list["_Node"]
+"""A leaf or a branch. Neither changes once a map has it."""
+
+
+class Map(Mapping[K, V]):
+    """A mapping that never changes. The order of more than 32 keys depends on their hashes.
+
+    >>> first = Map({"x": 1})
+    >>> first.set("y", 2).delete("x"), first
+    (Map({'y': 2}), Map({'x': 1}))
+    """
+
+    __slots__ = ("_length", "_root")
+
+    def __init__(self, items: Mapping[K, V] | Iterable[tuple[K, V]] = ()) -> None:
+        leaf = dict(items)
+        self._root, self._length = _split(leaf, 0), len(leaf)
+
+    def set(self, key: K, value: V) -> Self:
+        """A copy in which the key has this value."""
+        length = self._length + (key not in self._leaf(key))
+        return self._copy(_with(self._root, key, value, 0), length)
+
+    def delete(self, key: K) -> Self:
+        """A copy without the key. Raises KeyError."""
+        return self._copy(_without(self._root, key, 0), self._length - 1)
+
+    def __getitem__(self, key: K) -> V:
+        return self._leaf(key)[key]
+
+    def __contains__(self, key: object) -> bool:
+        return key in self._leaf(key)
+
+    def __iter__(self) -> Iterator[K]:
+        return _keys(self._root)
+
+    def __len__(self) -> int:
+        return self._length
+
+    # Those of Mapping look up each key, which a small map can avoid.
+    def values(self) -> ValuesView[V]:
+        return self._root.values() if isinstance(self._root, dict) else super().values()
+
+    def items(self) -> ItemsView[K, V]:
+        return self._root.items() if isinstance(self._root, dict) else super().items()
+
+    def __repr__(self) -> str:
+        return f"Map({dict(self.items())!r})"
+
+    def __reduce__(self) -> tuple[type[Self], tuple[dict[K, V]]]:
+        """Without the branches, since another process has other hashes."""
+        return type(self), (dict(self.items()),)
+
+    def _leaf(self, key: object) -> dict[K, V]:
+        node, shift = self._root, 0
+        while isinstance(node, list):
+            node, shift = node[(hash(key) >> shift) % _WIDTH], shift + _BITS
+        return node
+
+    def _copy(self, root: _Node, length: int) -> Self:
+        copy = object.__new__(type(self))
+        copy._root, copy._length = root, length
+        return copy
+
+
+def _split(leaf: dict[Any, Any], shift: int) -> _Node:
+    """The leaf, or a branch if it is too large. `shift` bits of the hashes are used above it."""
+    if len(leaf) <= _WIDTH or shift >= sys.hash_info.width:
+        return leaf
+    parts: list[dict[Any, Any]] = [{} for _ in range(_WIDTH)]
+    for key, value in leaf.items():
+        parts[(hash(key) >> shift) % _WIDTH][key] = value
+    return [_split(part, shift + _BITS) for part in parts]
+
+
+def _with(node: _Node, key: object, value: object, shift: int) -> _Node:
+    node = node.copy()
+    if isinstance(node, dict):
+        node[key] = value
+        return node if len(node) <= _WIDTH else _split(node, shift)
+    place = (hash(key) >> shift) % _WIDTH
+    node[place] = _with(node[place], key, value, shift + _BITS)
+    return node
+
+
+def _without(node: _Node, key: object, shift: int) -> _Node:
+    node = node.copy()
+    if isinstance(node, dict):
+        del node[key]
+        return node
+    place = (hash(key) >> shift) % _WIDTH
+    node[place] = _without(node[place], key, shift + _BITS)
+    return node if any(node) else {}
+
+
+def _keys(node: _Node) -> Iterator[Any]:
+    return iter(node) if isinstance(node, dict) else chain.from_iterable(map(_keys, node))

@@ -1,0 +1,49 @@
+"""The command `python -m raftcore labs FOLDER`, which copies the notebooks. It replaces no file."""
+
+import argparse
+import sys
+from pathlib import Path
+
+from raftcore._support.atomic_files import save_atomically
+
+LABS = Path(__file__).parents[2] / "labs"
+"""It is beside `raftcore` in the repository, and pip installs it there too."""
+
+TOUR = "00_tour.ipynb"
+
+
+def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+    """Describe the command."""
+    command = commands.add_parser(
+        "labs", help="copy the notebooks into a folder, except those that it has already"
+    )
+    command.set_defaults(run=run)
+    command.add_argument("folder", type=Path, metavar="FOLDER", help="it is made if it is missing")
+
+
+def run(wanted: argparse.Namespace) -> int:
+    """Run the command. Raises OSError."""
+    if not (LABS / TOUR).is_file():
+        raise FileNotFoundError(f"the notebooks are not in {LABS}; install the lab with pip")
+    copied = 0
+    for name in _notebooks():
+        original, target = (LABS / name).read_bytes(), wanted.folder / name
+        if not target.exists():
+            _write(target, original)
+            copied += 1
+        elif target.read_bytes() != original:
+            sys.stdout.write(f"kept {target}, which differs; remove it to get the original\n")
+    sys.stdout.write(f"notebooks copied: {copied}. Open {wanted.folder / TOUR} in JupyterLab.\n")
+    return 0
+
+
+def _notebooks() -> list[Path]:
+    """Their paths within `LABS`, without Jupyter's checkpoints."""
+    names = sorted(path.relative_to(LABS) for path in LABS.rglob("*.ipynb"))
+    return [name for name in names if not any(part.startswith(".") for part in name.parts)]
+
+
+def _write(target: Path, contents: bytes) -> None:
+    """Write all or nothing, since the next call would keep half a notebook as a student's work."""
+    target.parent.mkdir(parents=True, exist_ok=True)
+    save_atomically(target, lambda path: path.write_bytes(contents))

@@ -1,0 +1,60 @@
+"""How many cores this process may use, which may be few of the machine's.
+
+Slurm and `taskset` limit them by affinity; Docker, Kubernetes and JupyterHub by a cgroup's quota.
+Both are read on Linux only.
+"""
+
+import os
+from collections.abc import Iterator
+from math import ceil
+from pathlib import Path
+
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.scalars import as_int
+
+OWN_CGROUPS = Path("/proc/self/cgroup")
+CGROUPS = Path("/sys/fs/cgroup")
+
+
+def count_cores(cores: int | None) -> int:
+    """The number of worker processes: the given one, or for None the cores that may be used.
+
+    A quota of 1.5 cores counts as 2. Raises ConfigError.
+    """
+    if cores is None:
+        allowed = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
+        return min([allowed or os.cpu_count() or 1, *map(ceil, _quotas())])
+    count = as_int(cores)
+    if count is None or count < 1:
+        raise ConfigError(
+            f"cores={short_repr(cores)} must be a whole number, 1 or more; "
+            "None takes all that this process may use"
+        )
+    return count
+
+
+def _quotas() -> Iterator[float]:
+    """The quotas, in cores, of this process's cgroup and of those above it."""
+    for line in _read(OWN_CGROUPS).splitlines():
+        _, controllers, name = line.split(":", 2)
+        if not controllers:  # cgroup v2
+            top, files = CGROUPS, ["cpu.max"]
+        elif "cpu" in controllers.split(","):  # cgroup v1
+            top, files = CGROUPS / "cpu", ["cpu.cfs_quota_us", "cpu.cfs_period_us"]
+        else:
+            continue
+        # A container may see its own group at the top, and nothing at the group's name.
+        group = Path(name.lstrip("/"))
+        for folder in (group, *group.parents):
+            match " ".join(_read(top / folder / file) for file in files).split():
+                case [quota, period] if quota.isdecimal():  # "max" and "-1" mean no limit
+                    yield int(quota) / int(period)
+
+
+def _read(path: Path) -> str:
+    """The text of a file of the kernel; empty where this system does not have it or hides it."""
+    try:
+        return os.fsdecode(path.read_bytes())
+    except OSError:
+        return ""

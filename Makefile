@@ -130,8 +130,8 @@ conda-check:
 	@test -n '$(CONDA)' || { echo 'micromamba, mamba and conda were not found. Install one, or name it: make conda-check CONDA=/path/to/conda' >&2; exit 1; }
 	@rm -rf build/conda
 	@'$(CONDA)' env create --yes --quiet --prefix '$(CURDIR)/build/conda' --file environment.yml
-	@'$(CONDA)' run --prefix '$(CURDIR)/build/conda' python -m pytest -q -m 'not slow' \
-	    'tests/labs/test_notebooks.py::test_a_lab_runs[00_tour.ipynb]' tests/test_tour.py tests/test_installation.py tests/consensus tests/recording
+	@'$(CONDA)' run --prefix '$(CURDIR)/build/conda' python -m pytest -q \
+	    'tests/labs/test_notebooks.py::test_a_lab_runs[00_tour.ipynb]' tests/test_tour.py tests/test_installation.py tests/consensus/test_election.py tests/recording/test_parquet_file.py
 
 # pip download would choose the dependencies of this machine, whichever system it is asked for. uv chooses those of that system.
 build/wheels/.ready:

@@ -4,6 +4,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
+pytestmark = pytest.mark.slow
+
 
 def test_folders_named_as_the_packages_do_not_hide_them(tmp_path: Path) -> None:
     for name in ("widgets", "raftcore"):

@@ -42,7 +42,7 @@ class OsDisk:
             )
         # others are not the server's
         self._names = {entry.name for entry in os.scandir(folder) if entry.name.startswith("wal.")}
-        self._files: dict[str, int] = {}  # open for appending
+        self._files: dict[str, int] = {}  # open for writing
         self._unsynced: set[str] = set()
         self._names_changed = False
         self._failed = False
@@ -84,10 +84,8 @@ class OsDisk:
         """
         if not data:
             return
-        if name not in self._files:
-            self._files[name] = self._open(name)
-        file = self._files[name]
-        before = os.fstat(file).st_size
+        file = self._file(name)
+        before = os.lseek(file, 0, os.SEEK_END)
         try:
             write_all(file, data, self._folder / name)
         except OSError:
@@ -95,12 +93,39 @@ class OsDisk:
             raise
         self._unsynced.add(name)
 
+    def rewrite(self, name: str, offset: int, data: bytes) -> None:
+        """Write the bytes again, so that the next sync covers them and the file's name.
+
+        Raises DiskFullError only on a file system that never writes in place.
+        """
+        self._overwrite(name, offset, data)
+        self._unsynced.add(name)
+        self._names_changed = True
+
+    def truncate(self, name: str, length: int) -> None:
+        """Shorten the file, for good. Raises OSError if the disk fails."""
+        file = self._file(name)
+        # Zeros first: a power failure may undo the truncation, or show freed sectors in a file.
+        self._overwrite(name, length, bytes(os.fstat(file).st_size - length))
+        sync_file(file)
+        os.ftruncate(file, length)
+
+    def _overwrite(self, name: str, offset: int, data: bytes) -> None:
+        file = self._file(name)
+        os.lseek(file, offset, os.SEEK_SET)
+        write_all(file, data, self._folder / name)
+
+    def _file(self, name: str) -> int:
+        if name not in self._files:
+            self._files[name] = self._open(name)
+        return self._files[name]
+
     def _open(self, name: str) -> int:
         if self._reserved is not None:
             os.close(self._reserved)
             self._reserved = None
         try:
-            file = os.open(self._folder / name, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
+            file = os.open(self._folder / name, os.O_WRONLY | os.O_CREAT, 0o600)
         except OSError as error:
             if error.errno not in _FULL:
                 raise

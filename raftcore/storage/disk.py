@@ -1,4 +1,4 @@
-"""The interface between a server and its disk: append-only files and a sync.
+"""The interface between a server and its disk: files that grow at their end, and a sync.
 
 A process crash loses nothing that was written, since the operating system still has it. A power
 failure keeps for certain only what a sync has confirmed. Of the rest it may keep all, nothing, or
@@ -11,7 +11,7 @@ from typing import Protocol
 
 
 class Disk(Protocol):
-    """Append-only files by name.
+    """Files by name. Only recovery does more than append to them and remove them.
 
     A file that was never appended to does not exist, and reads as empty.
     """
@@ -28,6 +28,16 @@ class Disk(Protocol):
         Until a sync, a power failure may lose the bytes, some of their sectors or the file itself.
         Raises DiskFullError if they do not fit; then none of them is written.
         """
+
+    def rewrite(self, name: str, offset: int, data: bytes) -> None:
+        """Write again the bytes that were read from `offset` to the end of the file, so that the
+        next sync covers them and the file's name.
+
+        Since they are the same, a power failure loses nothing that it would have kept otherwise.
+        """
+
+    def truncate(self, name: str, length: int) -> None:
+        """Shorten the file. No power failure brings the removed bytes back, even without a sync."""
 
     def remove(self, name: str) -> None:
         """Remove the file, if it exists. Until a sync, a power failure may bring it back."""

@@ -34,18 +34,24 @@ class _File:
     synced_end: a sync has covered everything before it.
     lost: the parts of that which are lost all the same.
     unsynced: number and end of each later append.
+    rewritten: number and offset of a rewrite that no sync has covered yet.
     """
 
-    __slots__ = ("content", "lost", "synced_end", "unsynced")
+    __slots__ = ("content", "lost", "rewritten", "synced_end", "unsynced")
 
     def __init__(self) -> None:
         self.content = bytearray()
         self.synced_end = 0
         self.lost: list[tuple[int, int]] = []  # begin and end, in order, never adjacent
         self.unsynced: deque[tuple[int, int]] = deque()
+        self.rewritten: tuple[int, int] | None = None
 
     def mark_synced(self, number: int, kept: bool) -> None:
         """Record that a sync covered all appends up to this one, and whether it kept them."""
+        if self.rewritten and self.rewritten[0] <= number:
+            if kept:
+                self._forget_lost_from(self.rewritten[1])
+            self.rewritten = None
         begin = self.synced_end
         while self.unsynced and self.unsynced[0][0] <= number:
             self.synced_end = self.unsynced.popleft()[1]
@@ -53,6 +59,18 @@ class _File:
             if self.lost and self.lost[-1][1] == begin:
                 begin, _ = self.lost.pop()
             self.lost.append((begin, self.synced_end))
+
+    def _forget_lost_from(self, offset: int) -> None:
+        self.lost = [(begin, min(end, offset)) for begin, end in self.lost if begin < offset]
+
+    def truncate(self, length: int) -> None:
+        """Remove everything from `length` on."""
+        del self.content[length:]
+        self.synced_end = min(self.synced_end, length)
+        self._forget_lost_from(length)
+        self.unsynced = deque(
+            (number, min(end, length)) for number, end in self.unsynced if self.synced_end < length
+        )
 
     def lose_power(self, random: Random) -> None:
         """Remove what faults have lost, and a random part of what was not synced."""
@@ -65,6 +83,7 @@ class _File:
         self.synced_end = survived
         self.lost.clear()
         self.unsynced.clear()
+        self.rewritten = None
 
     def _survivors(self, random: Random) -> int:
         """Draw the new length of the file and which of its unsynced sectors were written; others
@@ -120,7 +139,7 @@ class SimDisk:
         # Directory changes since the last sync: number of the change, name, and the file that had
         # this name before, if any.
         self.unsynced_names: list[tuple[int, str, _File | None]] = []
-        self.changes = 0  # appends and removals so far
+        self.changes = 0  # writes and removals so far
         # Syncs in progress by their number: the changes and the failures before each, and whom it
         # reports to.
         self._syncs: dict[int, tuple[int, int, Callable[[bool], None]]] = {}
@@ -140,10 +159,10 @@ class SimDisk:
 
     @property
     def keeps_all(self) -> bool:
-        """Whether a power failure now would lose nothing."""
+        """Whether every write is synced, so that a power failure now would lose nothing."""
         # called after each step, and a generator is slower
         for file in self.files.values():  # noqa: SIM110
-            if file.unsynced or file.lost:
+            if file.unsynced or file.lost or file.rewritten:
                 return False
         return True
 
@@ -182,6 +201,17 @@ class SimDisk:
                 f"the disk is full: {used_bytes} of its {capacity_bytes} bytes are used, "
                 f"and {more_bytes} more for {name} do not fit"
             )
+
+    def rewrite(self, name: str, offset: int, data: bytes) -> None:
+        """Let the next sync keep these bytes, even if an earlier one has lost them."""
+        file = self.files[name]
+        assert file.content[offset:] == data
+        self.changes += 1
+        file.rewritten = self.changes, offset
+
+    def truncate(self, name: str, length: int) -> None:
+        """Shorten the file, for good."""
+        self.files[name].truncate(length)
 
     def remove(self, name: str) -> None:
         """Remove the file. Until a sync, a power failure may bring it back."""

@@ -3,11 +3,10 @@
 
 - Each file starts with a checkpoint of everything before it, so only the newest file is needed.
   Older files are removed once a sync has confirmed that checkpoint.
-- Recovery copies what it reads to a new file, and nothing may be acknowledged before that is
-  synced. The data may only be in the operating system's cache, after a process crash or a failed
-  sync. PostgreSQL's StartupXLOG syncs its whole data directory for the same reason.
-- No file is ever changed in the middle. If a server stops before its first sync, the next recovery
-  replaces the unsynced copy, so at most one remains.
+- Recovery writes again, in place, the records of which no later one proves that they were synced,
+  and nothing may be acknowledged before the next sync. They may only be in the operating system's
+  cache: after a process crash, or after a failed sync, which a mere second sync does not repair.
+  So recovery needs no free space, and never writes what is known to be safe.
 - If a power failure left only part of a record that was never synced, that record and everything
   after it are dropped. Any other damage may hide acknowledged data: the log then raises an error
   and changes nothing.
@@ -17,7 +16,6 @@ from collections.abc import Callable
 
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal_format import (
-    SECTOR_BYTES,
     Damage,
     Recovered,
     encode_record,
@@ -101,14 +99,12 @@ class WriteAheadLog:
         self._oldest = generation
 
     def recover(self) -> Recovered:
-        """Read the newest file with a complete first record, and copy its contents to a new file.
+        """Read the newest file with a complete first record, and continue after its last one.
 
         An empty disk is left as it is.
 
         Nothing of it may be acknowledged before a `sync`. Raises CorruptLogError if the file is
-        damaged, DiskReadError if it can't be read, and DiskFullError if the new file does not fit
-        beside the others. The disk is then unchanged, except that an unsynced copy from an earlier
-        recovery may be gone.
+        damaged, and DiskReadError if it can't be read. The disk is then unchanged.
         """
         present = generations(self.disk.names())
         if not present:
@@ -117,48 +113,20 @@ class WriteAheadLog:
         damage, recovered = reading.damage, reading.recovered
         if damage and not damage.torn:
             raise CorruptLogError(describe_damage(file_name(generation), damage))
-        self._oldest, newest = present[0], present[-1]
-        checkpoint = Checkpoint(recovered.hard_state, recovered.snapshot, tuple(recovered.entries))
-        if newest - 1 in present and self._is_spare(
-            newest, encode_record(checkpoint, newest), present[:-1], recovered
-        ):
-            self.disk.remove(file_name(newest))
-            self._begin(newest, checkpoint)
-        else:
-            self._begin(newest + 1, checkpoint)
+        self._oldest, self._generation, self._name = present[0], generation, file_name(generation)
+        self._synced_bytes = reading.synced_bytes
+        self._end = reading.synced_bytes + len(reading.unproven)
+        # New records will take the places of torn ones, whose fragments would be valid there.
+        for newer in range(present[-1], generation, -1):
+            self.disk.truncate(file_name(newer), 0)
+            self.disk.remove(file_name(newer))
+        if damage:
+            self.disk.truncate(self._name, self._end)
+        self.disk.rewrite(self._name, reading.synced_bytes, reading.unproven)
         return recovered
 
     def _content(self, generation: int) -> bytes:
         return self.disk.read(file_name(generation))
-
-    def _is_spare(self, newest: int, copy: bytes, older: list[int], recovered: Recovered) -> bool:
-        """Whether the newest file is an unsynced copy from an earlier recovery, which can be
-        removed without losing anything.
-
-        There is one before it, and the files before it must have the same contents. They must also
-        be synced, and they are: if a sync had confirmed the newest file, they would have been
-        removed, and only a power failure can have brought them back. The replacement must be
-        identical byte for byte, because a file system may show sectors of a removed file in a new
-        one.
-        """
-        if not is_part_of(self._content(newest), copy):
-            return False
-        before = newest_complete_file(older, self._content)[1]
-        return before.recovered == recovered and (before.damage is None or before.damage.torn)
-
-
-def is_part_of(content: bytes, copy: bytes) -> bool:
-    """Whether a power failure during the write of `copy` may have left this content: some of its
-    sectors, and zeros for the others.
-
-    >>> is_part_of(bytes(SECTOR_BYTES) + b"b", b"a" * SECTOR_BYTES + b"bc"), is_part_of(b"b", b"a")
-    (True, False)
-    """
-    sectors = range(0, len(content), SECTOR_BYTES)
-    return all(
-        copy.startswith(content[begin : begin + SECTOR_BYTES].rstrip(b"\0"), begin)
-        for begin in sectors
-    )
 
 
 def generations(names: list[str]) -> list[int]:

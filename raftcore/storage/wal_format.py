@@ -119,10 +119,15 @@ class Damage(Struct, frozen=True):
 class FileContents(Struct):
     """The state that a file describes, as far as it can be read, and the damage that ended it
     early.
+
+    synced_bytes: how much of the file a sync had covered, as its records prove.
+    unproven: the bytes from there to the end of the last complete record.
     """
 
     recovered: Recovered
     damage: Damage | None = None
+    synced_bytes: int = 0
+    unproven: bytes = b""
 
     @property
     def is_empty(self) -> bool:
@@ -256,12 +261,14 @@ def read_records(data: bytes, generation: int) -> FileContents:
         if isinstance(found, _Flaw):
             flaw = found
             break
-        payload, end = found
+        payload, end, reading.synced_bytes = found
         reason = _apply_record(reading.recovered, payload, number, generation)
         if reason:
             flaw = _Flaw(offset, True, reason)
             break
         offset, number = end, number + 1
+    if not flaw or flaw.offset:  # the header is intact
+        reading.unproven = data[reading.synced_bytes : offset]
     if flaw:
         torn = not flaw.was_written and not _is_proven(data, flaw.offset, seed)
         reading.damage = Damage(flaw.offset, number, torn, flaw.reason)
@@ -299,8 +306,8 @@ def _header_flaw(data: bytes) -> _Flaw | None:
     )
 
 
-def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int] | _Flaw:
-    """The payload and the end of the record at `offset`."""
+def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int, int] | _Flaw:
+    """The payload and the end of the record at `offset`, and how many bytes were synced then."""
     parts: list[bytes] = []
     while True:
         fragment = _fragment(data, offset, seed)
@@ -311,7 +318,7 @@ def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int] | _Flaw:
         parts.append(fragment.payload)
         offset = fragment.end
         if fragment.kind & _LAST:
-            return b"".join(parts), offset
+            return b"".join(parts), offset, fragment.synced_bytes
 
 
 def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:

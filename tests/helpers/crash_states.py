@@ -37,6 +37,15 @@ class CrashStateDisk:
         self.changes.append((name, data))
         self.written[name] = self.read(name) + data
 
+    def rewrite(self, name: str, offset: int, data: bytes) -> None:
+        """No sync fails here, so the next one covers these bytes anyway."""
+        assert self.written[name][offset:] == data
+
+    def truncate(self, name: str, length: int) -> None:
+        self.before_each()
+        assert self.written[name] == self.synced[name], "only a power failure tears a record here"
+        self.written[name] = self.synced[name] = self.synced[name][:length]
+
     def remove(self, name: str) -> None:
         self.before_each()
         if self.written.pop(name, None) is not None:

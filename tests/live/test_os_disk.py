@@ -33,9 +33,30 @@ def test_a_log_is_recovered_from_files(tmp_path: Path):
         wal = WriteAheadLog(disk)
         found = wal.recover()
         assert (found.hard_state, tuple(found.entries)) == (HardState(1, "S1"), entries)
-        assert sorted(disk.names()) == ["wal.1", "wal.2"]
         assert sync(wal)
-        assert disk.names() == ["wal.2"]
+        assert disk.names() == ["wal.1"]
+
+
+def test_recovery_erases_a_torn_record_and_rewrites_the_last_one_in_place(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    with closing(OsDisk(tmp_path)) as disk:
+        wal = WriteAheadLog(disk)
+        wal.append(HardState(1, "S1"))
+        intact = disk.read("wal.1")
+        disk.append("wal.1", b"torn")
+    file = tmp_path / "wal.1"
+    with closing(OsDisk(tmp_path)) as disk:
+        synced: list[bytes] = []
+        monkeypatch.setattr(os_disk, "sync_file", lambda _: synced.append(file.read_bytes()))
+        wal = WriteAheadLog(disk)
+        wal.recover()
+        assert sync(wal)
+        assert synced == [intact + bytes(4), intact, intact]  # the last sync is the directory's
+        wal.append(HardState(2))
+    with closing(OsDisk(tmp_path)) as disk:
+        assert WriteAheadLog(disk).recover().hard_state == HardState(2)
+        assert disk.names() == ["wal.1"]
 
 
 def test_a_sync_covers_written_files_and_the_directory_once(

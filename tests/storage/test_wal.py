@@ -14,7 +14,7 @@ from helpers.wal_harness import (
 )
 
 from raftcore.storage.sim_disk import SimDisk
-from raftcore.storage.wal import WriteAheadLog, generations, is_part_of
+from raftcore.storage.wal import WriteAheadLog, generations
 from raftcore.storage.wal_format import Recovered, encode_record
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.disk_state import DiskState
@@ -54,32 +54,6 @@ def test_log_continues_after_a_power_failure(seed: int) -> None:
 # ---- recovery
 
 
-def test_recovery_writes_a_new_file_and_the_next_sync_removes_the_others() -> None:
-    writer = wal_harness_without_delay()
-    writer.step("vote", "write", "sync")
-    before = writer.disk.read("wal.1")
-    expected = writer.states[-1]
-    assert writer.recover() == expected
-    assert writer.disk.names() == ["wal.1", "wal.2"]
-    assert writer.disk.read("wal.1") == before
-    writer.sync()
-    assert writer.disk.names() == ["wal.2"]
-    assert writer.recover() == expected
-
-
-@pytest.mark.parametrize(
-    "steps, file_count",
-    [(["vote", "write", "sync"], 2), (["vote", "compact", "vote", "compact"], 3)],
-)
-def test_repeated_recoveries_leave_one_unsynced_copy(steps: list[str], file_count: int) -> None:
-    writer = wal_harness_without_delay()
-    writer.step(*steps)
-    expected = writer.states[-1]
-    for _ in range(3):
-        assert writer.recover() == expected
-        assert writer.disk.names() == [f"wal.{number}" for number in range(1, file_count + 1)]
-
-
 def test_recovery_of_a_disk_without_a_log_writes_nothing() -> None:
     disk = disk_on(Clock())
     assert WriteAheadLog(disk).recover() == Recovered(HardState(), None, [])
@@ -92,7 +66,7 @@ def test_recovery_of_a_disk_without_a_log_writes_nothing() -> None:
     ids=["after a failed sync", "after a crash of the process"],
 )
 def test_recovered_records_survive_a_power_failure_after_a_sync(fault: DiskState | None) -> None:
-    """Without the new file, this sync would report success and keep nothing of what the failed one
+    """Without the rewrite, this sync would report success and keep nothing of what the failed one
     lost.
     """
     for seed in range(20):
@@ -117,15 +91,11 @@ def test_failed_recovery_changes_nothing() -> None:
     writer = wal_harness_without_delay()
     writer.step("vote", "write", "sync")
     before, expected = files(writer.disk), writer.states[-1]
-    for fault, error in (
-        (DiskState(reads_fail=True), DiskReadError),
-        (DiskState(capacity_bytes=sum(map(len, before.values()))), DiskFullError),
-    ):
-        writer.disk.set_state(fault)
-        with pytest.raises(error):
-            WriteAheadLog(writer.disk).recover()
-        writer.disk.set_state(DiskState(sync_ms=0))
-        assert files(writer.disk) == before
+    writer.disk.set_state(DiskState(reads_fail=True))
+    with pytest.raises(DiskReadError):
+        WriteAheadLog(writer.disk).recover()
+    writer.disk.set_state(DiskState(sync_ms=0))
+    assert files(writer.disk) == before
     assert writer.recover() == expected
 
 
@@ -268,24 +238,10 @@ def test_removed_file_that_reappears_is_ignored_and_removed_again() -> None:
     writer.disk.append("wal.1", old["wal.1"])
 
     assert writer.recover() == expected
-    assert sorted(writer.disk.names()) == ["wal.1", "wal.2", "wal.3"]
+    assert sorted(writer.disk.names()) == ["wal.1", "wal.2"]
     writer.step("vote", "sync")
-    assert writer.disk.names() == ["wal.3"]
+    assert writer.disk.names() == ["wal.2"]
     assert writer.recover().hard_state.current_term == 2
-
-
-def test_synced_checkpoint_stays_if_an_old_file_with_other_contents_reappears() -> None:
-    """A copy of it could be lost in a power failure, and then the old file would count."""
-    disk = disk_on(Clock(), sync_ms=0)
-    wal = WriteAheadLog(disk)
-    wal.append(HardState(1))
-    old = disk.read("wal.1")
-    wal.compact(Checkpoint(HardState(2), None, ()))
-    wal.sync(ignore_sync)
-    disk.append("wal.1", old)
-
-    assert WriteAheadLog(disk).recover().hard_state == HardState(2)
-    assert sorted(disk.names()) == ["wal.1", "wal.2", "wal.3"]
 
 
 def test_other_files_are_no_log() -> None:
@@ -420,21 +376,3 @@ def test_entries_after_a_snapshot_can_be_overwritten() -> None:
         assert WriteAheadLog(disk).recover() == Recovered(
             HardState(1), snapshot, [Entry(1), Entry(2)]
         )
-
-
-@pytest.mark.parametrize(
-    "sectors, is_part",
-    [
-        (["a", "b", "c"], True),
-        (["a", "", "c"], True),
-        (["", "", "c"], True),
-        (["a", "b"], True),
-        (["a", "c", "c"], False),
-        (["b"], False),
-    ],
-)
-def test_interrupted_copy_has_some_of_its_sectors(sectors: list[str], is_part: bool) -> None:
-    copy = b"a" * 512 + b"b" * 512 + b"c" * 10
-    content = b"".join(sector.encode() * 512 if sector else bytes(512) for sector in sectors)
-    assert is_part_of(content[: len(copy)], copy) is is_part
-    assert not is_part_of(content[: len(copy) - 1] + b"x" * 600, copy)

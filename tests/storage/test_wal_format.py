@@ -173,7 +173,7 @@ def test_truncated_file_recovers_complete_records() -> None:
         wal = WriteAheadLog(disk)
 
         assert wal.recover() == model(RECORDS[:whole])
-        assert disk.read(FIRST) == data[:cut]
+        assert disk.read(FIRST) == data[: ends[whole] or (16 if cut >= 16 else 0)]
 
         wal.append(HardState(9, "S9"))
         assert wal.recover() == model([*RECORDS[:whole], HardState(9, "S9")])

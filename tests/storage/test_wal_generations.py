@@ -1,25 +1,10 @@
-"""Which file the write-ahead log writes after a recovery or a compaction, and how much of it counts
-as synced.
-"""
+"""How much of a new file of the write-ahead log counts as synced."""
 
 from helpers.wal_harness import Clock, disk_on, ignore_sync
 
-from raftcore.storage.wal import WriteAheadLog, generations
+from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import encode_record
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState
-
-
-def test_each_recovery_writes_the_next_generation() -> None:
-    clock = Clock()
-    disk = disk_on(clock)
-    wal = WriteAheadLog(disk)
-    wal.append(HardState(1))
-    for generation in (2, 3):
-        wal = WriteAheadLog(disk)
-        wal.recover()
-        assert generations(disk.names()) == [generation - 1, generation]
-        wal.sync(ignore_sync)
-        clock.run_for(5)
 
 
 def test_a_sync_that_began_before_a_compaction_confirms_nothing_in_the_new_file() -> None:

@@ -1,30 +1,24 @@
-"""Repeated restarts that end before the first sync do not fill the disk."""
+"""Recovery continues in the file that it has read, and needs no free space."""
 
 from random import Random
 
 import pytest
-from helpers.wal_harness import SYNC_MS, files, wal_harness_with_seed
+from helpers.wal_harness import SYNC_MS, files, wal_harness_with_seed, wal_harness_without_delay
 
 from raftcore import Cluster
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import DiskFullError
-
-RESTARTS = 40
 
 
 @pytest.mark.parametrize("before", ["", "compact", "write"])
-def test_process_crashes_before_the_first_sync_leave_one_copy(before: str) -> None:
+def test_restarts_on_a_full_disk_change_no_file(before: str) -> None:
     writer = wal_harness_with_seed(0)
     writer.step("vote", "big", "write", "sync", "wait", "wait", *before.split())
-    expected = writer.states[-1]
-    most = len(writer.disk.names()) + 1
-    for _ in range(RESTARTS):
+    expected, content = writer.states[-1], files(writer.disk)
+    writer.disk.set_state(DiskState(sync_ms=SYNC_MS, capacity_bytes=1))
+    for _ in range(3):
         writer.disk.process_crash()
         assert writer.recover() == expected
-        assert len(writer.disk.names()) <= most
-    assert len(writer.disk.unsynced_names) < RESTARTS, (
-        "nor does the disk remember all that it has removed"
-    )
+        assert files(writer.disk) == content
     writer.step("sync", "wait", "wait")
 
     assert len(writer.disk.names()) == 1
@@ -32,43 +26,76 @@ def test_process_crashes_before_the_first_sync_leave_one_copy(before: str) -> No
     assert writer.recover() == expected
 
 
-@pytest.mark.parametrize("seed", range(20))
-def test_power_failures_before_the_first_sync_leave_at_most_one_copy(seed: int) -> None:
-    writer = wal_harness_with_seed(seed)
-    writer.step("vote", "big", "write", "sync", "wait", "wait")
+def test_recovery_writes_only_what_is_not_proven_to_be_synced(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    writer, written = wal_harness_without_delay(), []
+    writer.step("big", "sync")
+    proven = len(writer.disk.read("wal.1"))
+    writer.step("vote", "write", "sync")
+    monkeypatch.setattr(writer.disk, "rewrite", lambda *given: written.append(given))
+    writer.recover()
+
+    assert written == [("wal.1", proven, writer.disk.read("wal.1")[proven:])]
+
+
+@pytest.mark.parametrize("lost", ["vote big", "compact vote"])
+@pytest.mark.parametrize("failures", [1, 2])
+def test_what_failed_syncs_lost_is_kept_by_the_sync_after_recovery(
+    lost: str, failures: int
+) -> None:
+    writer = wal_harness_without_delay()
+    writer.step("vote", "sync")
+    writer.disk.set_state(DiskState(sync_ms=0, sync_fails=True))
+    for _ in range(failures):
+        writer.step(*lost.split(), "sync", "recover")
     expected = writer.states[-1]
-    for _ in range(RESTARTS):
-        writer.disk.crash(
-            writer.random
-        ) if writer.random.random() < 0.5 else writer.disk.process_crash()
-        assert writer.recover() == expected
-        assert len(writer.disk.names()) == 2
+    writer.disk.set_state(DiskState(sync_ms=0))
+    writer.sync()
+    writer.disk.crash(Random(0))
+
+    assert writer.recover() == expected
 
 
-def test_disk_with_room_for_one_restart_has_room_for_many() -> None:
-    writer = wal_harness_with_seed(0)
-    writer.step("vote", "big", "write", "sync", "wait", "wait")
-    expected, used_bytes = writer.states[-1], sum(map(len, files(writer.disk).values()))
-    writer.disk.set_state(DiskState(sync_ms=SYNC_MS, capacity_bytes=2 * used_bytes + 100))
-    try:
-        for _ in range(RESTARTS):
-            writer.disk.process_crash()
-            assert writer.recover() == expected
-    except DiskFullError as error:
-        pytest.fail(str(error))
+def test_record_behind_a_torn_one_does_not_return_when_the_gap_is_filled() -> None:
+    writer = wal_harness_without_delay()
+    writer.step("vote", "sync")
+    synced = writer.disk.read("wal.1")
+    writer.vote()
+    gap = len(writer.disk.read("wal.1")) - len(synced)
+    writer.big()
+    writer.disk.files["wal.1"].content[len(synced) : len(synced) + gap] = bytes(gap)
+    writer.recover()
+    assert writer.disk.read("wal.1") == synced
+    writer.step("vote", "sync")
+    writer.disk.crash(Random(0))
+
+    assert writer.recover().entries == []
 
 
-def test_repeatedly_killed_server_does_not_fill_its_disk() -> None:
-    cluster = Cluster(3, seed=1)
-    cluster.run_until(lambda view: view.leader)
-    for number in range(20):
-        cluster.submit("C1", f"SET x {number}")
-        cluster.run_for(100)
-    cluster.crash("S1", power_loss=False)
-    sizes = []
-    for _ in range(RESTARTS):
-        cluster.restart("S1")
-        sizes.append(sum(len(file.content) for file in cluster._world.disks["S1"].files.values()))
-        cluster.crash("S1", power_loss=False)
+def test_torn_checkpoint_is_removed_and_its_name_is_used_again() -> None:
+    writer = wal_harness_without_delay()
+    writer.step("vote", "big", "sync")
+    writer.disk.append("wal.2", b"torn")
+    writer.recover()
+    assert writer.disk.names() == ["wal.1"]
+    writer.step("compact", "vote", "sync")
+    expected = writer.states[-1]
 
-    assert sizes[-1] == sizes[0]
+    assert writer.disk.names() == ["wal.2"]
+    assert writer.recover() == expected
+
+
+def test_cluster_restarts_from_disks_that_are_more_than_half_full() -> None:
+    cluster = Cluster(3, seed=1, checks="full")
+    for server in cluster.server_ids:
+        cluster.set_disk(server, capacity_bytes=100_000)
+    for number in range(52):
+        assert cluster.client("C1").set(f"k{number}", "v" * 1_000).ok
+    for server in cluster.server_ids:
+        cluster.crash(server)
+        cluster.restart(server)
+    cluster.run_for(3_000)
+
+    assert cluster.client("C2").get("k51").value == "v" * 1_000
+    assert not cluster.violations

@@ -14,13 +14,22 @@ NO_POSITION = -1
 """Instead of a position in the trace, if there is none or it is unknown."""
 
 
+def is_same_entry(one: Entry, other: Entry) -> bool:
+    """Whether two entries are the same as in the paper: in term and command (§5.3).
+
+    Their sessions and times matter only through what the state machine does with them.
+    """
+    return one.term == other.term and one.command == other.command
+
+
 # with gc=False, releasing a long log would exhaust the stack: each entry releases the one before it
 class EntryNode(Struct, eq=False):
     """An entry at its place in a log.
 
     parent: the entry before it; None if that is unknown. at, server: the position in the trace
     where it was first appended, and the server. latest_configuration: the latest one up to this
-    entry, with its index. sibling: the previous node with the same index.
+    entry, with its index. sibling: the previous node with the same index. variants: the entry
+    by server, once one has appended it with another session or time than the first.
     """
 
     index: Index
@@ -30,11 +39,16 @@ class EntryNode(Struct, eq=False):
     server: ServerId = ""
     latest_configuration: tuple[Index, Configuration] | None = None
     sibling: "EntryNode | None" = None
+    variants: dict[ServerId, Entry] | None = None
 
     @property
     def term(self) -> Term:
         """The entry's term."""
         return self.entry.term
+
+    def entry_on(self, server: ServerId) -> Entry:
+        """The entry with the session and time that it has on this server."""
+        return self.variants.get(server, self.entry) if self.variants else self.entry
 
     def may_contain(self, other: "EntryNode") -> bool:
         """Whether the log that ends here contains the other entry; True if too little of the log is
@@ -47,17 +61,23 @@ class EntryNode(Struct, eq=False):
 
 
 class EntryTree:
-    """All entries, by index. root: the parent of every first entry, with index 0 and term 0."""
+    """All entries, by index. root: the parent of every first entry, with index 0 and term 0.
+
+    with_variants: the nodes that have variants.
+    """
 
     def __init__(self) -> None:
         self.root = EntryNode(0, Entry(0), None)
+        self.with_variants: list[EntryNode] = []
         self._latest: dict[Index, EntryNode] = {}
 
     def find(self, parent: EntryNode, entry: Entry) -> EntryNode | None:
         """The node of this entry after `parent`, if there is one."""
         found = self._latest.get(parent.index + 1)
         while found is not None:
-            if found.parent is parent and (found.entry is entry or found.entry == entry):
+            if found.parent is parent and (
+                found.entry is entry or is_same_entry(found.entry, entry)
+            ):
                 return found
             found = found.sibling
         return None
@@ -66,6 +86,11 @@ class EntryTree:
         """The node of this entry after `parent`; a new one if there is none."""
         found = self.find(parent, entry)
         if found is not None:
+            if found.variants is None and found.entry != entry:
+                found.variants = {}
+                self.with_variants.append(found)
+            if found.variants is not None:
+                found.variants[server] = entry
             return found
         index, command = parent.index + 1, entry.command
         latest_configuration = (

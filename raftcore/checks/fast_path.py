@@ -47,7 +47,11 @@ class FastPath:
         nodes = []
         for entry in event.entries:
             found = find(last, entry)
-            if found is None:
+            if (
+                found is None
+                or found.variants
+                or not (found.entry is entry or found.entry == entry)
+            ):
                 return self.check_all(position, event)
             nodes.append(found)
             last = found

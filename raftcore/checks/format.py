@@ -1,8 +1,13 @@
-"""How sentences name servers, entries, values and configurations."""
+"""How sentences name servers, entries, values and configurations.
+
+A sentence about two things that differ gets both from a `contrast` function, so that they never
+look the same.
+"""
 
 from collections.abc import Iterable
 
 from raftcore.statemachine.command_text import format_command
+from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -34,6 +39,50 @@ def describe_entry(entry: Entry) -> str:
     if isinstance(command, Configuration):
         return f"the configuration ({describe_configuration(command)})"
     return shorten(format_command(command))
+
+
+def contrast(one: str | None, other: str | None) -> tuple[str, str]:
+    """Two values as `shorten` gives them; if these look the same, with the first difference.
+
+    >>> contrast("v" * 99 + "1", "v" * 99 + "2")
+    ('vvvvvvvvvvvv…vvvvvvvv1', 'vvvvvvvvvvvv…vvvvvvvv2')
+    >>> contrast("nothing", None), contrast("a", "a ")
+    (("'nothing'", 'nothing'), ("'a'", "'a '"))
+    """
+    if one == other or not _look_alike(shorten(one), shorten(other)):
+        return shorten(one), shorten(other)
+    if one is None or other is None:
+        return ("nothing", repr(other)) if one is None else (repr(one), "nothing")
+    differing = (at for at, pair in enumerate(zip(one, other, strict=False)) if pair[0] != pair[1])
+    begin = next(differing, min(len(one), len(other))) - 8
+    if begin > 12:
+        one, other = (f"{text[:12]}…{text[begin:]}" for text in (one, other))
+    one, other = shorten(one), shorten(other)
+    return (repr(one), repr(other)) if _look_alike(one, other) else (one, other)
+
+
+def _look_alike(one: str, other: str) -> bool:
+    return one.split() == other.split()  # a browser collapses white space
+
+
+def contrast_entries(one: Entry, other: Entry) -> tuple[str, str]:
+    """Two entries by their commands, and by their terms where the commands are the same."""
+    first, second = describe_entry(one), describe_entry(other)
+    if isinstance(one.command, Command) and isinstance(other.command, Command):
+        first, second = contrast(format_command(one.command), format_command(other.command))
+    if first == second and one.term != other.term:
+        return f"{first} of term {one.term}", f"{second} of term {other.term}"
+    return first, second
+
+
+def contrast_times(*times_ms: float) -> list[str]:
+    """Times with three decimals, or with all if different ones would look the same.
+
+    >>> contrast_times(1, 2.5), contrast_times(1.0, 1.0001)
+    (['1.000 ms', '2.500 ms'], ['1.0 ms', '1.0001 ms'])
+    """
+    texts = [f"{time_ms:.3f} ms" for time_ms in times_ms]
+    return texts if len(set(texts)) == len(set(times_ms)) else [f"{it!r} ms" for it in times_ms]
 
 
 def describe_configuration(configuration: Configuration) -> str:

@@ -92,6 +92,14 @@ class RunState:
         """The highest index that was committed in an earlier term than this."""
         return bisect_left(self.commitments, term, key=_TERM) - 1
 
+    def committed_entry(self, index: Index) -> Entry:
+        """The entry as it was committed first; as it was appended first if a faulty rule has
+        dropped its client since.
+        """
+        node = self.committed[index]
+        entry = node.entry_on(self.commitments[index].server)
+        return entry if entry.client_id else node.entry
+
     def request(self, client: ClientId, sequence_num: int) -> Request | None:
         """A client's command with this sequence number, if it sent one."""
         return self.requests.get(client, _NO_REQUESTS).get(sequence_num)
@@ -222,10 +230,11 @@ class RunState:
             self._commit(node, commitment)
 
     def _commit(self, node: EntryNode, commitment: Commitment) -> None:
-        index, entry = node.index, node.entry
+        index = node.index
         self.committed.append(node)
         self.commitments.append(commitment)
         self.committed_index = index
+        entry = self.committed_entry(index) if node.variants else node.entry
         request = self.request(entry.client_id, entry.sequence_num)
         if request is None:
             return

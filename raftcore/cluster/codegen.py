@@ -7,7 +7,7 @@ of other packages are not imported unless they are trusted.
 """
 
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Any, TypeAlias
 
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
@@ -24,6 +24,9 @@ from raftcore.vocabulary.scenario import Scenario
 
 INDENT = "    "
 
+Refused: TypeAlias = Mapping[int, type[Exception]]
+NONE_REFUSED: Refused = {}
+
 
 def as_code(
     scenario: Scenario,
@@ -31,23 +34,21 @@ def as_code(
     trusted: bool = False,
     state_invariants: bool = False,
     reference: Reference = None,
+    refused: Refused = NONE_REFUSED,
 ) -> str:
     """Lines of Python that repeat the run up to now.
 
     trusted: import the run's rules also from other packages than this one. state_invariants,
-    reference: as the run had them.
+    reference: as the run had them. refused: the errors that actions may raise, by their places.
     """
     names = RuleNames(trusted, reference)
-    return (
-        "\n".join(
-            [
-                *import_lines(scenario, ["Cluster"], names),
-                "",
-                *_run(scenario, now_ms, names, state_invariants),
-            ]
-        )
-        + "\n"
-    )
+    lines = [
+        *(["from contextlib import suppress"] if refused else []),
+        *import_lines(scenario, ["Cluster", *{it.__name__ for it in refused.values()}], names),
+        "",
+        *_run(scenario, now_ms, names, state_invariants, refused),
+    ]
+    return "\n".join(lines) + "\n"
 
 
 def as_test(
@@ -107,16 +108,22 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
 
 
 def _run(
-    scenario: Scenario, now_ms: float, rule_names: RuleNames, state_invariants: bool
+    scenario: Scenario,
+    now_ms: float,
+    rule_names: RuleNames,
+    state_invariants: bool,
+    refused: Refused = NONE_REFUSED,
 ) -> Iterator[str]:
     checks = ['checks="full"'] if state_invariants else []
     yield f"cluster = Cluster({', '.join([*cluster_arguments(scenario, rule_names), *checks])})"
     clock_ms = 0.0
-    for action in scenario.actions:
+    for place, action in enumerate(scenario.actions):
         if action.at_ms > clock_ms:
             clock_ms = action.at_ms
             yield f"cluster.run_to({clock_ms!r})"
-        yield f"cluster.{_call(action, rule_names)}"
+        if place in refused:
+            yield f"with suppress({refused[place].__name__}):  # not possible with correct rules"
+        yield f"{INDENT * (place in refused)}cluster.{_call(action, rule_names)}"
     # without delays, much may follow the last action at the same time
     if now_ms > clock_ms or scenario.actions:
         yield f"cluster.run_to({now_ms!r})"

@@ -14,7 +14,7 @@ from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
-from raftcore.cluster.codegen import INDENT, as_code
+from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
 from raftcore.custom_rules.determinism import (
     NONDETERMINISTIC,
     Suspects,
@@ -27,7 +27,14 @@ from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.progress_line import progress_callback, silent
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES, RunStatistics
-from raftcore.fuzz.runner import LINEARIZABILITY, RunResult, replay, run_seed, with_long_timeout
+from raftcore.fuzz.runner import (
+    LINEARIZABILITY,
+    REFUSALS,
+    RunResult,
+    replay,
+    run_seed,
+    with_long_timeout,
+)
 from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.fuzz.shrink import replay_without_actions, shrink
 from raftcore.vocabulary.config import Config
@@ -74,10 +81,9 @@ class Counterexample(Struct, frozen=True):
     def _is_of_state_invariants(self) -> bool:
         return any(self.violation.property == invariant.name for invariant in STATE_INVARIANTS)
 
-    def _code(self, scenario: Scenario, until_ms: float) -> str:
-        return as_code(
-            scenario, until_ms, True, self._is_of_state_invariants, self.rules.reference_names()
-        )
+    def _code(self, scenario: Scenario, until_ms: float, refused: Refused = NONE_REFUSED) -> str:
+        reference = self.rules.reference_names()
+        return as_code(scenario, until_ms, True, self._is_of_state_invariants, reference, refused)
 
     def as_code(self) -> str:
         """Python code that reproduces the violation."""
@@ -88,7 +94,8 @@ class Counterexample(Struct, frozen=True):
         # The assertion makes its own requests. Corrected rules may refuse the recorded ones, such
         # as a second transfer to the same server.
         scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
-        imports, _, run = self._code(scenario, until_ms).partition("\n\n")
+        code = self._code(scenario, until_ms, _refused_by_raft(scenario))
+        imports, _, run = code.partition("\n\n")
         more, assertion = _ASSERTIONS.get(
             self.violation.property, ("", "assert not cluster.violations")
         )
@@ -103,6 +110,19 @@ class Counterexample(Struct, frozen=True):
             f"seed {self.seed}: {self.violation}\n{len(self.scenario.actions)} actions, "
             f"shrunk from {self.actions}"
         )
+
+
+def _refused_by_raft(scenario: Scenario) -> Refused:
+    """The errors of the actions that are not possible with Raft's own rules, by their places."""
+    cluster = Cluster.from_scenario(replace(scenario, actions=()), Rulebook())
+    refused: dict[int, type[Exception]] = {}
+    for place, action in enumerate(scenario.actions):
+        cluster.run_to(action.at_ms)
+        try:
+            cluster.act(action)
+        except REFUSALS as error:
+            refused[place] = type(error)
+    return refused
 
 
 _ASSERTIONS = {

@@ -135,7 +135,11 @@ def checks_needed_for(wanted: str | None) -> CheckLevel:
 def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) -> Failure | None:
     """Repeat the actions of a scenario, without those that are refused, and return the failure if
     `wanted` is violated again.
+
+    The faults end at `until_ms`, or with the last action if that is later. Otherwise it would be
+    taken during the final checks, and be missing from the failure's scenario.
     """
+    until_ms = max([until_ms, *(action.at_ms for action in scenario.actions)])
     cluster = Cluster(
         scenario.size,
         scenario.seed,
@@ -151,12 +155,22 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
             with suppress(*REFUSALS):
                 cluster.act(action)
         while cluster.now_ms < until_ms and not stop():
-            with suppress(*REFUSALS):
-                cluster.run_to(min(cluster.now_ms + REPLAY_SLICE_MS, until_ms))
+            run_past_refusals(cluster, scenario, min(cluster.now_ms + REPLAY_SLICE_MS, until_ms))
 
     with suppress(RuleError):  # the rule may have a mistake that the original run did not reach
         return _run_and_check(cluster, repeat, wanted, check_end=wanted in FINAL_PROPERTIES).failure
     return None
+
+
+def run_past_refusals(cluster: Cluster, scenario: Scenario, until_ms: float) -> None:
+    """Run a cluster that was given the scenario's actions up to and including this time, without
+    those that are refused.
+    """
+    for _ in scenario.actions:  # each may be refused
+        with suppress(*REFUSALS):
+            cluster.run_to(until_ms)
+            return
+    cluster.run_to(until_ms)
 
 
 def _run_and_check(
@@ -260,6 +274,7 @@ def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) ->
     for check_live in (
         (check_after_heal,) if wanted == CONVERGENCE else (check_while_connected, check_after_heal)
     ):
+        cluster.run_for(0)  # as in a replay, the check sees all that happens at this time
         final.before_heal = cluster.scenario, cluster.now_ms
         result = check_live(cluster)
         final.checked.update(result.checked)

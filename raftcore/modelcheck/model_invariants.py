@@ -9,10 +9,12 @@ state: two states are merged only if no invariant can tell them apart.
 from collections.abc import Callable, Iterator
 from typing import NamedTuple, TypeAlias
 
+from raftcore.checks.entry_tree import is_same_entry
+from raftcore.checks.format import contrast_entries
 from raftcore.modelcheck.server_harness import Output
 from raftcore.modelcheck.state import Packet
 from raftcore.modelcheck.transitions import ServerState, Transition
-from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
+from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.events import Committed, LogTruncated, RoleChanged
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry, RequestVote, RequestVoteReply
@@ -59,6 +61,16 @@ class GhostState(NamedTuple):
     delivered_rounds: frozenset[DeliveredRound] = frozenset()
 
 
+def _first_missing(entries: tuple[Entry, ...], log: tuple[Entry, ...]) -> Index:
+    """The first index at which a log does not have these entries; 0 if it begins with them."""
+    if log[: len(entries)] == entries:  # as nearly always, and faster
+        return 0
+    for index, entry in enumerate(entries, 1):
+        if index > len(log) or not is_same_entry(entry, log[index - 1]):
+            return index
+    return 0
+
+
 def check_transition(transition: Transition) -> BrokenInvariant | None:
     """The first invariant about a single server that this transition violates."""
     return next(_broken_by(transition), None)
@@ -85,13 +97,13 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
         before.is_leader
         and after.is_leader
         and before.current_term == after.current_term
-        and after.entries[: len(log)] != log
+        and (changed := _first_missing(log, after.entries))
     ):
         yield BrokenInvariant(
             "Leader Append-Only",
             (
                 f"{after.server} leads in term {after.current_term}, "
-                "and has changed or removed entries of its log"
+                f"and has changed or removed entry {changed} of its log"
             ),
             me,
         )
@@ -202,7 +214,7 @@ def _record_leader(
                 (leader, me),
             )
     for index, (entry, term) in enumerate(ghost_state.committed, 1):
-        if term < now and log[index - 1 : index] != (entry,):
+        if term < now and _first_missing((entry,), log[index - 1 : index]):
             why = (
                 f"entry {index} of term {entry.term} was committed in term {term}, but {me}, "
                 f"elected in term {now}, does not have it"
@@ -216,10 +228,12 @@ def _record_commit(
 ) -> tuple[GhostState, BrokenInvariant | None]:
     log, known = me.entries[: event.index], ghost_state.committed
     for index, (entry, (first, _)) in enumerate(zip(log, known, strict=False), 1):
-        if entry != first:
+        if not is_same_entry(entry, first):
+            mine, earlier = f"an entry of term {entry.term}", f"one of term {first.term}"
+            if entry.term == first.term:
+                mine, earlier = contrast_entries(entry, first)
             why = (
-                f"{me.server} commits an entry of term {entry.term} at index {index}, "
-                f"where one of term {first.term} was committed before"
+                f"{me.server} commits {mine} at index {index}, where {earlier} was committed before"
             )
             return ghost_state, BrokenInvariant("State Machine Safety", why, (me.server,))
     if not me.is_leader and event.index > len(known):
@@ -252,11 +266,13 @@ def check_log_matching(me: ServerState, other: ServerState) -> BrokenInvariant |
         ),
         0,
     )
-    if mine[:last] == others[:last]:
+    index = _first_missing(mine[:last], others)
+    if not index:
         return None
+    one, two = contrast_entries(mine[index - 1], others[index - 1])
     why = (
         f"the logs of {me.server} and {other.server} have the same term at index {last}, "
-        "but differ there or before"
+        f"but at index {index} {me.server} has {one}, and {other.server} has {two}"
     )
     return BrokenInvariant("Log Matching", why, (me.server, other.server))
 
@@ -272,7 +288,7 @@ def check_committed_is_durable(
     kept = {
         server_state.server
         for server_state in servers
-        if server_state.synced_entries[: me.commit_index] == log
+        if not _first_missing(log, server_state.synced_entries)
     }
     if is_quorum(voters, kept):
         return None

@@ -4,14 +4,13 @@ numbers from some moment on.
 
 from collections.abc import Callable
 from concurrent.futures import Executor
-from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import AnyRules, Cluster
-from raftcore.fuzz.runner import REFUSALS
+from raftcore.fuzz.runner import run_past_refusals
 from raftcore.study.campaign import campaign
 from raftcore.study.parameters import Value
 from raftcore.trace.run import require_run
@@ -101,11 +100,7 @@ def continuation(
     cluster = Cluster.from_scenario(replace(scenario, actions=actions), rules)
     cluster.run_to(at_ms)
     cluster.reseed(seed)
-    for _ in scenario.actions:  # each may be refused
-        with suppress(*REFUSALS):
-            cluster.run_to(end_ms)
-            break
-    cluster.run_to(end_ms)
+    run_past_refusals(cluster, scenario, end_ms)
     return cluster
 
 

@@ -59,6 +59,7 @@ def _plain(value: object) -> object:
         return (
             value.index,
             value.entry,
+            value.variants,
             value.at,
             value.server,
             value.parent and (value.parent.index, value.parent.entry),

@@ -3,14 +3,15 @@
 from raftcore.checks.coverage.clients import client_command_applied
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION
-from raftcore.checks.format import describe_entry, shorten
+from raftcore.checks.format import contrast, contrast_entries, describe_entry, shorten
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.state_machine import describe_effect
 from raftcore.checks.leases import is_read
+from raftcore.checks.reference_kv import apply_command
 from raftcore.checks.run_state import Request, RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.commands import Get, OpenSession, ReadMode
+from raftcore.vocabulary.commands import Append, Cas, Get, OpenSession, ReadMode, Set
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -37,9 +38,13 @@ class ClientIntegrity(Invariant):
         for node in self.state.new_nodes:
             if not is_requested(self.state, node.entry):
                 how = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
+                entry, instead = describe_entry(node.entry), ""
+                if request := self.state.request(node.entry.client_id, node.entry.sequence_num):
+                    entry, sent = contrast_entries(node.entry, Entry(node.term, request.command))
+                    instead = f"; {node.entry.client_id} sent {sent}"
                 sentence = (
-                    f"{event.server} {how} {describe_entry(node.entry)} at index {node.index}, "
-                    "which no client has sent"
+                    f"{event.server} {how} {entry} at index {node.index}, "
+                    f"which no client has sent{instead}"
                 )
                 return self.violation(position, event, sentence, (event.server,))
         return None
@@ -50,7 +55,7 @@ class ClientIntegrity(Invariant):
         if event.changed_key is None:
             return None
         if index in state.duplicates:
-            first, entry = state.duplicates[index], state.committed[index].entry
+            first, entry = state.duplicates[index], state.committed_entry(index)
             sentence = (
                 f"{event.server} applied {describe_entry(entry)} of {entry.client_id} twice, "
                 f"at index {first} and at index {index}"
@@ -76,9 +81,21 @@ class ClientIntegrity(Invariant):
             return None
         sentence = (
             f"{event.server} applied {describe_entry(node.entry)} at index {index}, "
-            f"and it wrongly {describe_effect(event)}"
+            f"and it wrongly {self._wrong_effect(node.entry, event)}"
         )
         return self.violation(position, event, sentence, (event.server,), node.at)
+
+    def _wrong_effect(self, entry: Entry, event: ev.Applied) -> str:
+        command = entry.command
+        if not isinstance(command, Set | Append | Cas):
+            return describe_effect(event)
+        if command.key != event.changed_key:
+            return f"changed {' instead of '.join(contrast(event.changed_key, command.key))}"
+        right, _ = apply_command(self.state.reference_kv.value(command.key, event.index), command)
+        if right == event.new_value:  # a compare-and-set that had to fail
+            return describe_effect(event)
+        values = contrast(event.new_value, right)
+        return f"set {shorten(command.key)} to {' instead of '.join(values)}"
 
     # ---- answers
 
@@ -98,14 +115,14 @@ class ClientIntegrity(Invariant):
             return self._check_read(position, event, event.command, request)
         if not index:
             return self._wrong_answer(position, event, request.at, " before it was committed")
-        entry = state.committed[index].entry
+        entry = state.committed_entry(index)
         if entry.sequence_num == event.sequence_num and entry.client_id == event.client:
             return self._check_write(position, event, request)
+        committed = describe_entry(entry)
+        if entry.client_id:  # the commands themselves may be equal
+            committed = f"command {entry.sequence_num} of {entry.client_id}, {committed},"
         return self._wrong_answer(
-            position,
-            event,
-            request.at,
-            f" from index {index}, where {describe_entry(entry)} is committed",
+            position, event, request.at, f" from index {index}, where {committed} is committed"
         )
 
     def _check_write(
@@ -117,13 +134,16 @@ class ClientIntegrity(Invariant):
         if index >= len(reference.applied):
             return None
         expected = reference.expected_answer(request.command, index)
-        if (event.ok, event.value) != expected:
-            problem = f"the result at index {index} was {_describe_answer(*expected)}"
-        elif reference.is_without_effect(request.command, index):
-            problem = f"the command wrongly changed nothing at index {index}"
-        else:
+        is_expected = (event.ok, event.value) == expected
+        if is_expected and not reference.is_without_effect(request.command, index):
             return None
-        answer = _describe_answer(event.ok, event.value)
+        given, right = contrast(event.value, expected[1])
+        answer = _describe_answer(event.ok, event.value, given)
+        problem = (
+            f"the command wrongly changed nothing at index {index}"
+            if is_expected
+            else f"the result at index {index} was {_describe_answer(*expected, right)}"
+        )
         return self._wrong_answer(
             position, event, request.at, f": {answer}, but {problem}", reference.applied_at[index]
         )
@@ -136,9 +156,9 @@ class ClientIntegrity(Invariant):
             index = request.index
         held = state.reference_kv.value(read.key, index)
         if event.value != held:
+            given, right = contrast(event.value, held)
             problem = (
-                f": {shorten(event.value)} at index {index}, where the value of "
-                f"{shorten(read.key)} was {shorten(held)}"
+                f": {given} at index {index}, where the value of {shorten(read.key)} was {right}"
             )
             return self._wrong_answer(position, event, request.at, problem)
         if index >= request.answered_index:
@@ -160,8 +180,8 @@ class ClientIntegrity(Invariant):
         return self.violation(position, event, sentence, (), sent_at, *earlier)
 
 
-def _describe_answer(ok: bool | None, value: str | None) -> str:
-    return ("success" if ok else "failure") + ("" if value is None else f" with {shorten(value)}")
+def _describe_answer(ok: bool | None, value: str | None, shown: str) -> str:
+    return ("success" if ok else "failure") + ("" if value is None else f" with {shown}")
 
 
 def is_requested(state: RunState, entry: Entry) -> bool:

@@ -9,8 +9,8 @@ from raftcore.checks.coverage.elections import (
 from raftcore.checks.coverage.log import entry_committed
 from raftcore.checks.coverage.membership import joint_decision
 from raftcore.checks.dispatch import on
-from raftcore.checks.entry_tree import EntryNode
-from raftcore.checks.format import describe_entry, join_with_and
+from raftcore.checks.entry_tree import EntryNode, is_same_entry
+from raftcore.checks.format import contrast_entries, describe_entry, join_with_and
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.elections import elected_without_majority, missing_majority
 from raftcore.checks.run_state import RunState
@@ -229,10 +229,13 @@ class LeaderCompleteness(Invariant):
         committed_in: Term,
         seen_at: int,
     ) -> Violation:
-        entry = (
-            f"{describe_entry(missing.entry)} at index {missing.index}, "
-            f"committed in term {committed_in}"
-        )
+        lacked, instead = describe_entry(missing.entry), ""
+        server = self.servers[leader]
+        own = server.node_at(missing.index) if server.term == term else None
+        if own and not is_same_entry(own.entry, missing.entry):
+            lacked, held = contrast_entries(missing.entry, own.entry)
+            instead = f"; it has {held} there"
+        entry = f"{lacked} at index {missing.index}, committed in term {committed_in}{instead}"
         return self.violation(
             position,
             event,

@@ -3,8 +3,8 @@
 from raftcore.checks.coverage.log import entry_appended_by_a_leader, entry_replicated
 from raftcore.checks.coverage.membership import membership_change
 from raftcore.checks.dispatch import on
-from raftcore.checks.entry_tree import NO_POSITION, EntryNode
-from raftcore.checks.format import describe_configuration, describe_entry
+from raftcore.checks.entry_tree import NO_POSITION, EntryNode, is_same_entry
+from raftcore.checks.format import contrast_entries, describe_configuration
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.traced_server import TracedServer
 from raftcore.checks.violation import Violation
@@ -57,8 +57,8 @@ class LeaderAppendOnly(Invariant):
 
 
 class LogMatching(Invariant):
-    """If two logs, present or past, have an entry with the same index and term, they are identical
-    up to there. No log has gaps.
+    """If two logs, present or past, have an entry with the same index and term, they have the
+    same terms and commands up to there. No log has gaps.
     """
 
     name = "Log Matching"
@@ -120,25 +120,36 @@ class LogMatching(Invariant):
         self, position: int, event: ev.ServerEvent, first: EntryNode, second: EntryNode
     ) -> Violation:
         where = f"at index {second.index} in term {second.term}"
-        if first.entry != second.entry:
-            entries = (
-                f"{describe_entry(first.entry)} on {first.server}, "
-                f"and {describe_entry(second.entry)} on {second.server}"
-            )
-            sentence = f"there are two entries {where}: {entries}"
+        if not is_same_entry(first.entry, second.entry):
+            sentence = f"there are two entries {where}: {_both_entries(first, second)}"
         elif first.server == second.server:
             sentence = (
                 f"{first.server} had the same entry {where} before, "
-                "but with other entries before it"
+                f"but with other entries before it{_previous_entries(first, second)}"
             )
         else:
             sentence = (
                 f"{first.server} and {second.server} have the same entry {where}, "
-                "but different entries before it"
+                f"but different entries before it{_previous_entries(first, second)}"
             )
         return self.violation(
             position, event, sentence, tuple(dict.fromkeys((first.server, second.server))), first.at
         )
+
+
+def _both_entries(first: EntryNode, second: EntryNode) -> str:
+    one, other = contrast_entries(first.entry, second.entry)
+    return f"{one} on {first.server}, and {other} on {second.server}"
+
+
+def _previous_entries(first: EntryNode, second: EntryNode) -> str:
+    """How the entries just before these differ; "" if one is unknown, or if they are the same and
+    so were a violation themselves.
+    """
+    one, other = first.parent, second.parent
+    if not (one and other and one.parent and other.parent) or is_same_entry(one.entry, other.entry):
+        return ""
+    return f": at index {one.index}, {' and '.join(contrast_entries(one.entry, other.entry))}"
 
 
 class TermsOrdered(Invariant):

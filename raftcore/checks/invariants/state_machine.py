@@ -6,10 +6,13 @@ import msgspec
 
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
-from raftcore.checks.format import describe_entry, shorten
+from raftcore.checks.entry_tree import is_same_entry
+from raftcore.checks.format import contrast, contrast_entries, join_with_and, shorten
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import SnapshotData
 
 _DECODER = msgspec.msgpack.Decoder(SnapshotData)
@@ -34,11 +37,12 @@ class StateMachineSafety(Invariant):
         other = state.first_missing(server, known)
         own, first = server.node_at(other.index), state.commitments[other.index]
         assert own  # a snapshot would contain the committed entry
-        where = (
-            f"at index {other.index}, where {first.server} had committed "
-            f"{describe_entry(other.entry)}"
+        mine, theirs = contrast_entries(own.entry, other.entry)
+        sentence = f"{event.server} committed {mine} at index {other.index}, " + (
+            f"but its log does not continue the one in which {first.server} had committed it"
+            if is_same_entry(own.entry, other.entry)
+            else f"where {first.server} had committed {theirs}"
         )
-        sentence = f"{event.server} committed {describe_entry(own.entry)} {where}"
         return self.violation(
             position, event, sentence, (first.server, event.server), first.at, other.at, own.at
         )
@@ -51,9 +55,10 @@ class StateMachineSafety(Invariant):
         first = reference.applied[event.index]
         if event.changed_key == first.changed_key and event.new_value == first.new_value:
             return None
+        one, other = _contrast_effects(first, event)
         sentence = (
-            f"index {event.index} {describe_effect(first)} on {first.server}, "
-            f"but {describe_effect(event)} on {event.server}"
+            f"index {event.index} {one} on {first.server}, but {other} on {event.server}"
+            f"{self._variants(event.index, first.server, event.server)}"
         )
         return self.violation(
             position,
@@ -62,6 +67,19 @@ class StateMachineSafety(Invariant):
             (first.server, event.server),
             reference.applied_at[event.index],
         )
+
+    def _variants(self, index: Index, first: ServerId, second: ServerId) -> str:
+        """A clause about the latest entry up to this index that two servers have with different
+        sessions or times; "" if there is none.
+        """
+        state = self.state
+        for node in reversed(state.entry_tree.with_variants):
+            one, other = node.entry_on(first), node.entry_on(second)
+            is_applied = node.index <= min(index, state.committed_index)
+            if is_applied and state.committed[node.index] is node and one != other:
+                mine, theirs = _contrast_sessions(one, other)
+                return f"; entry {node.index} has {mine} on {first}, but {theirs} on {second}"
+        return ""
 
     @on(ev.SnapshotTaken)
     def snapshot_taken(self, position: int, event: ev.SnapshotTaken) -> Violation | None:
@@ -89,8 +107,10 @@ class StateMachineSafety(Invariant):
                 f"of term {event.last_included_term}, but {commitment.server} committed an entry "
                 f"of term {node.term} there"
             )
-        elif state.reference_kv.contents(index) != decode_kv_store(event.data):
-            problem = "whose contents differ from the effects of its entries"
+        elif (right := state.reference_kv.contents(index)) != (held := decode_kv_store(event.data)):
+            problem = "whose contents differ from the effects of its entries: " + _first_wrong_key(
+                held, right
+            )
         if not problem:
             return None
         return self.violation(
@@ -100,6 +120,31 @@ class StateMachineSafety(Invariant):
             (event.server, commitment.server),
             commitment.at,
         )
+
+
+def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:
+    if one.changed_key is None or other.changed_key is None:
+        return describe_effect(one), describe_effect(other)
+    keys = contrast(one.changed_key, other.changed_key)
+    values = contrast(one.new_value, other.new_value)
+    return f"set {keys[0]} to {values[0]}", f"set {keys[1]} to {values[1]}"
+
+
+def _contrast_sessions(one: Entry, other: Entry) -> tuple[str, str]:
+    """The fields beside term and command in which two entries differ."""
+    fields = [
+        (f"{name}={mine!r}", f"{name}={theirs!r}")
+        for name in ("client_id", "sequence_num", "session_id", "at_ms")
+        if (mine := getattr(one, name)) != (theirs := getattr(other, name))
+    ]
+    return join_with_and(it for it, _ in fields), join_with_and(it for _, it in fields)
+
+
+def _first_wrong_key(held: dict[str, str] | None, right: dict[str, str]) -> str:
+    if held is None:
+        return "they can't be read"
+    key = min(key for key in held | right if held.get(key) != right.get(key))
+    return f"{shorten(key)} is {' instead of '.join(contrast(held.get(key), right.get(key)))}"
 
 
 def describe_effect(event: ev.Applied) -> str:

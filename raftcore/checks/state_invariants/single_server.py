@@ -11,7 +11,7 @@ from raftcore.checks.coverage.clients import quorum_heard, read_awaits_a_majorit
 from raftcore.checks.coverage.elections import election_started, leader_elected, timer_set
 from raftcore.checks.coverage.log import entry_committed, follower_matched, log_compacted
 from raftcore.checks.coverage.membership import membership_change
-from raftcore.checks.format import join_with_and
+from raftcore.checks.format import contrast_times, describe_configuration, join_with_and
 from raftcore.checks.state_invariants.base import StateInvariant, StateViolation, rounding_ms
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.leader_state import LeaderState
@@ -94,7 +94,12 @@ class SnapshotMatchesLog(SingleServerInvariant):
                 f"but its log has term {log.term_at(index)} there"
             )
         if index == log.base_index and log.configurations[0] != (index, snapshot.configuration):
-            return f"has a snapshot up to {index} with another configuration than its log"
+            first_index, first = log.configurations[0]
+            own, other = map(describe_configuration, (snapshot.configuration, first))
+            return (
+                f"has a snapshot up to {index} with another configuration than its log: "
+                f"({own}) instead of ({other}) at index {first_index}"
+            )
         return ""
 
 
@@ -109,8 +114,12 @@ class LatestConfigurationInUse(SingleServerInvariant):
     def find_violation(me: NodeState) -> str:
         log = me.log
         index, latest = log.configurations[-1]
-        if me.configuration != latest or log.configuration != latest:
-            return f"does not use the configuration at index {index}, the latest in its log"
+        used = log.configuration if me.configuration == latest else me.configuration
+        if used != latest:
+            return (
+                f"does not use the configuration at index {index}, the latest in its log: "
+                f"({describe_configuration(used)}) instead of ({describe_configuration(latest)})"
+            )
         if not log.base_index <= index <= log.last_index:
             return (
                 f"uses a configuration at index {index}, but its log has {log.base_index} to "
@@ -215,6 +224,8 @@ class ProgressInOrder(SingleServerInvariant):
 
 def _check_progress(me: NodeState, it: Progress) -> str:
     last_index, in_flight = me.log.last_index, it.in_flight
+    if it.next_index <= it.match_index <= last_index:
+        return "nextIndex must be higher"
     if not 0 <= it.match_index < it.next_index <= last_index + 1:
         return f"its own log ends at {last_index}"
     if (it.state is SNAPSHOT) is (it.snapshot is None):
@@ -331,10 +342,14 @@ class DeadlinesInBounds(StateInvariant):
                 f"longest timeout is {longest_ms:.3f} ms"
             )
         if me.leader_heard_ms > soon_ms:
-            return f"heard from a leader at {me.leader_heard_ms:.3f} ms, but it is {now_ms:.3f} ms"
+            return f"heard from a leader at {_in_future(me.leader_heard_ms, now_ms)}"
         if me.leader_state:
             return _check_leader_times(me, me.leader_state, now_ms, tolerance_ms)
         return _check_election_timer(me, now_ms, tolerance_ms)
+
+
+def _in_future(at_ms: float, now_ms: float) -> str:
+    return ", but it is ".join(contrast_times(at_ms, now_ms))
 
 
 def _check_election_timer(me: NodeState, now_ms: float, tolerance_ms: float) -> str:
@@ -351,23 +366,22 @@ def _check_election_timer(me: NodeState, now_ms: float, tolerance_ms: float) -> 
 def _check_leader_times(
     me: NodeState, leader_state: LeaderState, now_ms: float, tolerance_ms: float
 ) -> str:
-    now, soon_ms = f"but it is {now_ms:.3f} ms", now_ms + tolerance_ms
+    soon_ms = now_ms + tolerance_ms
     if leader_state.quorum_heard_ms > soon_ms:
-        return f"heard from a quorum at {leader_state.quorum_heard_ms:.3f} ms, {now}"
+        return f"heard from a quorum at {_in_future(leader_state.quorum_heard_ms, now_ms)}"
     if leader_state.lease_until_ms > leader_state.quorum_heard_ms + me.lease_ms + tolerance_ms:
         return (
             f"has a lease until {leader_state.lease_until_ms:.3f} ms, "
             f"but heard from a quorum at {leader_state.quorum_heard_ms:.3f} ms"
         )
     if leader_state.transfer and leader_state.transfer.deadline_ms > soon_ms + me.max_timeout_ms:
-        return f"transfers its leadership until {leader_state.transfer.deadline_ms:.3f} ms, {now}"
+        until_ms = leader_state.transfer.deadline_ms
+        return f"transfers its leadership until {_in_future(until_ms, now_ms)}"
     if leader_state.change and leader_state.change.began_ms > soon_ms:
-        return f"started a membership change at {leader_state.change.began_ms:.3f} ms, {now}"
+        return f"started a membership change at {_in_future(leader_state.change.began_ms, now_ms)}"
     if leader_state.sent and not leader_state.sent[0][1] <= leader_state.sent[-1][1] <= soon_ms:
-        return (
-            f"sent rounds from {leader_state.sent[0][1]:.3f} ms to "
-            f"{leader_state.sent[-1][1]:.3f} ms, {now}"
-        )
+        first, last, now = contrast_times(leader_state.sent[0][1], leader_state.sent[-1][1], now_ms)
+        return f"sent rounds from {first} to {last}, but it is {now}"
     return ""
 
 

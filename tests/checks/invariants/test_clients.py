@@ -36,14 +36,17 @@ def found(trace: TraceBuilder) -> list[str]:
     ]
 
 
-@pytest.mark.parametrize("entry", [put(1, 1, "2"), put(1, 2), Entry(1, Set("x", "1"))])
-def test_an_entry_that_no_client_sent_is_found(entry: Entry) -> None:
+@pytest.mark.parametrize(
+    "entry, sent",
+    [(put(1, 1, "2"), "; C1 sent SET x 1"), (put(1, 2), ""), (Entry(1, Set("x", "1")), "")],
+)
+def test_an_entry_that_no_client_sent_is_found(entry: Entry, sent: str) -> None:
     trace = TraceBuilder()
     trace.invoke(1, Set("x", "1"))
     trace.elect("S1", 1, by="S2")
     trace.append("S1", entry)
     assert found(trace) == [
-        f"S1 appended SET x {entry.command.value} at index 1, which no client has sent"
+        f"S1 appended SET x {entry.command.value} at index 1, which no client has sent{sent}"
     ]
 
 
@@ -119,11 +122,11 @@ def where_x_is_a(command: Command) -> TraceBuilder:
 @pytest.mark.parametrize(
     "command, effect, described",
     [
-        (Set("x", "1"), ("x", "999"), "set x to 999"),
-        (Set("x", "1"), ("y", "1"), "set y to 1"),
+        (Set("x", "1"), ("x", "999"), "set x to 999 instead of 1"),
+        (Set("x", "1"), ("y", "1"), "changed y instead of x"),
         (Delete("x"), ("x", "1"), "set x to 1"),
-        (Append("x", "b"), ("x", "b"), "set x to b"),
-        (Cas("x", "b", "c"), ("x", "c"), "set x to c"),
+        (Append("x", "b"), ("x", "b"), "set x to b instead of ab"),
+        (Cas("x", "b", "c"), ("x", "c"), "set x to c instead of a"),
         (Get("x", ReadMode.LOG), ("x", "b"), "set x to b"),
     ],
 )
@@ -180,7 +183,10 @@ def test_an_answer_must_come_from_the_commands_own_committed_entry() -> None:
     trace.complete(2, Set("x", "2"), 0)
     assert found(trace) == [
         "C1 got an answer to its command 2 from index 9, which is not committed",
-        "C1 got an answer to its command 2 from index 2, where SET x 1 is committed",
+        (
+            "C1 got an answer to its command 2 from index 2, "
+            "where command 1 of C1, SET x 1, is committed"
+        ),
         "C1 got an answer to its command 7, which it never sent",
         "C1 got an answer to its command 2 before it was committed",
     ]

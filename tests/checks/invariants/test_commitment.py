@@ -175,7 +175,7 @@ def test_a_crash_must_not_change_synced_entries() -> None:
     trace.follow(1, "S1")
     trace.append_and_save("S1", no_op(1), no_op(1))
     trace.emit(ev.Crashed, "S1")
-    trace.emit(ev.Restarted, "S1", 1, None, 1, (Entry(1, at_ms=9.0),), 0)
+    trace.emit(ev.Restarted, "S1", 1, None, 1, (put(1, 1),), 0)
     assert "Committed Is Durable" in trace.violated
 
 

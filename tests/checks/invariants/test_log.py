@@ -71,6 +71,7 @@ def test_the_same_entry_after_different_entries_is_found() -> None:
     assert (
         violation.sentence
         == "S1 and S2 have the same entry at index 2 in term 3, but different entries before it"
+        ": at index 1, the no-op of term 1 and the no-op of term 2"
     )
 
 
@@ -85,6 +86,7 @@ def test_a_stale_tail_after_an_overwritten_entry_is_found() -> None:
     assert (
         violation.sentence
         == "S1 had the same entry at index 3 in term 2 before, but with other entries before it"
+        ": at index 2, the no-op of term 2 and the no-op of term 3"
     )
     assert violation.servers == ("S1",)
 
@@ -130,11 +132,12 @@ def test_entries_after_a_snapshot_may_be_lost_and_replaced() -> None:
 
 def test_an_entry_that_another_server_has_must_not_be_replaced() -> None:
     trace = TraceBuilder()
+    trace.invoke(1, Set("x", "1"))
     trace.elect("S1", 1, by="S2")
-    trace.append("S1", Entry(1, at_ms=1.0))
-    trace.append_and_save("S2", Entry(1, at_ms=1.0))
+    trace.append("S1", no_op(1))
+    trace.append_and_save("S2", no_op(1))
     trace.crash("S1", kept_index=0)
-    trace.append("S1", Entry(1, at_ms=2.0))
+    trace.append("S1", put(1, 1))
     assert trace.violated == ["Log Matching"]
 
 

@@ -282,7 +282,7 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         "Deadlines In Bounds",
         leader,
         put_leader_state(quorum_heard_ms=NOW_MS + 1e-4),
-        "heard from a quorum at 1000.000 ms",
+        "heard from a quorum at 1000.0001 ms, but it is 1000.0 ms",
     ),
     (
         "Deadlines In Bounds",

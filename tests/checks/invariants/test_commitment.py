@@ -1,7 +1,7 @@
 """Invariants of commitment, each with violations and with similar runs that are correct."""
 
 import pytest
-from helpers.trace_builder import TraceBuilder, no_op
+from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER

@@ -1,5 +1,7 @@
 """Entries are compared by term and command, and a violation says what differs."""
 
+import re
+
 import pytest
 from helpers.trace_builder import TraceBuilder, no_op, put
 from msgspec.structs import replace
@@ -58,18 +60,22 @@ def test_the_model_checker_names_the_commands_that_differ() -> None:
 
 
 def test_a_time_that_changes_the_state_machine_is_named() -> None:
-    """On the leader the session expires; on followers no time passes."""
-    config = Config(session_timeout_ms=20_000)
-    cluster = Cluster(3, seed=1, config=config, rules=storing(at_ms=0.0))
+    """Followers store a later time with commands, so the session expires there."""
+
+    def answer(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
+        entries = tuple(replace(it, at_ms=1e6) if it.session_id else it for it in request.entries)
+        return replication.answer_append_entries(me, replace(request, entries=entries))
+
+    cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer))
     cluster.client("C1").set("x", "1")
-    cluster.run_for(30_000)
-    cluster.client("C1").set("x", "2")
     cluster.run_for(200)
     first = cluster.violations[0]
     assert first.property == "State Machine Safety"
-    assert "index 4 changed nothing on" in first.sentence
-    assert "; entry 4 has at_ms=30" in first.sentence
-    assert ", but at_ms=0.0 on" in first.sentence
+    assert re.fullmatch(
+        r"index 3 set x to 1 on S1, but changed nothing on (S\d); "
+        r"entry 3 has at_ms=[\d.]+ on S1, but at_ms=1000000.0 on \1",
+        first.sentence,
+    )
 
 
 @pytest.mark.parametrize(

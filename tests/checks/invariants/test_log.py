@@ -111,9 +111,9 @@ def test_entries_of_different_terms_at_the_same_index_may_differ() -> None:
 def test_entries_that_only_one_server_had_may_be_lost_and_replaced() -> None:
     trace = TraceBuilder(1)
     trace.elect("S1", 1, by="")
-    trace.append("S1", Entry(1, at_ms=1.0))
+    trace.append("S1", Entry(1, Configuration(("S1",))))
     trace.crash("S1", kept_index=0)
-    trace.append("S1", Entry(1, at_ms=2.0))
+    trace.append("S1", no_op(1))
     assert trace.violated == []
 
 
@@ -123,10 +123,10 @@ def test_entries_after_a_snapshot_may_be_lost_and_replaced() -> None:
     trace.append_and_save("S1", no_op(1), no_op(1))
     trace.commit("S1", 2)
     trace.emit(ev.SnapshotTaken, "S1", 2, 1, 10)
-    trace.append("S1", Entry(1, at_ms=1.0))
+    trace.append("S1", Entry(1, Configuration(("S1",))))
     trace.emit(ev.Crashed, "S1")
     trace.emit(ev.Restarted, "S1", 1, "S1", 2, (), 2)
-    trace.append("S1", Entry(1, at_ms=2.0))
+    trace.append("S1", no_op(1))
     assert trace.violated == []
 
 

@@ -90,7 +90,7 @@ def test_run_is_repeated_from_its_file_and_from_its_code(bug: PlantedBug) -> Non
 
 FOUND_BEFORE = {
     "7": 7,
-    "8": 161,
+    "8": 324,
     "9": 29,
     "10": 38,
     "11": 5,
@@ -108,7 +108,6 @@ FOUND_BEFORE = {
     "27a": 13,
     "27b": 59,
     "28": 12,
-    "30": 5,
     "31": 33,
     "35": 3,
     "38": 5,

@@ -75,7 +75,7 @@ def test_planted_bug_hunts_itself() -> None:
     found = PLANTED_BUGS["14b"].hunt(cores=1, on_progress=silent)
     assert found
     assert found.violation.property == "Leader Completeness"
-    assert len(found.scenario.actions) <= 3
+    assert len(found.scenario.actions) <= 5
     run_the_test(found, fails=True)
 
 

@@ -15,6 +15,7 @@ from itertools import groupby
 from math import inf
 from typing import final
 
+from raftcore.consensus.extensions.snapshots import max_log_bytes
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import (
     DeadlineReached,
@@ -31,7 +32,7 @@ from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, ServerId
 from raftcore.vocabulary.clock import Clock
-from raftcore.vocabulary.commands import Get, ReadMode, Result
+from raftcore.vocabulary.commands import Get, ReadMode, Result, value_bytes
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import DiskFullError, RuleError
 from raftcore.vocabulary.events import (
@@ -106,6 +107,7 @@ class Server:
         self._machine = self.machine_type(config.session_timeout_ms)
         self.use_rules(rules)
         self.applied_index: Index = 0
+        self._applied_bytes = 0  # of values, since the last snapshot
         if recovered.snapshot:
             self._install(recovered.snapshot)
         self.alive = True
@@ -296,6 +298,7 @@ class Server:
     def _install(self, snapshot: Snapshot) -> None:
         self._machine.restore(snapshot.data)
         self.applied_index = snapshot.last_included_index
+        self._applied_bytes = 0
 
     def _serve(self, request: ClientRequest) -> None:
         """Answer a read from the store (thesis 6.4)."""
@@ -325,8 +328,11 @@ class Server:
         if self._emit and self.reports_applied:
             self._report_applied(first_index, results)
         state = self.node.state
+        for entry in entries:
+            self._applied_bytes += value_bytes(entry.command)
         every = self._config.snapshot_every
-        if every and self.applied_index - state.snapshot_index >= every:
+        is_long = self.applied_index - state.snapshot_index >= every
+        if every and (is_long or self._applied_bytes >= max_log_bytes(state)):
             self._snapshot_due = True
         if state.role is not LEADER:
             return
@@ -367,7 +373,7 @@ class Server:
         Deadlines mostly move to a later time. Then the wake-up that is already set checks again.
         """
         if self._snapshot_due and self.alive and not self._syncing and not self.paused:
-            self._snapshot_due = False
+            self._snapshot_due, self._applied_bytes = False, 0
             self._process_ready(
                 self.node.step(
                     SnapshotReady(self.applied_index, self._snapshot_data()), self._clock.now_ms

@@ -11,7 +11,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 
 from raftcore.vocabulary.basic_types import Index, Term
-from raftcore.vocabulary.commands import Cas, size_bytes
+from raftcore.vocabulary.commands import value_bytes
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -242,16 +242,10 @@ class Log:
 
 
 def up_to(entries: tuple[Entry, ...], limit_bytes: int) -> tuple[Entry, ...]:
-    """The first entries whose values have up to `limit_bytes` together, but at least one.
-
-    The expected value of a CAS counts too.
-    """
+    """The first entries whose values have up to `limit_bytes` together, but at least one."""
     total = 0
     for count, entry in enumerate(entries):
-        command = entry.command
-        total += size_bytes(getattr(command, "value", ""))
-        if type(command) is Cas:
-            total += size_bytes(command.expected)
+        total += value_bytes(entry.command)
         if total > limit_bytes:
             return entries[: max(count, 1)]
     return entries

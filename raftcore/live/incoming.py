@@ -6,11 +6,12 @@ Whatever arrives on it can only end the connection.
 import asyncio
 import logging
 from collections.abc import Callable
-from typing import Any, Protocol
+from typing import Any, Protocol, cast
 
 from msgspec import Struct
 
 from raftcore.live.addresses import CLIENT, is_of
+from raftcore.live.large_requests import ReadingTurns
 from raftcore.live.wire import (
     HELLO,
     MAX_FRAME_BYTES,
@@ -32,7 +33,7 @@ from raftcore.live.wire import (
     encode_frame,
 )
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
-from raftcore.vocabulary.commands import MAX_KEY_BYTES, OpenSession
+from raftcore.vocabulary.commands import LARGE_BYTES, MAX_KEY_BYTES, OpenSession
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
@@ -70,6 +71,7 @@ class Host(Protocol):
     clients: "dict[ClientId, Incoming]"
     watches: "dict[str, set[Incoming]]"
     last_refusal: str
+    reading_turns: ReadingTurns
 
     def why_refused(self, hello: Hello) -> str: ...
     def heard_from(self, server: ServerId) -> None: ...
@@ -133,6 +135,8 @@ class Incoming(asyncio.Protocol):
                 self._handle(body)
         except (FrameError, CommandError) as error:
             self._refuse(str(error))
+        if len(data) > LARGE_BYTES and self._handle == self._receive_from_client:
+            self._host.reading_turns.wait(cast("asyncio.Transport", self._transport))
 
     def connection_lost(self, _error: Exception | None) -> None:
         """Forget the clients of this connection."""

@@ -25,6 +25,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.live.addresses import ServerAddress
 from raftcore.live.cluster_file import NEW, DataDirectory, start_clock, trace_file
 from raftcore.live.incoming import MAX_CONNECTIONS, Incoming
+from raftcore.live.large_requests import LargeRequests, ReadingTurns, is_large, room_bytes
 from raftcore.live.link_faults import LinkFaults
 from raftcore.live.os_disk import OsDisk
 from raftcore.live.outgoing import Outgoing
@@ -102,6 +103,7 @@ class ServerProcess:
         self.watches: dict[str, set[Incoming]] = {}
         self.connections: set[Incoming] = set()
         self.last_refusal = ""
+        self.reading_turns = ReadingTurns()
         self._faults = LinkFaults(
             self._loop, lambda target, parcel: self._links[target].send(parcel), self._lose
         )
@@ -118,6 +120,7 @@ class ServerProcess:
         self._trace = trace_file(data, server_id)
         self._has_events = self._trace is not None and data.has_events(server_id)
         self._post = Post(server_id, self._clock, self._trace)
+        self._large_requests = LargeRequests()
         self._role_changed = asyncio.Event()
         self._is_changing = False  # a membership change was accepted and has not ended
         self._changes = self._given_up = 0
@@ -357,7 +360,10 @@ class ServerProcess:
         """
         if self._server.alive:
             self._process_soon()
-            self._server.receive(self._post.unpack(source, parcel))
+            if is_large(parcel.message):
+                self._large_requests.add(parcel)
+            else:
+                self._server.receive(self._post.unpack(source, parcel))
 
     def _process_soon(self) -> None:
         """Let what arrives now wait until the event loop continues.
@@ -366,7 +372,17 @@ class ServerProcess:
         """
         if not self._server.paused:
             self._server.pause()
-            self._loop.call_soon(self._server.resume)
+            self._loop.call_soon(self._process)
+
+    def _process(self) -> None:
+        """Process what has arrived, and as many large requests as one step may have."""
+        server, large = self._server, self._large_requests
+        if large and server.alive:
+            for parcel in large.take(room_bytes(server.node.state)):
+                server.receive(self._post.unpack(parcel.message.client_id, parcel))
+        server.resume()
+        if large and server.alive and room_bytes(server.node.state) > 0:
+            self._process_soon()
 
     def watch(self, key: str, connection: Incoming) -> None:
         """Report each change of this key over the connection, until that ends."""

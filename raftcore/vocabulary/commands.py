@@ -83,6 +83,22 @@ def size_bytes(text: str) -> int:
 
 Command: TypeAlias = Set | Get | Delete | Append | Cas | OpenSession
 
+LARGE_BYTES = 16 << 10
+"""A command whose values have more bytes is large: its size decides what it costs."""
+
+
+def value_bytes(command: object) -> int:
+    """The bytes of the values in a command, or in whatever else an entry holds.
+
+    >>> value_bytes(Set("x", "ä")), value_bytes(Cas("x", "1", "23")), value_bytes(Get("x"))
+    (2, 3, 0)
+    """
+    if type(command) is Set or type(command) is Append:
+        return size_bytes(command.value)
+    if type(command) is Cas:
+        return size_bytes(command.expected) + size_bytes(command.value)
+    return 0
+
 
 class Result(Struct, frozen=True, gc=False):
     """The result of applying an entry.

@@ -5,6 +5,7 @@ a follower acknowledged. Chunks are sent one at a time, and each reply gives the
 received, so lost, repeated and reordered messages do no harm.
 """
 
+from raftcore.consensus.log import up_to
 from raftcore.consensus.state import NodeState, SnapshotTransfer
 from raftcore.vocabulary.basic_types import SNAPSHOT, Index, ServerId
 from raftcore.vocabulary.events import SnapshotInstalled, SnapshotTaken
@@ -12,7 +13,21 @@ from raftcore.vocabulary.messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import STALE_TERM
 
+MIN_LOG_BYTES = 64 << 20
+"""Values of this size in a log are no reason for a snapshot, however small that is."""
+
+EXPANSION_FACTOR = 4
+"""How many times larger than its snapshot a log may become (thesis 5.1.2)."""
+
 # ---- all servers
+
+
+def max_log_bytes(me: NodeState) -> int:
+    """The bytes of applied values after which a snapshot is due.
+
+    They grow with the snapshot, so that snapshots remain a small part of what is written.
+    """
+    return max(MIN_LOG_BYTES, EXPANSION_FACTOR * len(me.snapshot.data) if me.snapshot else 0)
 
 
 def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
@@ -20,14 +35,16 @@ def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
 
     Some entries before `index` are kept, so that a follower that is slightly behind needs no
     snapshot. So are the entries that a follower needs after the snapshot that it is receiving or
-    has just installed.
+    has just installed. But never more than `max_log_bytes` are kept.
     """
     if index <= me.snapshot_index:
         return
     term = me.log.term_at(index)
     me.snapshot = Snapshot(index, term, me.log.configuration_at(index), data)
     kept = min(max_entries_in_flight(me), (index - me.log.base_index) // 2)
-    me.log.compact(min(index - kept, *needed_by_followers(me, index), index))
+    base = min(index - kept, *needed_by_followers(me, index), index)
+    newest_first = me.log.after(base, index - base)[::-1]
+    me.log.compact(index - len(up_to(newest_first, max_log_bytes(me))))
     me.emit(SnapshotTaken(me.now_ms, me.id, index, term, len(data)))
 
 

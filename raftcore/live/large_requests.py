@@ -1,0 +1,87 @@
+"""Large requests are read and executed in turns, and all other messages overtake them.
+
+A server sends no heartbeat while it reads or writes. If it took all large requests at once, its
+followers would elect another leader.
+"""
+
+import asyncio
+from collections import deque
+
+from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.basic_types import LEADER, ClientId
+from raftcore.vocabulary.commands import LARGE_BYTES, value_bytes
+from raftcore.vocabulary.messages import ClientRequest
+from raftcore.live.wire import Parcel
+
+MAX_UNCOMMITTED_BYTES = 1 << 20
+"""A leader takes no large request while the values that it has not committed have this size."""
+
+MAX_WAITING_BYTES = 128 << 20
+"""Values that may wait. Further requests are dropped, and their clients send them again."""
+
+
+class ReadingTurns:
+    """Of the clients that send much, only one is read in each turn of the event loop.
+
+    A turn also sends only a part of a large AppendEntries, and heartbeats wait behind the rest.
+    """
+
+    def __init__(self) -> None:
+        self._paused: deque[asyncio.ReadTransport] = deque()
+
+    def wait(self, transport: asyncio.ReadTransport) -> None:
+        """Read no more from this connection until those before it have had their turn."""
+        transport.pause_reading()
+        if not self._paused:
+            asyncio.get_running_loop().call_soon(self._resume_next)
+        self._paused.append(transport)
+
+    def _resume_next(self) -> None:
+        transport = self._paused.popleft()
+        if self._paused:
+            asyncio.get_running_loop().call_soon(self._resume_next)
+        if not transport.is_closing():
+            transport.resume_reading()
+
+
+class LargeRequests:
+    """The large requests that wait at one server, oldest first."""
+
+    def __init__(self) -> None:
+        self._waiting: dict[tuple[ClientId, int], Parcel[ClientRequest]] = {}
+        self._waiting_bytes = 0
+
+    def __bool__(self) -> bool:
+        return bool(self._waiting)
+
+    def add(self, parcel: Parcel[ClientRequest]) -> None:
+        """Let the request wait, unless a copy of it does, or there is no room."""
+        request = parcel.message
+        key, size = (request.client_id, request.sequence_num), value_bytes(request.command)
+        if key not in self._waiting and self._waiting_bytes + size <= MAX_WAITING_BYTES:
+            self._waiting[key] = parcel
+            self._waiting_bytes += size
+
+    def take(self, room_bytes: int) -> list[Parcel[ClientRequest]]:
+        """The oldest requests, until this room is used up. The last one may exceed it."""
+        taken = []
+        while self._waiting and room_bytes > 0:
+            parcel = self._waiting.pop(next(iter(self._waiting)))
+            size = value_bytes(parcel.message.command)
+            self._waiting_bytes -= size
+            room_bytes -= size
+            taken.append(parcel)
+        return taken
+
+
+def is_large(message: object) -> bool:
+    """Whether this is a request that must wait for its turn."""
+    return type(message) is ClientRequest and value_bytes(message.command) > LARGE_BYTES
+
+
+def room_bytes(me: NodeState) -> int:
+    """The bytes of large requests that the server may take in its next step."""
+    if me.role is not LEADER:  # it refuses them, unless it is elected in this very step
+        return MAX_UNCOMMITTED_BYTES
+    uncommitted = me.log.after(me.commit_index, me.log.last_index)
+    return MAX_UNCOMMITTED_BYTES - sum(value_bytes(entry.command) for entry in uncommitted)

@@ -32,7 +32,7 @@ from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, ServerId
 from raftcore.vocabulary.clock import Clock
-from raftcore.vocabulary.commands import Get, ReadMode, Result, value_bytes
+from raftcore.vocabulary.commands import Get, ReadMode, Result, size_bytes, value_bytes
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import DiskFullError, RuleError
 from raftcore.vocabulary.events import (
@@ -107,7 +107,8 @@ class Server:
         self._machine = self.machine_type(config.session_timeout_ms)
         self.use_rules(rules)
         self.applied_index: Index = 0
-        self._applied_bytes = 0  # of values, since the last snapshot
+        # of values since the last snapshot: now, and when they were last compared with the store
+        self._applied_bytes = self._compared_bytes = 0
         if recovered.snapshot:
             self._install(recovered.snapshot)
         self.alive = True
@@ -298,7 +299,7 @@ class Server:
     def _install(self, snapshot: Snapshot) -> None:
         self._machine.restore(snapshot.data)
         self.applied_index = snapshot.last_included_index
-        self._applied_bytes = 0
+        self._applied_bytes = self._compared_bytes = 0
 
     def _serve(self, request: ClientRequest) -> None:
         """Answer a read from the store (thesis 6.4)."""
@@ -331,8 +332,7 @@ class Server:
         for entry in entries:
             self._applied_bytes += value_bytes(entry.command)
         every = self._config.snapshot_every
-        is_long = self.applied_index - state.snapshot_index >= every
-        if every and (is_long or self._applied_bytes >= max_log_bytes(state)):
+        if every and (self.applied_index - state.snapshot_index >= every or self._is_log_large()):
             self._snapshot_due = True
         if state.role is not LEADER:
             return
@@ -352,6 +352,14 @@ class Server:
                 )
                 replies.append((entry.client_id, reply))
         self._send(self.id, replies)
+
+    def _is_log_large(self) -> bool:
+        """Whether a snapshot would save many bytes. The store is seldom measured: that is slow."""
+        if self._applied_bytes < self._compared_bytes + max_log_bytes(0):
+            return False
+        self._compared_bytes = self._applied_bytes
+        store_bytes = sum(map(size_bytes, self._machine.kv_store.values()))
+        return self._applied_bytes >= max_log_bytes(store_bytes)
 
     def _report_applied(self, first_index: Index, results: Iterable[Result]) -> None:
         assert self._emit
@@ -373,7 +381,8 @@ class Server:
         Deadlines mostly move to a later time. Then the wake-up that is already set checks again.
         """
         if self._snapshot_due and self.alive and not self._syncing and not self.paused:
-            self._snapshot_due, self._applied_bytes = False, 0
+            self._snapshot_due = False
+            self._applied_bytes = self._compared_bytes = 0
             self._process_ready(
                 self.node.step(
                     SnapshotReady(self.applied_index, self._snapshot_data()), self._clock.now_ms

@@ -137,6 +137,22 @@ def test_server_takes_snapshots_and_restarts_from_them() -> None:
     assert stage.server.node.state.commit_index == 4
 
 
+@pytest.mark.parametrize(
+    "keys, every, snapshot_index",
+    [(1, 1_000, 41), (5, 1_000, 41), (7, 1_000, 31), (45, 1_000, 0), (1, 0, 0)],
+)
+def test_a_snapshot_is_taken_when_the_values_in_the_log_far_exceed_the_store(
+    monkeypatch: pytest.MonkeyPatch, keys: int, every: int, snapshot_index: int
+) -> None:
+    monkeypatch.setattr("raftcore.consensus.extensions.snapshots.MIN_LOG_BYTES", 1_000)
+    stage = SingleServer(size=1, sync_ms=0, config=replace(FIGURE_2_CONFIG, snapshot_every=every))
+    stage.lead()
+    for number in range(45):
+        stage.receive(ClientRequest("C1", number, Set(f"k{number % keys}", "v" * 100)))
+    assert stage.server.applied_index == 46
+    assert stage.server.node.state.snapshot_index == snapshot_index
+
+
 # ---- recovery
 
 

@@ -14,7 +14,14 @@ from math import inf
 
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.clock import Clock
-from raftcore.vocabulary.commands import LARGE_BYTES, Command, Get, OpenSession, ReadMode, value_bytes
+from raftcore.vocabulary.commands import (
+    LARGE_BYTES,
+    Command,
+    Get,
+    OpenSession,
+    ReadMode,
+    value_bytes,
+)
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event, Invoked
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
@@ -22,8 +29,11 @@ from raftcore.vocabulary.reasons import Reason
 
 Send = Callable[[Address, Iterable[Envelope]], None]
 
-MAX_DOUBLINGS = 3
-"""How often the wait for the answer to a large command doubles."""
+BACKOFF_BYTES = 256 << 10
+"""For each such part of a large command, its client waits once more as long as for a small one."""
+
+MAX_DOUBLINGS = 2
+"""How often the waits for a large command double."""
 
 
 class SubmittedCommand:
@@ -80,7 +90,7 @@ class SimClient:
         self._request = ClientRequest(client_id, 0, OpenSession())
         self._request_began_ms = 0.0
         self._attempts = 0
-        self._timeouts = 0  # how often no answer to this request arrived in time
+        self._waits = 0  # how often it has waited in vain for this request
         self._is_out = False  # the latest attempt may have been accepted
         self._is_in_doubt = False  # an earlier attempt may have been accepted
         self._tried: set[ServerId] = set()  # the servers that were asked for this
@@ -208,7 +218,7 @@ class SimClient:
     def _start_asking(self, request: ClientRequest, server: ServerId) -> None:
         self._request = request
         self._request_began_ms = self._clock.now_ms
-        self._redirects = self._timeouts = 0
+        self._redirects = self._waits = 0
         self._is_out = self._is_in_doubt = False
         self._tried.clear()
         self._ask(server)
@@ -222,20 +232,7 @@ class SimClient:
         if self._request.sequence_num > 0:  # a request for a session is no attempt at the command
             self._attempts += 1
         self._send(self.id, ((server, self._request),))
-        self._wait(self._retry_ms())
-
-    def _retry_ms(self) -> float:
-        """How long to wait for an answer.
-
-        For a large command that doubles with each timeout: the leader may only be busy, and each
-        copy adds to its work. For a small one it matters more to find a new leader soon.
-        """
-        config = self.config
-        if not self._timeouts or value_bytes(self._request.command) <= LARGE_BYTES:
-            return config.client_retry_ms
-        left_ms = self._invoked_at_ms + config.client_limit_ms - self._clock.now_ms
-        doubled_ms = config.client_retry_ms * (1 << min(self._timeouts, MAX_DOUBLINGS))
-        return max(config.client_retry_ms, min(doubled_ms, left_ms))
+        self._wait(self.config.client_retry_ms)
 
     def _follow_redirect(self, leader: ServerId | None) -> None:
         # the network may have duplicated the refusal of an earlier attempt
@@ -249,6 +246,16 @@ class SimClient:
     # ---- waiting
 
     def _wait(self, duration_ms: float) -> None:
+        """Wait for an answer, or for an election.
+
+        With a large command, wait longer, and longer each time: the leader may only be busy, and
+        each copy adds to its work. With a small one it matters more to find a new leader soon.
+        """
+        size = value_bytes(self._request.command)
+        if size > LARGE_BYTES:
+            factor = (1 + size // BACKOFF_BYTES) << min(self._waits, MAX_DOUBLINGS)
+            left_ms = self._invoked_at_ms + self.config.client_limit_ms - self._clock.now_ms
+            duration_ms = max(duration_ms, min(factor * duration_ms, left_ms))
         self._deadline_ms = self._clock.now_ms + duration_ms
         if self._deadline_ms < self._wake_ms:
             self._schedule_wake()
@@ -267,7 +274,7 @@ class SimClient:
         if at_ms < self._deadline_ms:  # the deadline was moved
             self._schedule_wake()
         else:
-            self._timeouts += self._is_out
+            self._waits += 1
             self._ask_next(operation)
 
     def _ask_next(self, operation: SubmittedCommand) -> None:

@@ -28,7 +28,8 @@ class OsDisk:
     keeps the lock for LOCK_LIMIT_S.
     """
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, owner: str) -> None:
+        self.owner = owner
         self._folder = folder
         folder.mkdir(mode=0o700, exist_ok=True)
         # else a power failure could remove the folder with everything in it

@@ -12,11 +12,9 @@ from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
 from itertools import chain
-from pathlib import Path
 from random import SystemRandom
 from typing import Any
 
-from raftcore._support.atomic_files import save_atomically
 from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS, why_no_change
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.extensions.transfer import why_no_transfer
@@ -74,11 +72,6 @@ MAX_OPEN_FILES = MAX_CONNECTIONS + 400
 and its log.
 """
 
-OWNER = "owner"
-"""A file beside each log that says whose it is: somebody may copy the directory of
-another server.
-"""
-
 READY = "ready"
 """The line on standard output when a server accepts connections."""
 
@@ -112,10 +105,12 @@ class ServerProcess:
             for peer in data.cluster.servers
             if peer != server_id
         }
-        self._disk = OsDisk(data.path / server_id)
+        self._disk = OsDisk(data.path / server_id, f"{server_id} of cluster {self._cluster_id}")
         self._new = data.path / f"{server_id}{NEW}"
         self._is_new = self._new.exists()
-        self._has_log = self._find_log(data.path / server_id / OWNER)
+        self._has_log = bool(generations(self._disk.names()))
+        if not self._has_log and not self._is_new:
+            raise self._refusal(f"{self.id} has lost its log")
         self._clock = start_clock(data)
         self._trace = trace_file(data, server_id)
         self._has_events = self._trace is not None and data.has_events(server_id)
@@ -141,24 +136,6 @@ class ServerProcess:
         # which this server had saved
         if self._has_log and not self._is_new and not self._server.node.state.current_term:
             raise self._refusal(f"{self.id} finds its log empty")
-
-    def _find_log(self, owner: Path) -> bool:
-        """Whether there is a log.
-
-        Raises ControlError if it was lost, or replaced by that of another server.
-        """
-        label, fault = f"{self.id} of cluster {self._cluster_id}", ""
-        if generations(self._disk.names()):
-            found = owner.read_text(errors="replace") if owner.exists() else "an unknown server"
-            if found == label:
-                return True
-            fault = f"{owner.parent} has the log of {found}, and not that of {label}"
-        elif not self._is_new:
-            fault = f"{self.id} has lost its log"
-        if fault:
-            raise self._refusal(fault)
-        save_atomically(owner, lambda file: file.write_text(label))
-        return False
 
     def _refusal(self, fault: str) -> ControlError:
         """The error for a log that is not the one that this server has synced."""

@@ -26,6 +26,8 @@ class HarnessDisk:
     sync, what it covers and its callback.
     """
 
+    owner = ""
+
     def __init__(self, kept: DiskFiles, is_slow: bool) -> None:
         self.synced = dict(kept)
         self.written = dict(kept)

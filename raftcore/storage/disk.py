@@ -14,7 +14,12 @@ class Disk(Protocol):
     """Files by name. Only recovery does more than append to them and remove them.
 
     A file that was never appended to does not exist, and reads as empty.
+
+    owner: which server of which cluster uses the disk. Each log file names it, since somebody may
+    copy files. It is "" in a simulation, where nobody can.
     """
+
+    owner: str
 
     def names(self) -> list[str]:
         """All existing files, in no particular order."""

@@ -130,6 +130,8 @@ class SimDisk:
     names and loses contents.
     """
 
+    owner = ""
+
     def __init__(
         self, call_after: Callable[[float, Callable[[], None]], None], state: DiskState
     ) -> None:

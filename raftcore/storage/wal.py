@@ -49,7 +49,9 @@ class WriteAheadLog:
         It is safe only after a later `sync`. Raises DiskFullError, and writes nothing, if it does
         not fit.
         """
-        data = encode_record(record, self._generation, self._end, self._synced_bytes)
+        data = encode_record(
+            record, self._generation, self._end, self._synced_bytes, self.disk.owner
+        )
         self.disk.append(self._name, data)
         self._end += len(data)
 
@@ -62,7 +64,7 @@ class WriteAheadLog:
         self._begin(self._generation + 1 if self._end else self._generation, checkpoint)
 
     def _begin(self, generation: int, checkpoint: Checkpoint) -> None:
-        data = encode_record(checkpoint, generation)
+        data = encode_record(checkpoint, generation, owner=self.disk.owner)
         self.disk.append(file_name(generation), data)
         self._generation, self._name, self._end, self._synced_bytes = (
             generation,
@@ -104,12 +106,13 @@ class WriteAheadLog:
         An empty disk is left as it is.
 
         Nothing of it may be acknowledged before a `sync`. Raises CorruptLogError if the file is
-        damaged, and DiskReadError if it can't be read. The disk is then unchanged.
+        damaged or has another owner, and DiskReadError if it can't be read. The disk is then
+        unchanged.
         """
         present = generations(self.disk.names())
         if not present:
             return Recovered(HardState(), None, [])
-        generation, reading = newest_complete_file(present, self._content)
+        generation, reading = newest_complete_file(present, self._content, self.disk.owner)
         damage, recovered = reading.damage, reading.recovered
         if damage and not damage.torn:
             raise CorruptLogError(describe_damage(file_name(generation), damage))

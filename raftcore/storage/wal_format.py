@@ -6,7 +6,9 @@ with blocks of one sector):
 
     file header         bytes  what
                         8      "raft-wal"
-                        4      version of the format
+                        2      version of the format
+                        2      length of the owner
+                        length the owner, as UTF-8: which server of which cluster wrote the file
                         4      checksum of the above
 
     fragment            4      tag, always the same
@@ -81,7 +83,7 @@ bits are set, so zeros differ from it in 16.
 
 TAG = 0x5AA5C33C
 
-_FILE_HEADER = struct.Struct("<8sII")
+_HEADER_START = struct.Struct("<8sHH")
 _FRAGMENT = struct.Struct("<IIQHHI")
 _FRAGMENT_BYTES = _FRAGMENT.size
 _PLACE = struct.Struct("<QQHH")
@@ -166,18 +168,20 @@ def _seed(generation: int) -> int:
     return crc32(file_name(generation).encode())
 
 
-def _file_header(version: int = VERSION) -> bytes:
-    start = _NAME + version.to_bytes(4, "little")
+def _file_header(owner: bytes, version: int = VERSION) -> bytes:
+    start = _HEADER_START.pack(_NAME, version, len(owner)) + owner
     return start + crc32(start).to_bytes(4, "little")
 
 
 # ---- writing
 
 
-def encode_record(record: Record, generation: int, offset: int = 0, synced_bytes: int = 0) -> bytes:
+def encode_record(
+    record: Record, generation: int, offset: int = 0, synced_bytes: int = 0, owner: str = ""
+) -> bytes:
     """The bytes of the record at `offset` of this file, with the file header if that is 0.
 
-    synced_bytes: how much of the file is synced.
+    synced_bytes: how much of the file is synced. owner: that of the Disk.
     """
     payload, seed = _ENCODER.encode(record), _seed(generation)
     # as most records: one fragment, no padding
@@ -189,8 +193,9 @@ def encode_record(record: Record, generation: int, offset: int = 0, synced_bytes
             )
             + payload
         )
-    parts = [] if offset else [_file_header()]
-    offset = offset or _FILE_HEADER.size
+    parts = [] if offset else [_file_header(owner.encode())]
+    offset = offset or len(parts[0])
+    assert _room(offset) > 0, "an owner leaves room for a fragment in the first sector"
     begin, end = 0, len(payload)
     while begin < end:
         room = SECTOR_BYTES - offset % SECTOR_BYTES - _FRAGMENT_BYTES
@@ -225,7 +230,7 @@ def _padded_bytes(length: int, room: int) -> int:
 
 
 def newest_complete_file(
-    generations: Sequence[int], content: Callable[[int], bytes]
+    generations: Sequence[int], content: Callable[[int], bytes], owner: str = ""
 ) -> tuple[int, FileContents]:
     """The generation and the contents of the newest file whose first record is complete.
 
@@ -235,7 +240,7 @@ def newest_complete_file(
     """
     generation = max(generations)
     while True:
-        reading = read_records(content(generation), generation)
+        reading = read_records(content(generation), generation, owner)
         if not reading.is_empty or generation == 1:
             return generation, reading
         if generation - 1 not in generations:
@@ -245,8 +250,8 @@ def newest_complete_file(
         generation -= 1
 
 
-def read_records(data: bytes, generation: int) -> FileContents:
-    """The contents of a file with this generation."""
+def read_records(data: bytes, generation: int, owner: str = "") -> FileContents:
+    """The contents of a file with this generation. That of another owner counts as damaged."""
     reading = FileContents(Recovered(HardState(), None, []))
     if not data:
         if generation > 1:
@@ -254,8 +259,8 @@ def read_records(data: bytes, generation: int) -> FileContents:
                 0, 1, torn=True, reason="it should begin with a checkpoint, and is empty"
             )
         return reading
-    seed, number, flaw = _seed(generation), 1, _header_flaw(data)
-    offset = _FILE_HEADER.size
+    seed, number, flaw = _seed(generation), 1, _header_flaw(data, owner)
+    offset = len(_file_header(owner.encode()))
     while not flaw and offset < len(data):
         found = _record(data, offset, seed)
         if isinstance(found, _Flaw):
@@ -279,31 +284,26 @@ def read_records(data: bytes, generation: int) -> FileContents:
     return reading
 
 
-def _header_flaw(data: bytes) -> _Flaw | None:
+def _header_flaw(data: bytes, owner: str) -> _Flaw | None:
     """What is wrong with the file header, or None."""
-    header = data[: _FILE_HEADER.size]
-    if header == _file_header():
+    right = _file_header(owner.encode())
+    if data.startswith(right):
         return None
-    if len(header) < _FILE_HEADER.size:
-        return _Flaw(
-            0,
-            False,
-            f"a file's header takes {_FILE_HEADER.size} bytes, and there are {len(header)}",
-        )
-    name, version, _ = _FILE_HEADER.unpack(header)
-    if header == _file_header(version):
-        return _Flaw(
-            0,
-            True,
-            f"it is in version {version} of the format, and this program reads version {VERSION}",
-        )
-    is_ours = (
-        _flipped_bits(int.from_bytes(name, "little"), int.from_bytes(_NAME, "little"))
-        <= MOST_FLIPPED_BITS
-    )
-    return _Flaw(
-        0, is_ours, f"the file's header should be {_file_header().hex()}, and is {header.hex()}"
-    )
+    start = data[: _HEADER_START.size].ljust(_HEADER_START.size, b"\0")
+    name, version, length = _HEADER_START.unpack(start)
+    writer = data[_HEADER_START.size : _HEADER_START.size + length]
+    if data.startswith(_file_header(writer, version)):
+        if version != VERSION:
+            reason = f"it is in version {version} of the format"
+            return _Flaw(0, True, f"{reason}, and this program reads version {VERSION}")
+        found, own = (it or "an unnamed server" for it in (writer.decode(errors="replace"), owner))
+        return _Flaw(0, True, f"it is the log of {found}, and not that of {own}")
+    if len(data) < len(right):
+        reason = f"a file's header takes {len(right)} bytes, and there are {len(data)}"
+        return _Flaw(0, False, reason)
+    flipped = _flipped_bits(int.from_bytes(name, "little"), int.from_bytes(_NAME, "little"))
+    reason = f"the file's header should be {right.hex()}, and is {data[: len(right)].hex()}"
+    return _Flaw(0, flipped <= MOST_FLIPPED_BITS, reason)
 
 
 def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int, int] | _Flaw:

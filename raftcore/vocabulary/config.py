@@ -72,6 +72,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
         (thesis 4.2.3). The guard alone prevents that only if a heartbeat interval and a round trip
         together are shorter than the shortest election timeout.
     snapshot_every: entries that a server applies between two snapshots (§7); 0: only on request.
+        One is taken earlier if their values have 16 MB, and four times the size of the store.
     snapshot_chunk_bytes: size of the snapshot chunk in one InstallSnapshot.
     reads: how reads are answered that do not specify it (thesis ch. 6).
     max_clock_drift: how much faster than the slowest clock the fastest may run; 0.1 is 10 %. Leases
@@ -84,6 +85,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
         such a run need not be linearizable.
     session_timeout_ms: inactivity, in log time, after which a client's session expires.
     client_retry_ms: how long a client waits for an answer before it asks another server.
+        With a large value it waits longer, and longer after each attempt.
     client_limit_ms: how long a client retries in total; after that, the outcome of its command is
         unknown.
     """

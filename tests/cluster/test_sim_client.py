@@ -21,6 +21,27 @@ from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Enve
 from raftcore.vocabulary.reasons import Reason
 
 
+@pytest.mark.parametrize(
+    "size, times_ms",
+    [(100_000, [0, 300, 900, 2_100, 3_300, 4_500]), (1_000_000, [0, 1_200, 3_600])],
+)
+def test_a_large_command_is_sent_again_less_and_less_often(size: int, times_ms: list[int]) -> None:
+    harness = ClientHarness(replace(CONFIG, client_limit_ms=5_000))
+    operation = harness.submit(command=Set("x", "v" * size))
+    harness.run_to(9_000)
+    assert [at_ms for at_ms, _, _ in harness.asked] == times_ms
+    assert operation.answer
+    assert (operation.answer.ok, operation.answer.latency_ms) == (None, 5_000)
+
+
+def test_a_large_command_waits_longer_for_an_election_too() -> None:
+    harness = ClientHarness()
+    harness.submit(command=Set("x", "v" * 1_000_000))
+    harness.redirect("S1", None)
+    harness.run_to(500)
+    assert [at_ms for at_ms, _, _ in harness.asked] == [0, 200]
+
+
 def test_an_answer_ends_the_command() -> None:
     harness = ClientHarness()
     operation = harness.submit()

@@ -8,6 +8,7 @@ from helpers.snapshots import DATA, IN_CHUNKS, VOTERS, chunks, s3_lags
 from msgspec.structs import replace
 
 from raftcore.consensus.extensions.snapshots import (
+    MIN_LOG_BYTES,
     answer_install_snapshot,
     needed_by_followers,
     take_snapshot,
@@ -15,6 +16,7 @@ from raftcore.consensus.extensions.snapshots import (
 from raftcore.consensus.node_io import DeadlineReached, SnapshotReady
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,
@@ -65,6 +67,15 @@ def test_new_snapshot_keeps_the_entries_that_followers_need(
     me.progress = {"S2": Progress(101, match_index=match_index, catching_up=True)}
     take_snapshot(me, 100, THREE_CHUNKS)
     assert (me.log.base_index, me.snapshot) == (base_index, Snapshot(100, 1, VOTERS, THREE_CHUNKS))
+
+
+def test_a_follower_that_is_down_keeps_only_so_many_bytes_in_the_log() -> None:
+    entries = [Entry(1, Set("x", "v" * (MIN_LOG_BYTES // 16)))] * 100
+    me = NodeState("S1", VOTERS, Config(), lambda: 0.5, HardState(1), None, entries)
+    me.commit_index = me.last_applied = 100
+    me.progress = {"S2": Progress(101, snapshot=Snapshot(5, 1, VOTERS, DATA))}
+    take_snapshot(me, 100, DATA)
+    assert me.log.base_index == 100 - 16
 
 
 def test_second_snapshot_of_an_index_is_ignored() -> None:

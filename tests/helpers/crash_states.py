@@ -18,6 +18,8 @@ class CrashStateDisk:
     `before_each` is called before each operation that changes something.
     """
 
+    owner = ""
+
     def __init__(self, kept: Files, before_each: Callable[[], None] = lambda: None) -> None:
         self.synced = dict(kept)
         self.written = dict(kept)

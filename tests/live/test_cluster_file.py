@@ -83,7 +83,7 @@ def test_new_directories_survive_a_power_failure(tmp_path: Path, monkeypatch: py
     data = create_cluster(tmp_path / "new" / "data", 1)
     assert {place.stat().st_ino for place in (tmp_path, tmp_path / "new", data.path)} <= {*synced}
     synced.clear()
-    OsDisk(data.path / "S1").close()
+    OsDisk(data.path / "S1", "S1").close()
     assert synced == [data.path.stat().st_ino]
 
 
@@ -110,19 +110,12 @@ def test_a_server_that_has_lost_its_log_does_not_start(tmp_path: Path):
         cluster.rolling_restart()  # before it has saved anything, or after its first vote
         wait_until(lambda: [*(tmp_path / "data" / "S1").glob("wal.*")])
         cluster.stop()
-        owner = tmp_path / "data" / "S1" / "owner"
-        for log in owner.parent.glob("wal.*"):
+        for log in (tmp_path / "data" / "S1").glob("wal.*"):
             log.unlink()
-        (owner.parent / "wal.1").touch()
+        (tmp_path / "data" / "S1" / "wal.1").touch()
         with pytest.raises(
             ControlError,
             match="S1 finds its log empty, and a server that forgot its vote must not vote again",
-        ):
-            cluster.start()
-        # as if somebody had copied the directory of S2
-        owner.write_text(owner.read_text().replace("S1", "S2"))
-        with pytest.raises(
-            ControlError, match=r"has the log of S2 of cluster .*, and not that of S1 of cluster"
         ):
             cluster.start()
         shutil.rmtree(tmp_path / "data" / "S1")
@@ -131,6 +124,25 @@ def test_a_server_that_has_lost_its_log_does_not_start(tmp_path: Path):
             match="S1 has lost its log, and a server that forgot its vote must not vote again",
         ):
             cluster.start()
+
+
+@pytest.mark.slow
+def test_a_server_does_not_start_from_the_log_files_of_another_cluster(tmp_path: Path):
+    with (
+        LiveCluster(size=1, data=tmp_path / "ours", trace=False) as ours,
+        LiveCluster(size=1, data=tmp_path / "theirs", trace=False) as theirs,
+    ):
+        wait_until(lambda: not [*tmp_path.glob("*/S1.new")])
+        ours.stop()
+        theirs.stop()
+        for file in (theirs.data / "S1").glob("wal.*"):
+            shutil.copy(file, ours.data / "S1")
+        own, other = (open_cluster(it.data).cluster.cluster_id for it in (ours, theirs))
+        with pytest.raises(
+            ControlError,
+            match=f"the log of S1 of cluster {other}, and not that of S1 of cluster {own}",
+        ):
+            ours.start()
 
 
 def test_a_new_server_may_restart_after_its_first_write_has_failed(tmp_path: Path):

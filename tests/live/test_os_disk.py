@@ -24,12 +24,12 @@ def sync(disk: OsDisk | WriteAheadLog) -> bool:
 
 def test_a_log_is_recovered_from_files(tmp_path: Path):
     entries = tuple(Entry(1, Set("x", str(number))) for number in range(100))
-    with closing(OsDisk(tmp_path / "S1")) as disk:
+    with closing(OsDisk(tmp_path / "S1", "S1")) as disk:
         wal = WriteAheadLog(disk)
         wal.append(HardState(1, "S1"))
         wal.append(LogSuffix(1, entries))
         assert sync(wal)
-    with closing(OsDisk(tmp_path / "S1")) as disk:
+    with closing(OsDisk(tmp_path / "S1", "S1")) as disk:
         wal = WriteAheadLog(disk)
         found = wal.recover()
         assert (found.hard_state, tuple(found.entries)) == (HardState(1, "S1"), entries)
@@ -40,13 +40,13 @@ def test_a_log_is_recovered_from_files(tmp_path: Path):
 def test_recovery_erases_a_torn_record_and_rewrites_the_last_one_in_place(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
-    with closing(OsDisk(tmp_path)) as disk:
+    with closing(OsDisk(tmp_path, "S1")) as disk:
         wal = WriteAheadLog(disk)
         wal.append(HardState(1, "S1"))
         intact = disk.read("wal.1")
         disk.append("wal.1", b"torn")
     file = tmp_path / "wal.1"
-    with closing(OsDisk(tmp_path)) as disk:
+    with closing(OsDisk(tmp_path, "S1")) as disk:
         synced: list[bytes] = []
         monkeypatch.setattr(os_disk, "sync_file", lambda _: synced.append(file.read_bytes()))
         wal = WriteAheadLog(disk)
@@ -54,7 +54,7 @@ def test_recovery_erases_a_torn_record_and_rewrites_the_last_one_in_place(
         assert sync(wal)
         assert synced == [intact + bytes(4), intact, intact]  # the last sync is the directory's
         wal.append(HardState(2))
-    with closing(OsDisk(tmp_path)) as disk:
+    with closing(OsDisk(tmp_path, "S1")) as disk:
         assert WriteAheadLog(disk).recover().hard_state == HardState(2)
         assert disk.names() == ["wal.1"]
 
@@ -62,7 +62,7 @@ def test_recovery_erases_a_torn_record_and_rewrites_the_last_one_in_place(
 def test_a_sync_covers_written_files_and_the_directory_once(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
-    with closing(OsDisk(tmp_path)) as disk:
+    with closing(OsDisk(tmp_path, "S1")) as disk:
         synced: list[int] = []
         monkeypatch.setattr(os_disk, "sync_file", synced.append)
         disk.append("a", b"1")
@@ -86,7 +86,7 @@ def test_no_sync_succeeds_after_a_failed_one(tmp_path: Path, monkeypatch: pytest
     def fail(_file: int) -> None:
         raise OSError
 
-    with closing(OsDisk(tmp_path)) as disk:
+    with closing(OsDisk(tmp_path, "S1")) as disk:
         with monkeypatch.context() as faulty:
             faulty.setattr(os_disk, "sync_file", fail)
             disk.append("a", b"1")
@@ -97,7 +97,7 @@ def test_no_sync_succeeds_after_a_failed_one(tmp_path: Path, monkeypatch: pytest
 def test_a_full_disk_writes_nothing(tmp_path: Path):
     """A limit for the size of files stops a write in its middle, as a full disk does."""
     limits = resource.getrlimit(resource.RLIMIT_FSIZE)
-    with closing(OsDisk(tmp_path)) as disk:
+    with closing(OsDisk(tmp_path, "S1")) as disk:
         disk.append("a", b"12345678")
         resource.setrlimit(resource.RLIMIT_FSIZE, (10, limits[1]))
         try:
@@ -109,7 +109,7 @@ def test_a_full_disk_writes_nothing(tmp_path: Path):
 
 
 def test_a_changed_byte_is_noticed(tmp_path: Path):
-    with closing(OsDisk(tmp_path)) as disk:
+    with closing(OsDisk(tmp_path, "S1")) as disk:
         wal = WriteAheadLog(disk)
         wal.append(HardState(1, "S1"))
         assert sync(wal)
@@ -118,18 +118,18 @@ def test_a_changed_byte_is_noticed(tmp_path: Path):
     content[-1] ^= 1
     file.write_bytes(content)
     with (
-        closing(OsDisk(tmp_path)) as disk,
-        pytest.raises(CorruptLogError, match=r"damaged at byte 16 of wal.1"),
+        closing(OsDisk(tmp_path, "S1")) as disk,
+        pytest.raises(CorruptLogError, match=r"damaged at byte 18 of wal.1"),
     ):
         WriteAheadLog(disk).recover()
 
 
 def test_a_directory_belongs_to_one_process(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    first = OsDisk(tmp_path)
+    first = OsDisk(tmp_path, "S1")
     Timer(0.1, first.close).start()
-    OsDisk(tmp_path).close()  # it waits for a process that is about to end
+    OsDisk(tmp_path, "S1").close()  # it waits for a process that is about to end
 
     monkeypatch.setattr(os_disk, "LOCK_LIMIT_S", 0.0)
-    with closing(OsDisk(tmp_path)), pytest.raises(ControlError, match="another process uses"):
-        OsDisk(tmp_path)
-    OsDisk(tmp_path).close()
+    with closing(OsDisk(tmp_path, "S1")), pytest.raises(ControlError, match="another process uses"):
+        OsDisk(tmp_path, "S1")
+    OsDisk(tmp_path, "S1").close()

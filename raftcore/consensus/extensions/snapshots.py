@@ -13,21 +13,21 @@ from raftcore.vocabulary.messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import STALE_TERM
 
-MIN_LOG_BYTES = 64 << 20
-"""Values of this size in a log are no reason for a snapshot, however small that is."""
+MIN_LOG_BYTES = 16 << 20
+"""Values of this size may be in a log, however small the store is."""
 
 EXPANSION_FACTOR = 4
-"""How many times larger than its snapshot a log may become (thesis 5.1.2)."""
+"""How many times larger than the store a log may become (thesis 5.1.2)."""
 
 # ---- all servers
 
 
-def max_log_bytes(me: NodeState) -> int:
-    """The bytes of applied values after which a snapshot is due.
+def max_log_bytes(store_bytes: int) -> int:
+    """The bytes of applied values that a log may have beside a store of this size.
 
-    They grow with the snapshot, so that snapshots remain a small part of what is written.
+    They grow with the store, so that snapshots remain a small part of what is written.
     """
-    return max(MIN_LOG_BYTES, EXPANSION_FACTOR * len(me.snapshot.data) if me.snapshot else 0)
+    return max(MIN_LOG_BYTES, EXPANSION_FACTOR * store_bytes)
 
 
 def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
@@ -44,7 +44,7 @@ def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
     kept = min(max_entries_in_flight(me), (index - me.log.base_index) // 2)
     base = min(index - kept, *needed_by_followers(me, index), index)
     newest_first = me.log.after(base, index - base)[::-1]
-    me.log.compact(index - len(up_to(newest_first, max_log_bytes(me))))
+    me.log.compact(index - len(up_to(newest_first, max_log_bytes(len(data)))))
     me.emit(SnapshotTaken(me.now_ms, me.id, index, term, len(data)))
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tools.bench.measurement import Measurement, beside
-from tools.bench.publish import PAGE, page
+from tools.bench.publish import PAGE, README, page, with_live_figures
 from tools.bench.results import BASELINE, Results, read, slower_rows, summarize
 
 
@@ -45,6 +45,11 @@ def test_a_cost_without_a_target_is_worse_when_it_grows() -> None:
 
 def test_the_page_shows_the_baseline() -> None:
     assert PAGE.read_text(encoding="utf-8") == page(read(BASELINE))
+
+
+def test_the_readme_shows_the_live_figures_of_the_baseline() -> None:
+    text = README.read_text(encoding="utf-8")
+    assert text == with_live_figures(text, read(BASELINE))
 
 
 def test_comparisons_with_simpy_and_pysyncobj_have_no_target() -> None:

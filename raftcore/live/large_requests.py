@@ -8,12 +8,12 @@ import asyncio
 from collections import deque
 
 from raftcore.consensus.state import NodeState
+from raftcore.live.wire import Parcel
 from raftcore.vocabulary.basic_types import LEADER, ClientId
 from raftcore.vocabulary.commands import LARGE_BYTES, value_bytes
 from raftcore.vocabulary.messages import ClientRequest
-from raftcore.live.wire import Parcel
 
-MAX_UNCOMMITTED_BYTES = 1 << 20
+MAX_UNCOMMITTED_BYTES = 512 << 10
 """A leader takes no large request while the values that it has not committed have this size."""
 
 MAX_WAITING_BYTES = 128 << 20

@@ -163,7 +163,7 @@ class SimDisk:
     def keeps_all(self) -> bool:
         """Whether every write is synced, so that a power failure now would lose nothing."""
         # called after each step, and a generator is slower
-        for file in self.files.values():  # noqa: SIM110
+        for file in self.files.values():
             if file.unsynced or file.lost or file.rewritten:
                 return False
         return True

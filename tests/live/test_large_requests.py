@@ -74,7 +74,7 @@ def test_a_leader_takes_no_more_large_requests_before_it_has_committed_the_last_
             if isinstance(event, EntriesAppended):
                 entries = enumerate(event.entries, event.first_index)
                 uncommitted += [index for index, it in entries if isinstance(it.command, Set)]
-                assert len(uncommitted) <= 2
+                assert len(uncommitted) <= 1
             elif isinstance(event, Committed):
                 uncommitted.clear()  # a single server commits all that it has
 

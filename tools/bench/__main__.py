@@ -50,7 +50,7 @@ NAMES = (
 
 def line(row: Row) -> str:
     return (
-        f"{row.name:36} {row.ours:>22} {row.theirs:>24} {row.spread:>20}  {row.target:>9} "
+        f"{row.name:48} {row.ours:>22} {row.theirs:>24} {row.spread:>20}  {row.target:>9} "
         f"{VERDICTS[row.met]}"
     )
 
@@ -77,7 +77,7 @@ def main(wanted: list[str], check: bool) -> None:
     if check and not BASELINE.exists():
         sys.exit("there is no baseline yet; make bench and make bench-publish create it")
     print(
-        f"{'figure':36} {'ours':>22} {'compared with':>24} {'ratio (from–to)':>20}  {'target':>9}",
+        f"{'figure':48} {'ours':>22} {'compared with':>24} {'ratio (from–to)':>20}  {'target':>9}",
         flush=True,
     )
     results: Results = {}

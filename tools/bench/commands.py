@@ -7,11 +7,7 @@ import time
 
 from pysyncobj import SyncObj, SyncObjConf, replicated
 
-from raftcore import Cluster, Config, Scenario
-from raftcore.cluster.world import SimWorld
-from raftcore.vocabulary.basic_types import LEADER
-from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.messages import ClientReply, ClientRequest, Message
+from raftcore import Cluster, Set
 from tools.bench.measurement import Measurement, best_of, rate
 
 IN_FLIGHT = 100
@@ -20,56 +16,6 @@ ROUNDS = 2
 THEIR_COMMANDS = 20_000
 THEIR_IN_FLIGHT = 5_000
 LIMIT_S = 40.0
-
-
-class Driver:
-    """Keeps 100 requests in flight at the leader of three servers.
-
-    It passes requests directly to the leader, and receives replies from the network. Write-ahead
-    logs, syncs and network delays are those of a normal cluster.
-    """
-
-    def __init__(self, delay_ms: tuple[float, float]) -> None:
-        self.world = SimWorld(Scenario(size=3, seed=3, config=Config(delay_ms=delay_ms)))
-        self.world.network.join("C1", self.absorb)
-        self.world.clock.run(1_000, limit=100_000)
-        self.leader = next(
-            server for server in self.world.servers.values() if server.node.state.role is LEADER
-        )
-        self.sent = self.answered = 0
-
-    def absorb(self, reply: Message) -> None:
-        assert isinstance(reply, ClientReply)
-        assert reply.ok
-        self.answered += 1
-        if self.sent < COMMANDS:
-            self.send()
-
-    def send(self) -> None:
-        self.sent += 1
-        self.leader.receive(ClientRequest("C1", self.sent, Set(f"k{self.sent % 100}", "value")))
-
-    def commit(self) -> int:
-        """Run until all three servers have applied all commands."""
-        for _ in range(IN_FLIGHT):
-            self.send()
-        servers = self.world.servers.values()
-        while not all(server.node.state.last_applied > COMMANDS for server in servers):
-            self.world.clock.run(self.world.clock.next_ms + 20, limit=100_000)
-        assert self.answered == COMMANDS
-        return COMMANDS
-
-
-def constant_delay() -> float:
-    """With a constant delay, messages that are sent together arrive together, as on the loopback
-    device that PySyncObj uses.
-    """
-    return rate(Driver((10.0, 10.0)).commit)
-
-
-def random_delay() -> float:
-    """With the default delays, replies arrive one by one, and so do the next requests."""
-    return rate(Driver((10.0, 20.0)).commit)
 
 
 def through_clients() -> float:
@@ -158,14 +104,8 @@ def free_ports(count: int) -> list[int]:
 
 def measurements() -> list[Measurement]:
     replicas = Replicas()
-    theirs, own, with_jitter, clients = best_of(
-        ROUNDS, lambda: rate(replicas.commit), constant_delay, random_delay, through_clients
-    )
+    theirs, own = best_of(ROUNDS, lambda: rate(replicas.commit), through_clients)
     for node in replicas.nodes:
         node.destroy()
     compared = f"PySyncObj {theirs:,.0f}"
-    return [
-        Measurement("commands/s, 100 in flight", f"{own:,.0f}", compared, own / theirs),
-        Measurement("  with random delays", f"{with_jitter:,.0f}", compared, with_jitter / theirs),
-        Measurement("  through 100 clients", f"{clients:,.0f}", compared, clients / theirs),
-    ]
+    return [Measurement("simulated commands/s, 100 clients", f"{own:,.0f}", compared, own / theirs)]

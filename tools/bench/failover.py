@@ -65,14 +65,14 @@ def measurements() -> list[Measurement]:
     median, p95 = ticks[TRIALS // 2], ticks[TRIALS * 95 // 100]
     return [
         Measurement(
-            "failover in ticks, median",
+            "internal: failover in ticks, median",
             f"{median}",
             f"etcd-io/raft {MEDIAN}",
             median / MEDIAN,
             is_cost=True,
         ),
         Measurement(
-            "failover in ticks, 95 % within",
+            "internal: failover in ticks, 95 % within",
             f"{p95}",
             f"etcd-io/raft {P95}",
             p95 / P95,

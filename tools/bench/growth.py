@@ -131,7 +131,7 @@ def measurements() -> list[Measurement]:
             lambda _: 1,
         ),
         curve(
-            "1 s without commands, by servers",
+            "internal: 1 s without commands, by servers",
             SERVERS,
             lambda size: partial(run_for, idle_servers(size), 1_000),
             lambda size: size - 1,

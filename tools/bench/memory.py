@@ -109,14 +109,19 @@ def measurements() -> list[Measurement]:
         )
     return [
         beside(
-            "9 servers, 1,000,000 entries", peak_mb(partial(commit, ENTRIES)), 500, "{:,.0f} MB"
+            "internal: 9 servers, 1,000,000 entries",
+            peak_mb(partial(commit, ENTRIES)),
+            500,
+            "{:,.0f} MB",
         ),
         beside("5,000,000 events, run and saved", saved, 1_000, "{:,.0f} MB"),
         beside("5,000,000 events, loaded", loaded, 1_000, "{:,.0f} MB"),
         beside("5,000,000 events, loaded as a trace", with_trace, 1_000, "{:,.0f} MB"),
-        beside("an idle server, of 5", bytes_each(idle_servers, 5) / 1_000, 50, "{:.0f} kB"),
         beside(
-            "an entry on 3 servers and disks",
+            "internal: an idle server, of 5", bytes_each(idle_servers, 5) / 1_000, 50, "{:.0f} kB"
+        ),
+        beside(
+            "internal: an entry on 3 servers and disks",
             bytes_each(partial(commit, size=3, snapshot_every=0), SAMPLE),
             600,
             "{:.0f} bytes",

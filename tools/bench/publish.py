@@ -1,17 +1,26 @@
-"""python -m tools.bench.publish: make the latest results the baseline, and write its page."""
+"""python -m tools.bench.publish: make the latest results the baseline, and write its page and
+the figures in README.md.
+"""
 
 import json
+import re
 from pathlib import Path
 from textwrap import fill
 
 from tools.bench.results import BASELINE, LATEST, Result, Results, Row, read, write
 
 PAGE = Path(__file__).parents[2] / "docs" / "benchmarks.md"
+README = Path(__file__).parents[2] / "README.md"
 INTRODUCTION = """# Benchmarks
 
 Only what a user waits for has a target. The other rows, such as the comparisons with simpy and
 PySyncObj, are information. A target with a unit applies to the column *here*, and one without to
 the ratio.
+
+A row is measured through the public interface, unless it begins with *internal*: then it calls parts
+of the lab directly, and a user may get less. The *live* rows are those of three server processes
+with real fsync, sessions and no trace, and of `Client`s that each set 16 bytes, one command after
+another, as `python -m raftcore bench` does.
 
 The ratio is the median of up to three runs, with the lowest and the highest. A ratio of two
 measurements of the same run depends little on the machine; one to a limit or a reference does. A
@@ -82,9 +91,24 @@ def page(results: Results) -> str:
     return "\n".join(parts)
 
 
+def with_live_figures(readme: str, results: Results) -> str:
+    """The text of README.md, with these results in its paragraph on live servers."""
+    many, one, *_ = results["live"].rows
+    paragraph = (
+        f"Three real servers with fsync execute {many.ours} commands a second for 64 clients, and "
+        f"answer a single client in {one.ours} ({results['live'].machine})."
+    )
+    text, found = re.subn(r"(?s)Three real servers .*?(?=\n\n)", fill(paragraph, 100), readme)
+    assert found == 1
+    return text
+
+
 def main() -> None:
     write(BASELINE, read(LATEST))
-    PAGE.write_text(page(read(BASELINE)), encoding="utf-8")
+    results = read(BASELINE)
+    PAGE.write_text(page(results), encoding="utf-8")
+    readme = with_live_figures(README.read_text(encoding="utf-8"), results)
+    README.write_text(readme, encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -71,19 +71,19 @@ def measurements() -> list[Measurement]:
     return [
         compared("the latest view", lambda: short.view, lambda: long.view, 1_000),
         compared(
-            "60 entries of a log",
+            "internal: 60 entries of a log",
             lambda: few.window(SHORT - 59, SHORT),
             lambda: many.window(LONG - 59, LONG),
             200,
         ),
         compared(
-            "a changed frame of the key-value table",
+            "internal: a changed frame of the key-value table",
             changing_table(SHORT),
             changing_table(LONG),
             20,
         ),
         compared(
-            "a truncation of a log",
+            "internal: a truncation of a log",
             lambda: few.truncate(SHORT - 3),
             lambda: many.truncate(LONG - 3),
             1_000,

@@ -107,18 +107,21 @@ def measurements() -> list[Measurement]:
             p95_ms(long, long.trace.view_at),
         ),
         measurement(
-            "a scrubbed lab's frame, 95 %",
+            "internal: a scrubbed lab's frame, 95 %",
             50,
             p95_ms(short, scrub(short, *VIEWS)),
             p95_ms(long, scrub(long, *VIEWS)),
         ),
         measurement(
-            "a scrubbed timeline, 95 %",
+            "internal: a scrubbed timeline, 95 %",
             50,
             p95_ms(short, scrub(short, Timeline)),
             p95_ms(long, scrub(long, Timeline)),
         ),
         measurement(
-            "a playing lab's frame, 95 %", 10, p95_ms(short, play(short)), p95_ms(long, play(long))
+            "internal: a playing lab's frame, 95 %",
+            10,
+            p95_ms(short, play(short)),
+            p95_ms(long, play(long)),
         ),
     ]

@@ -57,7 +57,8 @@ class SimClient:
     Commands wait in a queue until the ones before them are answered or given up.
 
     servers: those that it may ask; the list may grow. submitted: the number of the last command
-    that a client of this name had before.
+    that a client of this name had before. backs_off: whether it waits longer with a large command;
+    in a simulation, bytes take no time.
     """
 
     def __init__(
@@ -69,6 +70,7 @@ class SimClient:
         send: Send,
         emit: Callable[[Event], None] | None,
         submitted: int = 0,
+        backs_off: bool = False,
     ) -> None:
         self.id = client_id
         self._servers = servers
@@ -77,6 +79,7 @@ class SimClient:
         self._send = send
         self._emit = emit
         self._submitted = submitted
+        self._backs_off = backs_off
         self._waiting: deque[SubmittedCommand] = deque()
         self._current: SubmittedCommand | None = None
         self._invoked_at_ms = 0.0
@@ -248,11 +251,10 @@ class SimClient:
     def _wait(self, duration_ms: float) -> None:
         """Wait for an answer, or for an election.
 
-        With a large command, wait longer, and longer each time: the leader may only be busy, and
-        each copy adds to its work. With a small one it matters more to find a new leader soon.
+        To back off is to wait longer each time: the leader may only be busy, and each copy of a
+        large command adds to its work. With a small one it matters more to find a new leader soon.
         """
-        size = value_bytes(self._request.command)
-        if size > LARGE_BYTES:
+        if self._backs_off and (size := value_bytes(self._request.command)) > LARGE_BYTES:
             factor = (1 + size // BACKOFF_BYTES) << min(self._waits, MAX_DOUBLINGS)
             left_ms = self._invoked_at_ms + self.config.client_limit_ms - self._clock.now_ms
             duration_ms = max(duration_ms, min(factor * duration_ms, left_ms))

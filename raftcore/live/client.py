@@ -108,7 +108,14 @@ class Client:
         # other clients of this name send fewer commands than one in each microsecond
         before = int(clock.now_ms * 1_000)
         self._client = SimClient(
-            self.id, tuple(cluster.servers), config, clock, self._send, self._record, before
+            self.id,
+            tuple(cluster.servers),
+            config,
+            clock,
+            self._send,
+            self._record,
+            before,
+            backs_off=True,
         )
         self._links = {
             server: Outgoing(

@@ -85,7 +85,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
         such a run need not be linearizable.
     session_timeout_ms: inactivity, in log time, after which a client's session expires.
     client_retry_ms: how long a client waits for an answer before it asks another server.
-        With a large value it waits longer, and longer after each attempt.
+        With a large value, a live client waits longer, and longer after each attempt.
     client_limit_ms: how long a client retries in total; after that, the outcome of its command is
         unknown.
     """

@@ -26,7 +26,7 @@ from raftcore.vocabulary.reasons import Reason
     [(100_000, [0, 300, 900, 2_100, 3_300, 4_500]), (1_000_000, [0, 1_200, 3_600])],
 )
 def test_a_large_command_is_sent_again_less_and_less_often(size: int, times_ms: list[int]) -> None:
-    harness = ClientHarness(replace(CONFIG, client_limit_ms=5_000))
+    harness = ClientHarness(replace(CONFIG, client_limit_ms=5_000), backs_off=True)
     operation = harness.submit(command=Set("x", "v" * size))
     harness.run_to(9_000)
     assert [at_ms for at_ms, _, _ in harness.asked] == times_ms
@@ -35,7 +35,7 @@ def test_a_large_command_is_sent_again_less_and_less_often(size: int, times_ms: 
 
 
 def test_a_large_command_waits_longer_for_an_election_too() -> None:
-    harness = ClientHarness()
+    harness = ClientHarness(backs_off=True)
     harness.submit(command=Set("x", "v" * 1_000_000))
     harness.redirect("S1", None)
     harness.run_to(500)

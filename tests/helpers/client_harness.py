@@ -23,14 +23,20 @@ class ClientHarness:
     `asked` has the time, the server and the sequence number of each request.
     """
 
-    def __init__(self, config: Config = CONFIG) -> None:
+    def __init__(self, config: Config = CONFIG, backs_off: bool = False) -> None:
         self.clock = VirtualClock()
         self.server_ids = ["S1", "S2", "S3"]
         self.asked: list[tuple[float, str, int]] = []
         self.requests: list[ClientRequest] = []
         self.events: list[Event] = []
         self.client = SimClient(
-            "C1", self.server_ids, config, self.clock, self._send, self.events.append
+            "C1",
+            self.server_ids,
+            config,
+            self.clock,
+            self._send,
+            self.events.append,
+            backs_off=backs_off,
         )
 
     def _send(self, _source: str, envelopes: Iterable[Envelope]) -> None:

@@ -17,10 +17,10 @@ Only what a user waits for has a target. The other rows, such as the comparisons
 PySyncObj, are information. A target with a unit applies to the column *here*, and one without to
 the ratio.
 
-A row is measured through the public interface, unless it begins with *internal*: then it calls parts
-of the lab directly, and a user may get less. The *live* rows are those of three server processes
-with real fsync, sessions and no trace, and of `Client`s that each set 16 bytes, one command after
-another, as `python -m raftcore bench` does.
+A row is measured through the public interface, unless it begins with *internal*: then it calls
+parts of the lab directly, and a user may get less. The *live* rows are those of three server
+processes with real fsync, sessions and no trace, and of `Client`s that each set 16 bytes, one
+command after another, as `python -m raftcore bench` does.
 
 The ratio is the median of up to three runs, with the lowest and the highest. A ratio of two
 measurements of the same run depends little on the machine; one to a limit or a reference does. A

@@ -15,6 +15,7 @@ from itertools import groupby
 from math import inf
 from typing import final
 
+from raftcore.consensus.extensions.snapshots import max_log_bytes
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import (
     DeadlineReached,
@@ -31,7 +32,7 @@ from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, ServerId
 from raftcore.vocabulary.clock import Clock
-from raftcore.vocabulary.commands import Get, ReadMode, Result
+from raftcore.vocabulary.commands import Get, ReadMode, Result, size_bytes, value_bytes
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import DiskFullError, RuleError
 from raftcore.vocabulary.events import (
@@ -107,6 +108,8 @@ class Server:
         self._machine = self.machine_type(config.session_timeout_ms)
         self.use_rules(rules)
         self.applied_index: Index = 0
+        # of values since the last snapshot: now, and when they were last compared with the store
+        self._applied_bytes = self._compared_bytes = 0
         if recovered.snapshot:
             self._install(recovered.snapshot)
         self.alive = True
@@ -297,6 +300,7 @@ class Server:
     def _install(self, snapshot: Snapshot) -> None:
         self._machine.restore(snapshot.data)
         self.applied_index = snapshot.last_included_index
+        self._applied_bytes = self._compared_bytes = 0
 
     def _serve(self, request: ClientRequest) -> None:
         """Answer a read from the store (thesis 6.4)."""
@@ -326,8 +330,10 @@ class Server:
         if self._emit and self.reports_applied:
             self._report_applied(first_index, results)
         state = self.node.state
+        for entry in entries:
+            self._applied_bytes += value_bytes(entry.command)
         every = self._config.snapshot_every
-        if every and self.applied_index - state.snapshot_index >= every:
+        if every and (self.applied_index - state.snapshot_index >= every or self._is_log_large()):
             self._snapshot_due = True
         if state.role is not LEADER:
             return
@@ -347,6 +353,14 @@ class Server:
                 )
                 replies.append((entry.client_id, reply))
         self._send(self.id, replies)
+
+    def _is_log_large(self) -> bool:
+        """Whether a snapshot would save many bytes. The store is seldom measured: that is slow."""
+        if self._applied_bytes < self._compared_bytes + max_log_bytes(0):
+            return False
+        self._compared_bytes = self._applied_bytes
+        store_bytes = sum(map(size_bytes, self._machine.kv_store.values()))
+        return self._applied_bytes >= max_log_bytes(store_bytes)
 
     def _report_applied(self, first_index: Index, results: Iterable[Result]) -> None:
         assert self._emit
@@ -369,6 +383,7 @@ class Server:
         """
         if self._snapshot_due and self.alive and not self._syncing and not self.paused:
             self._snapshot_due = False
+            self._applied_bytes = self._compared_bytes = 0
             self._process_ready(
                 self.node.step(
                     SnapshotReady(self.applied_index, self._snapshot_data()), self._clock.now_ms

@@ -14,13 +14,26 @@ from math import inf
 
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.clock import Clock
-from raftcore.vocabulary.commands import Command, Get, OpenSession, ReadMode
+from raftcore.vocabulary.commands import (
+    LARGE_BYTES,
+    Command,
+    Get,
+    OpenSession,
+    ReadMode,
+    value_bytes,
+)
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event, Invoked, Queued
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.reasons import Reason
 
 Send = Callable[[Address, Iterable[Envelope]], None]
+
+BACKOFF_BYTES = 256 << 10
+"""For each such part of a large command, its client waits once more as long as for a small one."""
+
+MAX_DOUBLINGS = 2
+"""How often the waits for a large command double."""
 
 
 class SubmittedCommand:
@@ -44,7 +57,8 @@ class SimClient:
     Commands wait in a queue until the ones before them are answered or given up.
 
     servers: those that it may ask; the list may grow. submitted: the number of the last command
-    that a client of this name had before.
+    that a client of this name had before. backs_off: whether it waits longer with a large command;
+    in a simulation, bytes take no time.
     """
 
     def __init__(
@@ -56,6 +70,7 @@ class SimClient:
         send: Send,
         emit: Callable[[Event], None] | None,
         submitted: int = 0,
+        backs_off: bool = False,
     ) -> None:
         self.id = client_id
         self._servers = servers
@@ -64,6 +79,7 @@ class SimClient:
         self._send = send
         self._emit = emit
         self._submitted = submitted
+        self._backs_off = backs_off
         self._waiting: deque[SubmittedCommand] = deque()
         self._current: SubmittedCommand | None = None
         self._invoked_at_ms = 0.0
@@ -77,6 +93,7 @@ class SimClient:
         self._request = ClientRequest(client_id, 0, OpenSession())
         self._request_began_ms = 0.0
         self._attempts = 0
+        self._waits = 0  # how often it has waited in vain for this request
         self._is_out = False  # the latest attempt may have been accepted
         self._is_in_doubt = False  # an earlier attempt may have been accepted
         self._tried: set[ServerId] = set()  # the servers that were asked for this
@@ -206,7 +223,7 @@ class SimClient:
     def _start_asking(self, request: ClientRequest, server: ServerId) -> None:
         self._request = request
         self._request_began_ms = self._clock.now_ms
-        self._redirects = 0
+        self._redirects = self._waits = 0
         self._is_out = self._is_in_doubt = False
         self._tried.clear()
         self._ask(server)
@@ -234,6 +251,15 @@ class SimClient:
     # ---- waiting
 
     def _wait(self, duration_ms: float) -> None:
+        """Wait for an answer, or for an election.
+
+        To back off is to wait longer each time: the leader may only be busy, and each copy of a
+        large command adds to its work. With a small one it matters more to find a new leader soon.
+        """
+        if self._backs_off and (size := value_bytes(self._request.command)) > LARGE_BYTES:
+            factor = (1 + size // BACKOFF_BYTES) << min(self._waits, MAX_DOUBLINGS)
+            left_ms = self._invoked_at_ms + self.config.client_limit_ms - self._clock.now_ms
+            duration_ms = max(duration_ms, min(factor * duration_ms, left_ms))
         self._deadline_ms = self._clock.now_ms + duration_ms
         if self._deadline_ms < self._wake_ms:
             self._schedule_wake()
@@ -252,6 +278,7 @@ class SimClient:
         if at_ms < self._deadline_ms:  # the deadline was moved
             self._schedule_wake()
         else:
+            self._waits += 1
             self._ask_next(operation)
 
     def _ask_next(self, operation: SubmittedCommand) -> None:

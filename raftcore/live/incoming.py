@@ -6,11 +6,12 @@ Whatever arrives on it can only end the connection.
 import asyncio
 import logging
 from collections.abc import Callable
-from typing import Any, Protocol, get_args
+from typing import Any, Protocol, cast, get_args
 
 from msgspec import Struct
 
 from raftcore.live.addresses import CLIENT, is_of
+from raftcore.live.large_requests import ReadingTurns
 from raftcore.live.wire import (
     HELLO,
     MAX_FRAME_BYTES,
@@ -32,7 +33,7 @@ from raftcore.live.wire import (
     encode_frame,
 )
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, is_server_name
-from raftcore.vocabulary.commands import MAX_KEY_BYTES, Get, OpenSession
+from raftcore.vocabulary.commands import LARGE_BYTES, MAX_KEY_BYTES, Get, OpenSession
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
@@ -82,6 +83,7 @@ class Host(Protocol):
     watches: "dict[str, set[Incoming]]"
     last_refusal: str
     unchecked_bytes: int
+    reading_turns: ReadingTurns
 
     def why_refused(self, hello: Hello) -> str: ...
     def heard_from(self, server: ServerId) -> None: ...
@@ -169,6 +171,8 @@ class Incoming(asyncio.Protocol):
                 self._handle(body)
         except (FrameError, CommandError) as error:
             self._refuse(str(error))
+        if len(data) > LARGE_BYTES and self._handle == self._receive_from_client:
+            self._host.reading_turns.wait(cast("asyncio.Transport", self._transport))
 
     def eof_received(self) -> None:
         """End the connection. asyncio would keep its replies until they are read."""

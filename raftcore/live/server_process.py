@@ -12,11 +12,9 @@ from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
 from itertools import chain
-from pathlib import Path
 from random import SystemRandom
 from typing import Any
 
-from raftcore._support.atomic_files import save_atomically
 from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS, why_no_change
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.extensions.transfer import why_no_transfer
@@ -26,6 +24,7 @@ from raftcore.live.addresses import ServerAddress
 from raftcore.live.cluster_file import NEW, DataDirectory, start_clock, trace_file
 from raftcore.live.guarded_server import GuardedServer
 from raftcore.live.incoming import MAX_CONNECTIONS, Incoming
+from raftcore.live.large_requests import LargeRequests, ReadingTurns, is_large, room_bytes
 from raftcore.live.link_faults import LinkFaults
 from raftcore.live.os_disk import OsDisk
 from raftcore.live.outgoing import Outgoing
@@ -73,11 +72,6 @@ MAX_OPEN_FILES = MAX_CONNECTIONS + 400
 and its log.
 """
 
-OWNER = "owner"
-"""A file beside each log that says whose it is: somebody may copy the directory of
-another server.
-"""
-
 LONGEST_BUFFERED_VALUE = 4_096
 """Longer ones are recorded at once: one step may apply thousands of APPENDs to a long value."""
 
@@ -106,6 +100,7 @@ class ServerProcess:
         self.connections: set[Incoming] = set()
         self.last_refusal = ""
         self.unchecked_bytes = 0
+        self.reading_turns = ReadingTurns()
         self._faults = LinkFaults(
             self._loop, lambda target, parcel: self._links[target].send(parcel), self._lose
         )
@@ -114,14 +109,17 @@ class ServerProcess:
             for peer in data.cluster.servers
             if peer != server_id
         }
-        self._disk = OsDisk(data.path / server_id)
+        self._disk = OsDisk(data.path / server_id, f"{server_id} of cluster {self._cluster_id}")
         self._new = data.path / f"{server_id}{NEW}"
         self._is_new = self._new.exists()
-        self._has_log = self._find_log(data.path / server_id / OWNER)
+        self._has_log = bool(generations(self._disk.names()))
+        if not self._has_log and not self._is_new:
+            raise self._refusal(f"{self.id} has lost its log")
         self._clock = start_clock(data)
         self._trace = trace_file(data, server_id)
         self._has_events = self._trace is not None and data.has_events(server_id)
         self._post = Post(server_id, self._clock, self._trace)
+        self._large_requests = LargeRequests()
         self._role_changed = asyncio.Event()
         self._is_changing = False  # a membership change was accepted and has not ended
         self._changes = self._given_up = 0
@@ -142,24 +140,6 @@ class ServerProcess:
         # which this server had saved
         if self._has_log and not self._is_new and not self._server.node.state.current_term:
             raise self._refusal(f"{self.id} finds its log empty")
-
-    def _find_log(self, owner: Path) -> bool:
-        """Whether there is a log.
-
-        Raises ControlError if it was lost, or replaced by that of another server.
-        """
-        label, fault = f"{self.id} of cluster {self._cluster_id}", ""
-        if generations(self._disk.names()):
-            found = owner.read_text(errors="replace") if owner.exists() else "an unknown server"
-            if found == label:
-                return True
-            fault = f"{owner.parent} has the log of {found}, and not that of {label}"
-        elif not self._is_new:
-            fault = f"{self.id} has lost its log"
-        if fault:
-            raise self._refusal(fault)
-        save_atomically(owner, lambda file: file.write_text(label))
-        return False
 
     def _refusal(self, fault: str) -> ControlError:
         """The error for a log that is not the one that this server has synced."""
@@ -363,7 +343,10 @@ class ServerProcess:
         """
         if self._server.alive:
             self._process_soon()
-            self._server.receive(self._post.unpack(source, parcel))
+            if is_large(parcel.message):
+                self._large_requests.add(parcel)
+            else:
+                self._server.receive(self._post.unpack(source, parcel))
 
     def _process_soon(self) -> None:
         """Let what arrives now wait until the event loop continues.
@@ -372,7 +355,17 @@ class ServerProcess:
         """
         if not self._server.paused:
             self._server.pause()
-            self._loop.call_soon(self._server.resume)
+            self._loop.call_soon(self._process)
+
+    def _process(self) -> None:
+        """Process what has arrived, and as many large requests as one step may have."""
+        server, large = self._server, self._large_requests
+        if large and server.alive:
+            for parcel in large.take(room_bytes(server.node.state)):
+                server.receive(self._post.unpack(parcel.message.client_id, parcel))
+        server.resume()
+        if large and server.alive and room_bytes(server.node.state) > 0:
+            self._process_soon()
 
     def watch(self, key: str, connection: Incoming) -> None:
         """Report each change of this key over the connection, until that ends."""

@@ -388,6 +388,7 @@ class Client:
         if leader.term == asked.term and leader.given_up == asked.changes:
             raise ControlError(
                 f"the change was given up; the voters are {', '.join(leader.configuration.voters)}"
+                ". A new server did not catch up in time; the new servers stay learners"
             )
 
     async def _after_change(self, asked: Status) -> Status:

@@ -407,6 +407,12 @@ def _bench(wanted: argparse.Namespace) -> int:
 
 
 def _change_membership(wanted: argparse.Namespace) -> int:
+    # "S1 S2 S2" for "S1 S2 S3" would remove S3
+    for names in (wanted.voters, wanted.learners):
+        if twice := [name for name in names if names.count(name) > 1]:
+            raise ConfigError(
+                f"{twice[0]} is named twice, so another server may be missing; name each once"
+            )
     try:
         why_not = asyncio.run(_members(wanted))
     except ControlError as refusal:

@@ -108,9 +108,18 @@ def test_a_server_that_does_not_run_does_not_become_a_voter():
 
     with (
         LiveCluster(size=3, voters=2) as cluster,
-        pytest.raises(ControlError, match="was given up; the voters are S1, S2"),
+        pytest.raises(ControlError, match=r"given up; the voters are S1, S2\. .* stay learners"),
     ):
         run_async(add())
+
+
+def test_a_server_that_is_named_twice_removes_no_other(
+    cluster: LiveCluster, capfd: pytest.CaptureFixture[str]
+):
+    members = ["members", "--data", str(cluster.data), "S1"]
+    for mistyped in (["S2", "S2"], ["--learners", "S2", "S2"]):
+        assert main([*members, *mistyped]) == 2
+        assert "S2 is named twice" in capfd.readouterr().err
 
 
 def test_an_action_reaches_the_leader_that_was_elected_meanwhile(

@@ -20,7 +20,9 @@ def public_methods(kind: type) -> set[str]:
 @pytest.mark.parametrize("name", sorted(public_methods(Cluster) & public_methods(LiveCluster)))
 def test_a_live_cluster_has_the_signature_of_a_simulated_one(name: str) -> None:
     simulated, live = (inspect.signature(getattr(kind, name)) for kind in (Cluster, LiveCluster))
-    assert live == simulated
+    # only a live cluster refuses a change that would end it, so only there one can be forced
+    shared = [parameter for parameter in live.parameters.values() if parameter.name != "force"]
+    assert live.replace(parameters=shared) == simulated
 
 
 def test_help_shows_no_internal_names() -> None:

@@ -42,6 +42,7 @@ def test_run_is_deterministic_and_converges_after_a_heal() -> None:
         run.run_faults()
         assert why_not_live_after_heal(run.cluster) is None
     assert one.cluster.trace.to_bytes() == other.cluster.trace.to_bytes()
+    one.cluster.run_for(500)  # followers learn that the last probe is committed
     assert why_not_converged(one.cluster.view) == ""
     assert all(earlier.at_ms <= later.at_ms for earlier, later in pairwise(one.cluster.trace))
     assert all(

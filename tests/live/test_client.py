@@ -358,10 +358,12 @@ def test_a_server_that_refuses_or_talks_nonsense_fails_no_command(
 
     async def append() -> None:
         listener = await asyncio.start_unix_server(refuse, cluster.data / "S1.sock")
-        async with listener, Client(cluster.data) as client:
-            assert (await client.append("x", "a")).ok
-            assert (await client.get("x")).value == "a"
-            await asyncio.sleep(0.02)
+        async with listener:
+            async with Client(cluster.data) as client:
+                assert (await client.append("x", "a")).ok
+                assert (await client.get("x")).value == "a"
+            await asyncio.sleep(0.1)  # until the last connection is accepted
+        await asyncio.sleep(0.1)  # and closed
 
     with LiveCluster(size=3, trace=False) as cluster:
         cluster.crash("S1")

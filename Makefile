@@ -171,6 +171,8 @@ pictures: $(TOOLS)
 
 WRITE_SCHEMA = import json, msgspec; from raftcore.vocabulary.scenario import ScenarioFile; \
     print(json.dumps(msgspec.json.schema(ScenarioFile), indent=2))
+WRITE_NODE_SCHEMA = import json; from raftcore.nodes.protocol import json_schema; \
+    print(json.dumps(json_schema(), indent=2))
 
 tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@$(HERE)/ruff check --fix --quiet .
@@ -178,6 +180,7 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@find labs -name '*.ipynb' -not -path '*/.*' -exec $(HERE)/nbstripout {} +
 	@$(HERE)/python -m widgets.js.write_types
 	@$(HERE)/python -c '$(WRITE_SCHEMA)' > docs/scenario.schema.json
+	@$(HERE)/python -c '$(WRITE_NODE_SCHEMA)' > docs/nodes.schema.json
 	@$(if $(NPM),npm run --silent tidy)
 
 # Run this with the oldest supported Python, so that the versions work with newer ones too. Then run make wheel-check.

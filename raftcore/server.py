@@ -11,6 +11,7 @@ clock and disk.
 
 from collections import deque
 from collections.abc import Callable, Iterable
+from functools import partial
 from itertools import groupby
 from math import inf
 from typing import final
@@ -27,6 +28,7 @@ from raftcore.consensus.node_io import (
     Stimulus,
 )
 from raftcore.consensus.rule_table import Rules
+from raftcore.nodes.adapter import Attachment, NodeAdapter
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
@@ -50,6 +52,7 @@ from raftcore.vocabulary.persistent_state import Checkpoint, Snapshot, is_snapsh
 from raftcore.vocabulary.source_lines import definition_place
 
 _SAVED, _DEADLINE_REACHED = Saved(), DeadlineReached()
+_TIMED_OUT = DeadlineReached(forced=True)
 
 
 class Server:
@@ -64,6 +67,7 @@ class Server:
     send: sends messages from this server.
     emit: receives events, or None.
     on_halt: called with a reason when the server stops by itself.
+    attachment: another Raft that takes the place of the built-in one, or None.
 
     Call `start` once; after `stop`, the server does nothing. Subclasses may replace the log
     (`wal_type`) and the state machine (`machine_type`). Views and checks read snapshots, so their
@@ -86,6 +90,7 @@ class Server:
         send: Callable[[Address, Iterable[Envelope]], None],
         emit: Callable[[Event], None] | None,
         on_halt: Callable[[ServerId, str], None],
+        attachment: Attachment | None = None,
     ) -> None:
         self.id = server_id
         self._config = config
@@ -95,7 +100,10 @@ class Server:
         self._on_halt = on_halt
         self._wal = self.wal_type(disk)
         recovered = self._wal.recover()
-        self.node = self.node_type(
+        node_type: Callable[..., RaftNode] = (
+            partial(NodeAdapter, attachment, emit) if attachment else self.node_type
+        )
+        self.node = node_type(
             server_id,
             bootstrap,
             config,
@@ -105,14 +113,18 @@ class Server:
             recovered.snapshot,
             recovered.entries,
         )
+        self.adapter = self.node if isinstance(self.node, NodeAdapter) else None
+        """The node, if it is another Raft."""
         self._machine = self.machine_type(config.session_timeout_ms)
         self.use_rules(rules)
         self.applied_index: Index = 0
         # of values since the last snapshot: now, and when they were last compared with the store
         self._applied_bytes = self._compared_bytes = 0
+        self._offered_index: Index = 0  # of the latest snapshot, which another Raft may ignore
         if recovered.snapshot:
             self._install(recovered.snapshot)
         self.alive = True
+        self._is_started = False
         self.paused = False
         self.reports_applied = True
         """Whether there is an event for each applied entry.
@@ -132,6 +144,7 @@ class Server:
 
     def start(self) -> None:
         """Start the election timer."""
+        self._is_started = True
         ready = self.node.start(self._clock.now_ms)
         if self._unsaved:
             self.node.state.synced_index = 0  # until what recovery wrote is synced
@@ -146,6 +159,8 @@ class Server:
         if not self.alive:
             return
         self.alive = False
+        if self.adapter:
+            self.adapter.stop()
         leader_state = self.node.state.leader_state
         was_asked = (leader_state and leader_state.change) or any(
             isinstance(it, ProposeConfChange) for it in self._inbox
@@ -194,9 +209,9 @@ class Server:
         processed.
         """
         if self._syncing:
-            self._inbox.appendleft(_DEADLINE_REACHED)
+            self._inbox.appendleft(_TIMED_OUT)
         else:
-            self.receive(_DEADLINE_REACHED)
+            self.receive(_TIMED_OUT)
 
     def compact(self) -> None:
         """Take a snapshot of what is applied and compact the log, as soon as the disk
@@ -235,7 +250,7 @@ class Server:
         state = self.node.state
         state.now_ms = self._clock.now_ms
         events, state.events = state.events, []
-        if self.alive and self._deadline_ms < inf:  # already started
+        if self.alive and self._is_started:
             self._process_ready(Ready((), (), None, (), 0, (), events, state.deadline_ms))
             self._schedule()
 
@@ -249,7 +264,8 @@ class Server:
         if emit := self._emit:
             for event in ready.events:
                 emit(event)
-            if ready.deadline_ms != self._deadline_ms:
+            # another Raft may have more timers, so its adapter emits the one that counts
+            if ready.deadline_ms != self._deadline_ms and not self.adapter:
                 emit(TimerSet(self.node.state.now_ms, self.id, ready.deadline_ms))
         self._deadline_ms = ready.deadline_ms
         if self._unsaved:
@@ -333,7 +349,8 @@ class Server:
         for entry in entries:
             self._applied_bytes += value_bytes(entry.command)
         every = self._config.snapshot_every
-        if every and (self.applied_index - state.snapshot_index >= every or self._is_log_large()):
+        since = max(state.snapshot_index, self._offered_index)
+        if every and (self.applied_index - since >= every or self._is_log_large()):
             self._snapshot_due = True
         if state.role is not LEADER:
             return
@@ -382,7 +399,7 @@ class Server:
         Deadlines mostly move to a later time. Then the wake-up that is already set checks again.
         """
         if self._snapshot_due and self.alive and not self._syncing and not self.paused:
-            self._snapshot_due = False
+            self._snapshot_due, self._offered_index = False, self.applied_index
             self._applied_bytes = self._compared_bytes = 0
             self._process_ready(
                 self.node.step(
@@ -433,12 +450,14 @@ class Server:
         self._syncing, self._just_saved = False, True
         if self._emit:
             state = self.node.state
+            # another Raft may forget to save them
+            saved = self.adapter.state.hard_state if self.adapter else state
             self._emit(
                 Synced(
                     self._clock.now_ms,
                     self.id,
-                    state.current_term,
-                    state.voted_for,
+                    saved.current_term,
+                    saved.voted_for,
                     state.log.last_index,
                 )
             )
@@ -447,7 +466,7 @@ class Server:
     def _wake(self, at_ms: float) -> None:
         if at_ms != self._wake_ms:  # replaced by an earlier wake-up
             return
-        if at_ms < self._deadline_ms and not self._inbox:  # the deadline has moved
+        if at_ms < self._deadline_ms < inf and not self._inbox:  # the deadline has moved
             self._wake_ms = wake_ms = self._deadline_ms
             self._clock.call_at(wake_ms, self._wake, wake_ms)
         else:

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from helpers.paths import ROOT
 
-PACKAGES = ("consensus", "checks", "fuzz", "modelcheck", "bugs", "study", "live", "course")
+PACKAGES = ("consensus", "checks", "fuzz", "modelcheck", "bugs", "study", "live", "course", "nodes")
 PUBLIC = ("raftcore", *(f"raftcore.{name}" for name in PACKAGES), "widgets", "widgets.figures")
 IMPORT = re.compile(r"\bfrom ((?:raftcore|widgets)[\w.]*) import (?:\(([^)]*)\)|([\w, ]+))")
 PLAIN_IMPORT = re.compile(r"^\s*import ((?:raftcore|widgets)[\w.]*)", re.MULTILINE)

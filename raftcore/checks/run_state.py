@@ -274,6 +274,10 @@ class RunState:
         server.commit_index = server.last_applied = index
         server.commit_at = position
 
+    @on(ev.NodeStarted)
+    def node_started(self, position: int, event: ev.NodeStarted) -> None:
+        self.servers[event.server].is_built_in = False
+
     @on(ev.Created)
     def created(self, position: int, event: ev.Created) -> None:
         self.servers[event.server] = TracedServer(

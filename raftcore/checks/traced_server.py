@@ -13,6 +13,7 @@ class TracedServer:
 
     Its log consists of a snapshot up to `base` and the `entries` after it, up to `last`.
 
+    is_built_in: False if it runs another Raft.
     initial_configuration: used until the log contains one. configuration: the one in use.
     synced_term, synced_vote, synced_index: what its disk has. votes: the voters whose vote it has
     counted, with positions. won_alone: the terms that it has won as the sole voter since it
@@ -23,6 +24,7 @@ class TracedServer:
         self, server_id: ServerId, root: EntryNode, initial_configuration: Configuration
     ) -> None:
         self.id = server_id
+        self.is_built_in = True
         self.initial_configuration = self.configuration = initial_configuration
         self.configured_at = NO_POSITION
         self.base = self.last = root

@@ -219,6 +219,8 @@ def apply_heal(world: SimWorld, action: act.Heal) -> None:
 def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
     """Change the timing of the whole cluster."""
     config = changed_config(world.config, action)
+    if replace(config, delay_ms=world.config.delay_ms, loss=world.config.loss) != world.config:
+        world.require_built_in("change its timeouts while it runs")
     world.emit_action(action)
     if world.emit:
         world.emit(ConfigChanged(world.now_ms, config))
@@ -253,6 +255,8 @@ def apply_swap_rules(world: SimWorld, action: act.SwapRules) -> None:
     """Replace the rules of one server, or of all servers."""
     if action.server is not None:
         world.server(action.server)
+    if action.server is None or world.rules.attachment(action.server):
+        world.require_built_in("follow other rules")
     rules = world.rules.table(action.rules)
     world.emit_action(action)
     world.swap_rules(rules, action.server)
@@ -264,6 +268,7 @@ def apply_swap_rules(world: SimWorld, action: act.SwapRules) -> None:
 @applies(act.CreateServer)
 def apply_create_server(world: SimWorld, action: act.CreateServer) -> None:
     """Create a server with an empty disk that is in no configuration."""
+    world.require_built_in("change its membership")
     name = action.server
     if name in world.servers:
         raise ControlError(
@@ -293,6 +298,7 @@ def apply_change_membership(world: SimWorld, action: act.ChangeMembership) -> No
 def apply_transfer_leadership(world: SimWorld, action: act.TransferLeadership) -> None:
     """Ask the leader to transfer its leadership."""
     target = world.server(action.target).id
+    world.require_built_in("transfer its leadership")
     leader = world.leading_server()
     objection = why_no_transfer(leader.node.state, target)
     if objection:

@@ -9,9 +9,11 @@ at a time, puts their actions in order.
 import weakref
 from collections.abc import Callable, Container, Iterable, Mapping
 from collections.abc import Set as AbstractSet
+from contextlib import suppress
+from functools import partial
 from itertools import count
 from operator import attrgetter
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING, Self, TypeAlias
 
 from msgspec.structs import replace
 
@@ -26,7 +28,8 @@ from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import GivenAction, Simulation
 from raftcore.cluster.world import Totals
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.custom_rules.determinism import nondeterminism_message, nondeterministic_node
+from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
@@ -35,7 +38,8 @@ from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError, ControlError, NotSendableError
+from raftcore.vocabulary.custom_rule import NODE
+from raftcore.vocabulary.errors import ConfigError, ControlError, NotSendableError, RuleError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.membership import Configuration
@@ -65,8 +69,10 @@ class Cluster(ActionMethods):
         "1 1 4", "S2": "1 1"}. The disks have these entries, and no server knows which are
         committed, as after a restart of all servers (Figure 2: commitIndex starts at 0).
     term: the term that all servers have reached; by default the latest in the logs.
+    node: another Raft for all servers, or for some by name: a subclass of Node, or a Program
+        (docs/nodes.md). Such a cluster has no leader guard, and sends snapshots in one piece.
 
-    Raises ConfigError and ServerNotFound.
+    Raises ConfigError and ServerNotFound, and RuleError if a node does not start.
     """
 
     _lock = property(attrgetter("_simulation.lock"))
@@ -82,8 +88,10 @@ class Cluster(ActionMethods):
         checks: CheckLevel = True,
         logs: Mapping[ServerId, str] = NO_LOGS,
         term: Term = 0,
+        node: AnyNode = None,
     ) -> None:
-        self._rules = Rulebook.of(rules)
+        self._rules = Rulebook.of(rules, node)
+        config = self._rules.fitted(config)
         scenario = Scenario(
             size=size, seed=seed, config=config, rules=self._rules.names(), logs=logs, term=term
         )
@@ -103,16 +111,18 @@ class Cluster(ActionMethods):
         rules: AnyRules = None,
         trace: bool = True,
         checks: CheckLevel = True,
+        node: AnyNode = None,
     ) -> "Cluster":
         """A cluster at time 0 with the scenario's actions scheduled.
 
         `rules` replace those that the scenario names: it may come from a file, and only rules of
-        raftcore are imported by name.
+        raftcore are imported by name. Its `node` must always be passed.
         Raises UnknownRulesError where it names others, ControlError for a live run, ConfigError,
         and what `act` raises.
         """
         check_repeatable(scenario)
-        used = rules if rules is not None or not scenario.rules else Rulebook.named(scenario.rules)
+        names = [name for name in scenario.rules if node is None or name.rule != NODE]
+        used = rules if rules is not None or not names else Rulebook.named(names)
         cluster = cls(
             scenario.size,
             scenario.seed,
@@ -122,11 +132,27 @@ class Cluster(ActionMethods):
             checks,
             scenario.logs,
             scenario.term,
+            node,
         )
         cluster._simulation.repeat(
             [GivenAction(action.at_ms, action) for action in map(check_action, scenario.actions)]
         )
         return cluster
+
+    def close(self) -> None:
+        """End the run, and the processes of its programs. It can still be inspected and forked.
+
+        The end of a `with` block does this, and so do garbage collection and the end of Python.
+        """
+        with self._lock:
+            self._simulation.step_guard.close()
+            self._world.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        self.close()
 
     # ---- forks
 
@@ -346,8 +372,17 @@ class Cluster(ActionMethods):
                 "continues from there"
             )
         self._simulation.run_to(at_ms)
-        if self.origin and self.origin.at_ms == at_ms and self._trace is not None:
-            self.origin.check_past(self._trace, self._world.custom_rules)
+        if self.origin and self.origin.at_ms == at_ms:
+            self._check_past(self.origin)
+
+    def _check_past(self, origin: ForkPoint) -> None:
+        """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
+        custom = self._world.custom_rules
+        if custom and self._trace is not None and not origin.has_same_past(self._trace):
+            repeat = partial(repeat_run, origin.cluster.scenario, origin.at_ms)
+            raise RuleError(
+                nondeterministic_node(self._rules, repeat) or nondeterminism_message(custom)
+            )
 
     def step(self) -> bool:
         """Run until the next event of the trace. Returns False if the run is over."""
@@ -511,3 +546,9 @@ class Cluster(ActionMethods):
         with self._lock, Uninterrupted(), self._simulation.step_guard:
             self._world.client(name)
         return Client(name, self.submit, self._simulation.finish)
+
+
+def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:
+    """Repeat a run only for the calls of its custom code, which may raise as it did before."""
+    with suppress(Exception), Cluster.from_scenario(scenario, rules, checks=False) as cluster:
+        cluster.run_to(until_ms)

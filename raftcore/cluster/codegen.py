@@ -12,14 +12,14 @@ from typing import Any, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
-from raftcore.custom_rules.rule_code import Reference, RuleNames, rules_code, table_code
+from raftcore.custom_rules.rule_code import Reference, RuleNames, node_code, rules_code, table_code
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action, method_name
 from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.custom_rule import SERVER_CLASS
+from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS
 from raftcore.vocabulary.scenario import Scenario
 
 INDENT = "    "
@@ -92,7 +92,7 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     has_tables = (
         bool(swaps)
         or rule_names.reference is not None
-        or any(rule.rule != SERVER_CLASS for rule in scenario.rules)
+        or any(rule.rule not in (SERVER_CLASS, NODE) for rule in scenario.rules)
     )
     has_rulebook = rules_code(scenario.rules, rule_names).startswith("Rulebook(")
     used = {
@@ -143,6 +143,8 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
     rules = rules_code(scenario.rules, rule_names)
     if rules:
         yield f"rules={rules}"
+    if node := node_code(scenario.rules, rule_names):
+        yield f"node={node}"
 
 
 def _changes(config: Config) -> dict[str, object]:

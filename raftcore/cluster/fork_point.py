@@ -1,11 +1,11 @@
 """Where a run was forked from another one, and the check that both have the same past."""
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
-from raftcore.custom_rules.determinism import Suspects, nondeterminism_message
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.events import Event, Printed
 
 
 class ForkPoint(NamedTuple):
@@ -17,12 +17,15 @@ class ForkPoint(NamedTuple):
     at_ms: float
     given: int
 
-    def check_past(self, fork: Trace, custom_rules: Suspects) -> None:
-        """Raise RuleError if a fork differs from its origin before `at_ms`.
-
-        Only custom rules can cause that.
-        """
+    def has_same_past(self, fork: Trace) -> bool:
+        """Whether a fork has the events of its origin before `at_ms`; nodes may print otherwise."""
         origin = self.cluster.trace
-        past = origin[: origin.position_before(self.at_ms)] if custom_rules else ()
-        if past and fork[: len(past)] != past:
-            raise RuleError(nondeterminism_message(custom_rules))
+        past = origin[: origin.position_before(self.at_ms)]
+        if fork[: len(past)] == past:
+            return True
+        expected = _not_printed(past)
+        return _not_printed(fork)[: len(expected)] == expected
+
+
+def _not_printed(events: Iterable[Event]) -> list[Event]:
+    return [event for event in events if type(event) is not Printed]

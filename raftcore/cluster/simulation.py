@@ -119,6 +119,8 @@ class Simulation:
         self, scenario: Scenario, rules: Rulebook, trace: Trace | None, checks: CheckLevel
     ) -> None:
         self._trace = trace
+        if rules.nodes and isinstance(checks, str) and checks == "full":
+            checks = True  # the state invariants read the private state of the built-in Raft
         self.checks = ClusterChecks(checks, scenario.config, trace, rules.supervised_reference())
         create_world = rules.with_server_limits(
             lambda: SimWorld(scenario, rules, self.checks.emit, self.checks.comparison, trace)

@@ -116,10 +116,29 @@ class SimWorld:
         self.clients: dict[ClientId, SimClient] = {}
         self.servers: dict[ServerId, Server] = {}
         self._commit_index_before_restarts = 0
-        for name in self.server_ids:
-            self.add_server(name, scenario.logs.get(name, ""), scenario.term)
-        for name in rules.by_server:
-            self.server(name)
+        for name in (*rules.by_server, *filter(None, rules.nodes)):
+            if name not in self.server_ids:
+                raise self.server_not_found(name)
+        try:
+            for name in self.server_ids:
+                self.add_server(name, scenario.logs.get(name, ""), scenario.term)
+        except BaseException:
+            self.close()
+            raise
+
+    def close(self) -> None:
+        """End the nodes of all servers."""
+        for server in self.servers.values():
+            if server.adapter:
+                server.adapter.stop()
+
+    def require_built_in(self, what: str) -> None:
+        """Raise ControlError if a server runs another Raft, for which this is not defined."""
+        if self.rules.nodes:
+            raise ControlError(
+                f"only the built-in Raft can {what}, and this cluster has another one; "
+                "create a cluster without node=…"
+            )
 
     @property
     def now_ms(self) -> float:
@@ -225,6 +244,7 @@ class SimWorld:
             self.network.send,
             self.emit,
             self._halt,
+            self.rules.attachment(name),
         )
 
     def _rules_of(self, name: ServerId) -> Rules:
@@ -400,6 +420,7 @@ class SimWorld:
 
         Raises ControlError if not.
         """
+        self.require_built_in("change its membership")
         leader = self.leading_server()
         objection = leader.node.rules.why_no_change(leader.node.state, wanted)
         if objection:

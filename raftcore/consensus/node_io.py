@@ -27,7 +27,12 @@ from raftcore.vocabulary.persistent_state import Record, Snapshot
 
 
 class DeadlineReached(Struct, frozen=True, gc=False):
-    """The last Ready's deadline has passed: an election timeout, or a leader's next heartbeat."""
+    """The last Ready's deadline has passed: an election timeout, or a leader's next heartbeat.
+
+    forced: an action lets the election timer run out early.
+    """
+
+    forced: bool = False
 
 
 class Saved(Struct, frozen=True, gc=False):

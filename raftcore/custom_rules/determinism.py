@@ -15,6 +15,8 @@ from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.errors import rule_title
 from raftcore.custom_rules.inferred_events import reported_state
 from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.nodes.adapter import MAX_QUOTED, NodeStep
+from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.source_lines import definition_place
 
 NONDETERMINISTIC = "Nondeterministic rule"
@@ -32,6 +34,8 @@ Suspects = Mapping[str, Callable[..., Any]]
 
 def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> Suspects:
     """The first rule with another result when the same run is repeated; empty if there is none."""
+    if not any(table.custom for table in (rules.everywhere, *rules.by_server.values())):
+        return {}
     first = _recorded_calls(rules, repeat)
     for _ in range(REPETITIONS):
         for one, other in zip_longest(first, _recorded_calls(rules, repeat)):
@@ -39,6 +43,33 @@ def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object])
                 title = (one or other)[0]
                 return {title: rules.custom_code()[title]}
     return {}
+
+
+def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> str:
+    """The sentence about the first node with another output when the same run is repeated; "" if
+    there is none.
+    """
+
+    def recorded_steps() -> list[NodeStep]:
+        steps: list[NodeStep] = []
+        repeat(replace(rules, node_steps=steps))
+        return steps
+
+    first = recorded_steps() if rules.nodes else []
+    for _ in range(REPETITIONS if first else 0):
+        for one, other in zip(first, recorded_steps(), strict=False):
+            if one.given != other.given:  # a custom rule has caused that
+                break
+            if one.output != other.output:
+                at = next(n for n, (a, b) in enumerate(zip_longest(one.output, other.output)) if a != b)
+                was, now = (it.output[max(at - 80, 0) : at + 40] for it in (one, other))
+                return (
+                    f"{one.server} was sent {short_repr(one.given, MAX_QUOTED, str)}, and "
+                    f"{one.title} answered `…{now}…` in a replay, where `…{was}…` was expected; a "
+                    "node must be deterministic: it may use only the lab's time and random "
+                    "numbers, and no threads or unordered sets and maps"
+                )
+    return ""
 
 
 def nondeterminism_message(suspects: Suspects) -> str:

@@ -15,18 +15,21 @@ from raftcore.custom_rules.rule_code import (
     resolve_rule,
     rules_code,
 )
+from raftcore.nodes.program import Program
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.custom_rule import COLON, SERVER_CLASS, CustomRule, is_dotted_name
+from raftcore.vocabulary.custom_rule import COLON, NODE, SERVER_CLASS, CustomRule, is_dotted_name
 from raftcore.vocabulary.errors import UnknownRulesError
 from raftcore.vocabulary.keywords import short_repr
 
 
 def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) -> CustomRule:
-    """The name of a custom rule or server class.
+    """The name of a custom rule, node or server class.
 
     It is importable if the import returns this very function.
     """
+    if type(function) is Program:
+        return CustomRule(server, rule, repr(function), importable=False)
     module, called = getattr(function, "__module__", None), getattr(function, "__qualname__", None)
     if is_dotted_name(module) and is_dotted_name(called) and module != "__main__":
         name = CustomRule(server, rule, f"{module}{COLON}{called}", importable=True)
@@ -81,6 +84,17 @@ def _whose(name: CustomRule) -> str:
 
 
 _ADVICE = "pass the rules yourself: from_scenario(scenario, rules=Rules(…))"
+
+
+def refuse_nodes(names: Collection[CustomRule]) -> None:
+    """Raise UnknownRulesError if there is a node: a file never starts one, not even of raftcore."""
+    nodes = [name for name in names if name.rule == NODE]
+    if nodes:
+        was = ", ".join(f"{it.server or 'every server'} ran {it.display_name}" for it in nodes)
+        raise UnknownRulesError(
+            f"{was}. A scenario never starts a node by itself. If you trust it, pass it yourself: "
+            "Cluster.from_scenario(scenario, node=…)"
+        )
 
 
 def refuse_foreign(names: Collection[CustomRule], swapped: bool = False) -> None:

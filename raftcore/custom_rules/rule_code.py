@@ -12,7 +12,7 @@ from typing import Any, TypeAlias
 from raftcore.consensus.rule_table import Rules
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.custom_rule import SERVER_CLASS, CustomRule
+from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS, CustomRule
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
 Reference: TypeAlias = Collection[CustomRule] | None
@@ -114,13 +114,11 @@ class RuleNames:
         if self.is_imported(rule):
             root, alias = rule.name.partition(".")[0], name.partition(".")[0]
             return f"from {rule.module} import {root}" + (f" as {alias}" if alias != root else "")
+        what = "The node" if rule.rule == NODE else f"The rule {rule.rule}"
         if rule.has_valid_name:
-            return (
-                f"# The rule {rule.rule} was {rule.display_name}. If you trust it, "
-                f"import it as {name} first."
-            )
+            return f"# {what} was {rule.display_name}. If you trust it, import it as {name} first."
         return (
-            f"# The rule {rule.rule} was {rule.display_name}, which can not be imported: "
+            f"# {what} was {rule.display_name}, which can not be imported: "
             f"define it as {name} first."
         )
 
@@ -138,7 +136,7 @@ def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
     for rule in custom:
         if rule.rule == SERVER_CLASS:
             parts["server"] = rule_names.of(rule)
-        else:
+        elif rule.rule != NODE:
             tables.setdefault(rule.server, []).append(rule)
     if None in tables:
         parts["everywhere"] = table_code(tables.pop(None), rule_names)
@@ -152,6 +150,13 @@ def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
     return (
         f"Rulebook({', '.join(f'{name}={part}' for name, part in parts.items())})" if parts else ""
     )
+
+
+def node_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
+    """The argument `node`; "" for the built-in Raft."""
+    nodes = {rule.server: rule_names.of(rule) for rule in custom if rule.rule == NODE}
+    by_server = ", ".join(f"{server!r}: {node}" for server, node in nodes.items())
+    return nodes.get(None) or (f"{{{by_server}}}" if nodes else "")
 
 
 def table_code(rules: Iterable[CustomRule], rule_names: RuleNames) -> str:

@@ -1,28 +1,42 @@
 """The rules of a cluster's servers, and the class of those servers."""
 
 from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from itertools import chain, count
-from typing import Any
+from typing import Any, TypeAlias
 
 from msgspec import Struct
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.errors import rule_title
 from raftcore.custom_rules.guard import guarded
-from raftcore.custom_rules.names import check_place, import_rule, name_rule, refuse_foreign
+from raftcore.custom_rules.names import (
+    check_place,
+    import_rule,
+    name_rule,
+    refuse_foreign,
+    refuse_nodes,
+)
+from raftcore.custom_rules.python_node import NodeType, PythonNode, is_node_type, node_title
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited, with_timeout
 from raftcore.custom_rules.timer_check import with_timer_check
+from raftcore.nodes.adapter import Attachment, NodeStep
+from raftcore.nodes.program import Program
 from raftcore.server import Server
 from raftcore.vocabulary.actions import Action, SwapRules
-from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.custom_rule import SERVER_CLASS, CustomRule
+from raftcore.vocabulary.basic_types import ServerId, is_server_name
+from raftcore.vocabulary.config import MAX_COUNT, Config
+from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS, CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_float
 
 RAFT = Rules()
 """Raft's own rules."""
+
+AnyNode: TypeAlias = NodeType | Mapping[ServerId, NodeType] | None
+"""Another Raft for all servers, or for some by name; None for the built-in one."""
 
 
 def _is_mapping_of(is_valid: Callable[[object], bool]) -> Callable[[object], bool]:
@@ -31,6 +45,12 @@ def _is_mapping_of(is_valid: Callable[[object], bool]) -> Callable[[object], boo
 
 def _is_table(value: object) -> bool:
     return isinstance(value, Rules)
+
+
+def _is_any_node(value: object) -> bool:
+    if isinstance(value, Mapping):
+        return all(map(is_server_name, value)) and all(map(is_node_type, value.values()))
+    return value is None or is_node_type(value)
 
 
 _FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
@@ -43,6 +63,10 @@ _FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "timeout_s": (lambda value: (as_float(value) or 0) > 0, "a number of seconds above 0"),
     "functions": (_is_mapping_of(callable), "functions by name"),
     "reference": (lambda value: value is None or _is_table(value), "one table: Rules(…)"),
+    "node": (
+        _is_any_node,
+        'a subclass of raftcore.nodes.Node, a Program(["./raft"]), or those by server: {"S1": …}',
+    ),
 }
 """For each field of a Rulebook: whether a value is valid, and what would be."""
 
@@ -58,6 +82,8 @@ class Rulebook(Struct, frozen=True):
     `reference`: rules with which the custom ones are compared at each call (comparison.py); the
     first difference is a violation. `functions`: the rules that SwapRules actions name, by that
     name (CustomRule.function); those of raftcore need not be here.
+    `node`: another Raft for all servers, or for some by name. These servers follow no table.
+    `node_steps`: collects the steps of those nodes, to find one that is not deterministic.
 
     Raises ConfigError for a value of another kind.
     """
@@ -68,19 +94,26 @@ class Rulebook(Struct, frozen=True):
     timeout_s: float = RULE_TIMEOUT_S
     functions: Mapping[str, Callable[..., Any]] = {}
     reference: Rules | None = None
+    node: AnyNode = None
+    node_steps: list[NodeStep] | None = None
 
     def __post_init__(self) -> None:
         for name, (is_valid, wanted) in _FIELDS.items():
             value = getattr(self, name)
             if not is_valid(value):
                 raise ConfigError(f"{name}={short_repr(value)} must be {wanted}")
+        ruled = {*self.by_server, *([None] if self.everywhere != RAFT else [])}
+        if self.nodes and (ruled if None in self.nodes else ruled & self.nodes.keys()):
+            raise ConfigError(
+                "rules are part of the built-in Raft, so a server can't have rules and a node; "
+                'give each its own servers: node={"S1": MyRaft}, rules={"S2": Rules(…)}'
+            )
 
     @classmethod
-    def of(cls, rules: object) -> "Rulebook":
-        """The rulebook for the argument `rules` of Cluster: one table, tables by server, or None.
-
-        Raises ConfigError.
-        """
+    def of(cls, rules: object, node: AnyNode = None) -> "Rulebook":
+        """The rulebook for the arguments `rules` and `node` of Cluster. Raises ConfigError."""
+        if node is not None:
+            return cls(**asdict(cls.of(rules)) | {"node": node})
         if rules is None:
             return CORRECT
         if isinstance(rules, Rulebook):
@@ -103,6 +136,7 @@ class Rulebook(Struct, frozen=True):
         Raises UnknownRulesError and ConfigError.
         """
         names = tuple(names)
+        refuse_nodes(names)
         refuse_foreign(names)
         tables: dict[ServerId | None, Rules] = {}
         server: type[Server] = Server
@@ -117,6 +151,38 @@ class Rulebook(Struct, frozen=True):
         return cls(
             {name: table for name, table in tables.items() if name is not None}, everywhere, server
         )
+
+    # ---- other Rafts
+
+    @property
+    def nodes(self) -> Mapping[ServerId | None, NodeType]:
+        """The other Rafts by server; None stands for every server."""
+        if isinstance(self.node, Mapping):
+            return {name: self.node[name] for name in sorted(self.node)}
+        return {None: self.node} if self.node else {}
+
+    def attachment(self, name: ServerId) -> Attachment | None:
+        """How this server gets its Raft; None for the built-in one."""
+        node = self.nodes.get(name) or self.nodes.get(None)
+        if node is None:
+            return None
+        launch = node if isinstance(node, Program) else partial(PythonNode, node, self.timeout_s)
+        return Attachment(node_title(node), launch, self.node_steps)
+
+    def fitted(self, config: Config) -> Config:
+        """The configuration without what the built-in Raft may not expect of another one.
+
+        A node takes a snapshot only in one piece, may vote while a leader holds a lease, and may
+        not know pre-votes.
+        """
+        if not self.nodes or not isinstance(config, Config):
+            return config
+        pre_vote = config.pre_vote and all(node.has_pre_vote for node in self.nodes.values())
+        return replace(
+            config, pre_vote=pre_vote, leader_guard=False, snapshot_chunk_bytes=MAX_COUNT
+        )
+
+    # ---- rules
 
     def of_server(self, name: ServerId) -> Rules:
         """The table of this server, in which custom rules are validated and have a timeout."""
@@ -139,7 +205,7 @@ class Rulebook(Struct, frozen=True):
         return with_timeout(with_timer_check(guarded(rules)), self.timeout_s)
 
     def names(self) -> tuple[CustomRule, ...]:
-        """The names of all custom rules, and of the server class if it is custom."""
+        """The names of all custom rules and nodes, and of a custom server class."""
         tables: list[tuple[ServerId | None, Rules]] = [
             (None, self.everywhere),
             *sorted(self.by_server.items()),
@@ -150,6 +216,7 @@ class Rulebook(Struct, frozen=True):
             for server, table in tables
             for rule in self._listed(server, table)
         ]
+        listed += [(server, NODE, node) for server, node in self.nodes.items()]
         return kind + tuple(name_rule(*rule) for rule in listed)
 
     def _listed(self, server: ServerId | None, table: Rules) -> list[str]:
@@ -162,13 +229,13 @@ class Rulebook(Struct, frozen=True):
         return table.custom or list(Rules.__struct_fields__[:1]) * alone
 
     def custom_code(self) -> dict[str, Callable[..., Any]]:
-        """All custom rules, and the server class if it is custom, by what errors call them."""
+        """All custom rules and nodes, and a custom server class, by what errors call them."""
         tables = (self.everywhere, *self.by_server.values())
         rules = {
             rule_title(name, getattr(table, name)): getattr(table, name)
             for table in tables
             for name in table.custom
-        }
+        } | {node_title(node): node for node in self.nodes.values()}
         return rules if self.server is Server else rules | {self.server_title: self.server}
 
     @property

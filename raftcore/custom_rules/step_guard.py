@@ -12,6 +12,7 @@ from types import TracebackType
 
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.errors import (
+    ControlError,
     CorruptLogError,
     CorruptSnapshotError,
     DiskFullError,
@@ -44,11 +45,17 @@ class StepGuard:
     def __init__(self, clock: Clock, explain: Callable[[BaseException], BaseException]) -> None:
         self._clock = clock
         self._explain = explain
-        self._is_running = False
+        self._is_running = self._is_closed = False
         self._cause = "a step is still running, and a rule can't act on its own run"
+
+    def close(self) -> None:
+        """Refuse all further steps."""
+        self._is_running = self._is_closed = True
 
     def __enter__(self) -> None:
         if self._is_running:
+            if self._is_closed:
+                raise ControlError("this cluster is closed; fork() makes a run that continues it")
             raise IncompleteStepError(self._message())
         self._is_running = True
 

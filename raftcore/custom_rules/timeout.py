@@ -28,14 +28,11 @@ from raftcore.custom_rules.errors import (
     rule_wrapper,
     running_place,
 )
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
 from raftcore.vocabulary.source_lines import code_of, is_user_code
 
 RULE_TIMEOUT_S = 2.0
 """Processor time for one call of a custom rule."""
-
-NEVER_RETURNS = "does not return"
-"""The name of this problem in hunts, after the rule's name."""
 
 WAITING = 2.0
 """A call may last so many times its timeout while it sleeps, or waits for the processor."""

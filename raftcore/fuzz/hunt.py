@@ -13,16 +13,17 @@ from msgspec.structs import replace
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
-from raftcore.cluster.cluster import AnyRules, Cluster
+from raftcore.cluster.cluster import AnyRules, Cluster, repeat_run
 from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
 from raftcore.custom_rules.determinism import (
     NONDETERMINISTIC,
     Suspects,
     nondeterminism_message,
+    nondeterministic_node,
     nondeterministic_rule,
 )
 from raftcore.custom_rules.errors import hide_wrapper_frames
-from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.progress_line import progress_callback, silent
@@ -161,6 +162,7 @@ def hunt(
     on_progress: Callable[[str], object] | None = None,
     size: int | None = None,
     config: Config | None = None,
+    node: AnyNode = None,
 ) -> Counterexample | None:
     """Run random clusters until a check fails, and shrink the failure.
 
@@ -181,12 +183,13 @@ def hunt(
       another one without extensions, no seed draws membership changes, leadership transfers or
       snapshots. Without client sessions, correct servers violate Client Integrity and
       Linearizability too, so these are checked only if they are `wanted`
+    - node: another Raft to test, as for Cluster
 
     An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while
     another property is wanted, or if servers go on answering each other in an idle cluster.
     """
     book, mix, numbers, count = (
-        Rulebook.of(rules),
+        Rulebook.of(rules, node),
         FaultMix.of(faults),
         check_seeds(seeds),
         count_cores(cores),
@@ -291,7 +294,8 @@ def _nondeterministic(
     violation = RuleFailure(
         NONDETERMINISTIC,
         failure.violation.at_ms,
-        nondeterminism_message(rule or rules.custom_code()),
+        nondeterministic_node(rules, _repeat(failure))
+        or nondeterminism_message(rule or rules.custom_code()),
         (),
         (),
     )
@@ -317,14 +321,11 @@ def _nondeterministic_rule(failure: Failure, rules: Rulebook) -> Suspects:
     """The custom rule whose results differ between replays of this failure; empty if
     there is none.
     """
+    return nondeterministic_rule(rules, _repeat(failure))
 
-    def repeat(book: Rulebook) -> None:
-        with suppress(Exception):  # the rule may raise, as it did in the failure
-            Cluster.from_scenario(failure.full_scenario, book, checks=False).run_to(
-                failure.violation.at_ms
-            )
 
-    return nondeterministic_rule(rules, repeat) if rules.names() else {}
+def _repeat(failure: Failure) -> Callable[[Rulebook], None]:
+    return partial(repeat_run, failure.full_scenario, failure.violation.at_ms)
 
 
 def _check_property(wanted: str | None) -> None:

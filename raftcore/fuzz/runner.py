@@ -32,6 +32,7 @@ from raftcore.fuzz.liveness_after_heal import check_after_heal
 from raftcore.fuzz.message_storm import check_message_storm
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, ServerNotFound
 from raftcore.vocabulary.scenario import Scenario
 
@@ -103,11 +104,12 @@ def run_seed(
     Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict
     meaningless, causes a message storm, or fails in a run in which another property is wanted.
     """
-    run = RandomRun(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
     try:
-        result = _run_and_check(run.cluster, run.run, wanted)
-        if result.failure is None and CONVERGENCE in result.properties:
-            check_message_storm(run.cluster, Rulebook.of(rules).custom_code())
+        run = RandomRun(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
+        with run.cluster:
+            result = _run_and_check(run.cluster, run.run, wanted)
+            if result.failure is None and CONVERGENCE in result.properties:
+                check_message_storm(run.cluster, Rulebook.of(rules).custom_code())
     except RuleError as error:
         mistake = RuleError(f"seed {seed}: {error}")
         raise mistake.with_traceback(rule_frames(error.__traceback__)) from None
@@ -140,15 +142,7 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
     taken during the final checks, and be missing from the failure's scenario.
     """
     until_ms = max([until_ms, *(action.at_ms for action in scenario.actions)])
-    cluster = Cluster(
-        scenario.size,
-        scenario.seed,
-        scenario.config,
-        rules,
-        checks=checks_needed_for(wanted),
-        logs=scenario.logs,
-        term=scenario.term,
-    )
+    start, checks = replace(scenario, actions=(), rules=()), checks_needed_for(wanted)
 
     def repeat(stop: Callable[[], object]) -> None:
         for action in scenario.actions:
@@ -157,7 +151,12 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
         while cluster.now_ms < until_ms and not stop():
             run_past_refusals(cluster, scenario, min(cluster.now_ms + REPLAY_SLICE_MS, until_ms))
 
-    with suppress(RuleError):  # the rule may have a mistake that the original run did not reach
+    # The rule may have a mistake that the original run did not reach, and a smaller cluster may
+    # lack a server that has rules or a node of its own.
+    with (
+        suppress(RuleError, ServerNotFound),
+        Cluster.from_scenario(start, rules, checks=checks) as cluster,
+    ):
         return _run_and_check(cluster, repeat, wanted, check_end=wanted in FINAL_PROPERTIES).failure
     return None
 
@@ -254,9 +253,10 @@ def _result(
     cluster: Cluster, wanted: str | None, final: FinalChecks, failure: Failure | None
 ) -> RunResult:
     seen = cluster.situations
+    has_nodes = any(it.rule == NODE for it in cluster.scenario.rules)
     invariants = (
         name
-        for name in exercised((*INVARIANTS, *STATE_INVARIANTS), seen)
+        for name in exercised((*INVARIANTS, *(() if has_nodes else STATE_INVARIANTS)), seen)
         if wanted or _counts(name, None, cluster)
     )
     properties = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))

@@ -12,6 +12,7 @@ from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules
 from raftcore.custom_rules.errors import hide_wrapper_frames
+from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.progress_line import progress_callback, silent
 from raftcore.fuzz.run_statistics import RunStatistics
@@ -75,11 +76,12 @@ def swarm(
     limit_s: float | None = None,
     on_failure: Callable[[int, Failure], object] = silent,
     on_progress: Callable[[str], object] | None = None,
+    node: AnyNode = None,
 ) -> SwarmResult:
     """Run random clusters with these rules, and count failures, exercised properties and
     situations.
 
-    rules, seeds, cores, on_progress: as for `hunt`.
+    rules, seeds, cores, on_progress, node: as for `hunt`.
     limit_s: start no more runs after this wall-clock time.
     on_failure: called with the seed and the failure, as soon as a run fails.
 
@@ -90,7 +92,7 @@ def swarm(
     total = as_int(seeds) or (len(seeds) if isinstance(seeds, Sized) else None)
     of_total = f" of {total:,}" if total else ""
     watch, counts = Stopwatch(), RunStatistics()
-    work = partial(run_seed, rules=with_long_timeout(rules))
+    work = partial(run_seed, rules=with_long_timeout(Rulebook.of(rules, node)))
     note = single_core_note(work, count)
     with (
         progress_callback(on_progress) as show,

@@ -11,6 +11,7 @@ from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.eligible_leaders import guarantees_leader
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.fault_injector import WRITERS, FaultInjector
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.initial_logs import random_logs
@@ -34,6 +35,9 @@ USE_EXTENSIONS = ("membership", "transfers", "snapshots", "reads", "split_brains
 Split brains change the membership too.
 """
 
+BUILT_IN_ONLY = ("membership", "transfers", "split_brains", "timing")
+"""Kinds of faults that a cluster with another Raft refuses."""
+
 
 class RandomRun(FaultInjector):
     """One random run, determined by the seed and the arguments.
@@ -56,6 +60,9 @@ class RandomRun(FaultInjector):
         drawn_mix = FaultMix.sampled(random, Random(f"random run {seed} rare kinds"))
         if isinstance(config, Config) and not config.has_extensions:
             drawn_mix = replace(drawn_mix, **dict.fromkeys(USE_EXTENSIONS, 0))
+        if nodes := Rulebook.of(rules).nodes:
+            drawn_mix = replace(drawn_mix, **dict.fromkeys(BUILT_IN_ONLY, 0))
+            drawn_size = max(drawn_size, *(int(name[1:]) if name else 0 for name in nodes))
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
         logs, term = (

@@ -3,6 +3,7 @@
 """
 
 from collections.abc import Callable, Mapping
+from math import inf
 from typing import Any
 
 import msgspec
@@ -56,6 +57,10 @@ def _vote_granted(server: ServerView, event: ev.VoteGranted) -> ServerView:
     return replace(server, voted_for=event.candidate)
 
 
+def _vote_cleared(server: ServerView, event: ev.VoteCleared) -> ServerView:
+    return replace(server, voted_for=None)
+
+
 def _vote_counted(server: ServerView, event: ev.VoteCounted) -> ServerView:
     if event.pre_vote:
         return replace(server, pre_votes=(*server.pre_votes, event.voter))
@@ -93,7 +98,8 @@ def _committed(server: ServerView, event: ev.Committed) -> ServerView:
 
 
 def _timer_set(server: ServerView, event: ev.TimerSet) -> ServerView:
-    return replace(server, timer_ms=(event.at_ms, event.deadline_ms))
+    is_set = event.deadline_ms < inf
+    return replace(server, timer_ms=(event.at_ms, event.deadline_ms) if is_set else None)
 
 
 def _synced(server: ServerView, event: ev.Synced) -> ServerView:
@@ -117,6 +123,9 @@ def _applied(server: ServerView, event: ev.Applied) -> ServerView:
 
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:
     """The sessions after an entry was applied. One that is missing has expired."""
+    # a faulty node may delete an entry that waits for the disk to be applied
+    if event.index > server.log.last_index:
+        return server.sessions
     entry, sessions = server.log[event.index], server.sessions
     if type(entry.command) is OpenSession:
         return sessions.set(event.index, SessionView(entry.client_id, 0, entry.at_ms))
@@ -229,6 +238,10 @@ def _read_served(server: ServerView, event: ev.ReadServed) -> ServerView:
     return replace(server, reads=reads, answered=server.answered if reads else Map())
 
 
+def _node_started(server: ServerView, event: ev.NodeStarted) -> ServerView:
+    return replace(server, node=event.node)
+
+
 def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
     return replace(
         ServerView(
@@ -242,6 +255,7 @@ def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
         clock_rate=server.clock_rate,
         disk=server.disk,
         damage=server.damage,
+        node=server.node,
         lost_commit_index=server.known_committed,
     )
 
@@ -273,6 +287,7 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
         last_applied=base,
         clock_rate=server.clock_rate,
         disk=server.disk,
+        node=server.node,
     )
     if snapshot is None:
         return started
@@ -312,6 +327,7 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.RoleChanged: _role_changed,
     ev.LeaderRecognized: _leader_recognized,
     ev.VoteGranted: _vote_granted,
+    ev.VoteCleared: _vote_cleared,
     ev.VoteCounted: _vote_counted,
     ev.PreVoteStarted: _pre_vote_changed,
     ev.PreVoteWithdrawn: _pre_vote_changed,
@@ -333,6 +349,8 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.SessionExpired: _session_expired,
     ev.Synced: _synced,
     ev.Applied: _applied,
+    ev.NodeStarted: _node_started,
+    ev.Printed: _unchanged,
     ev.Crashed: _crashed,
     ev.Halted: _halted,
     ev.Restarted: _restarted,

@@ -94,6 +94,8 @@ class SnapshotView(Struct, frozen=True):
 class ServerView(Struct, frozen=True, kw_only=True):
     """One server. After a crash, the log is as it was, and volatile state has its initial values.
 
+    node: the name of its Raft; "" for the built-in one. Of another Raft, `progress` and `timer_ms`
+        may be unknown and then empty, and `votes` are those that it has received.
     halted: why the server stopped by itself, or "".
     lost_commit_index: while it is crashed, the commit index that it had; 0 while it runs.
     configuration, configuration_index: the configuration that it uses, and where that is in its
@@ -118,6 +120,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     """
 
     id: ServerId
+    node: str = ""
     alive: bool = True
     paused: bool = False
     halted: str = ""

@@ -48,11 +48,13 @@ class FollowerState(Enum):
 
     PROBE: one message at a time, until it knows where the logs agree. REPLICATE: pipelined.
     SNAPSHOT: chunks of a snapshot, because the entries that the follower needs are compacted away.
+    UNKNOWN: the leader is another Raft, which does not say.
     """
 
     PROBE = "probe"
     REPLICATE = "replicate"
     SNAPSHOT = "snapshot"
+    UNKNOWN = "unknown"
 
 
-PROBE, REPLICATE, SNAPSHOT = FollowerState
+PROBE, REPLICATE, SNAPSHOT, _ = FollowerState

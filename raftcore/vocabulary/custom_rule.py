@@ -16,12 +16,15 @@ SERVER_CLASS = "server"
 state machine.
 """
 
+NODE = "node"
+"""Used in place of a rule's name if the server runs another Raft."""
+
 
 class CustomRule(Struct, frozen=True):
     """A custom rule in a scenario. Raises ConfigError if it can't name a server or a rule.
 
     server: None is every server without a rule of its own.
-    rule: its name in the table of rules, or SERVER_CLASS.
+    rule: its name in the table of rules, SERVER_CLASS or NODE.
     function: "package.module:name" if it is importable, otherwise a description. A file may contain
         anything here; see `has_valid_name`.
     """

@@ -83,8 +83,12 @@ class IncompleteStepError(RaftLabError, RuntimeError):
     """
 
 
+NEVER_RETURNS = "does not return"
+"""The end of the finding for a rule or a node that was stopped after its timeout."""
+
+
 class RuleError(RaftLabError, TypeError):
-    """A custom rule returned or wrote an invalid value, raised an exception, or did not return.
+    """A custom rule or a node gave an invalid value, raised an exception, or did not return.
 
     finding: how a hunt labels the error, if it may occur only in some runs, such as
     "ZeroDivisionError in mine"; "" for an error that must be fixed before any run can be checked.

@@ -64,6 +64,13 @@ class VoteGranted(ServerEvent, frozen=True, gc=False, tag=True):
     term: Term
 
 
+class VoteCleared(ServerEvent, frozen=True, gc=False, tag=True):
+    """The server's node no longer reports the vote that it gave to the candidate in this term."""
+
+    candidate: ServerId
+    term: Term
+
+
 class VoteDenied(ServerEvent, frozen=True, gc=False, tag=True):
     """The server refused a vote or a pre-vote. term: that of the election."""
 
@@ -136,7 +143,10 @@ class Committed(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class TimerSet(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server's next deadline: the end of its election timeout, or a leader's next heartbeat."""
+    """The server's next deadline: the end of its election timeout, or a leader's next heartbeat.
+
+    deadline_ms: infinity if the server's node has no such timer any more.
+    """
 
     deadline_ms: float
 
@@ -275,6 +285,18 @@ class Started(ServerEvent, frozen=True, gc=False, tag=True):
 
     current_term: Term
     entries: tuple[Entry, ...]
+
+
+class NodeStarted(ServerEvent, frozen=True, gc=False, tag=True):
+    """The server runs another Raft than the built-in one. node: its name."""
+
+    node: str
+
+
+class Printed(ServerEvent, frozen=True, gc=False, tag=True):
+    """The server's node printed a line."""
+
+    text: str
 
 
 class Created(ServerEvent, frozen=True, gc=False, tag=True):
@@ -457,6 +479,7 @@ AnyEvent: TypeAlias = (
     RoleChanged
     | LeaderRecognized
     | VoteGranted
+    | VoteCleared
     | VoteDenied
     | VoteCounted
     | PreVoteStarted
@@ -480,6 +503,8 @@ AnyEvent: TypeAlias = (
     | Synced
     | Applied
     | Started
+    | NodeStarted
+    | Printed
     | Created
     | Crashed
     | Halted

@@ -17,6 +17,7 @@ class Reason(Enum):
     TOO_MANY_REQUESTS = "too many requests"
     SESSION_EXPIRED = "session expired"
     OVERTAKEN = "overtaken by a later command"
+    UNKNOWN = "unknown"  # another Raft gives no reasons
 
     MISMATCH = "the key holds something else"
     TOO_LARGE = "the value would be too large"

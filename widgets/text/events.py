@@ -243,6 +243,9 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.ClockRateChanged: ("faults", lambda e: f"{e.server}'s clock runs {e.rate:g}×"),
     events.DiskChanged: ("faults", disk_changed),
     events.DiskDamaged: ("faults", lambda e: f"{e.server}'s disk is damaged: {e.what}"),
+    events.NodeStarted: ("faults", lambda e: f"{e.server} runs {e.node}"),
+    events.Printed: ("faults", lambda e: f"{e.server} prints: {e.text}"),
+    events.VoteCleared: ("faults", lambda e: f"{e.server} forgets its vote for {e.candidate}"),
     events.Paused: ("faults", lambda e: f"{e.server} is paused"),
     events.Resumed: ("faults", lambda e: f"{e.server} is resumed"),
     events.MessageSent: (

@@ -152,7 +152,8 @@ class ClientIntegrity(Invariant):
         self, position: int, event: ev.Completed, read: Get, request: Request
     ) -> Violation | None:
         state, index = self.state, event.index
-        if request.index and self.has_sessions:  # a read that is a log entry
+        # a session repeats the first answer to a read that is a log entry
+        if request.index and state.committed[request.index].entry.session_id:
             index = request.index
         held = state.reference_kv.value(read.key, index)
         if event.value != held:

@@ -115,6 +115,15 @@ class VoteOnce(Invariant):
             )
         return None
 
+    @on(ev.VoteCleared)
+    def cleared(self, position: int, event: ev.VoteCleared) -> Violation | None:
+        _, granted_at = self.vote_of.get((event.server, event.term), ("", NO_POSITION))
+        sentence = (
+            f"{event.server} forgot its vote for {event.candidate} in term {event.term}, so it can "
+            "vote twice in that term"
+        )
+        return self.violation(position, event, sentence, (event.server,), granted_at)
+
     @on(ev.VoteCounted)
     def counted(self, position: int, event: ev.VoteCounted) -> Violation | None:
         if event.pre_vote or event.voter == event.server:
@@ -180,11 +189,13 @@ class MonotonicTerm(Invariant):
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server, term = self.servers[event.server], event.current_term
-        return (
-            self._decreased(position, event, server.term, term, server.role_at)
-            if term < server.term
-            else None
+        if term >= server.term:
+            return None
+        sentence = (
+            f"{event.server} is in term {server.term}, but has saved term {term}; a crash would "
+            "take it back to that term"
         )
+        return self.violation(position, event, sentence, (event.server,), server.role_at)
 
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:

@@ -73,9 +73,9 @@ class MonotonicCommit(Invariant):
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
         server, index = self.servers[event.server], event.last_included_index
-        return (
-            self._deleted(position, event, server, index) if index < server.commit_index else None
-        )
+        # Figure 13 lets a node save an old snapshot and keep the rest, which is applied again
+        is_harmless = index >= server.commit_index or (event.kept and not server.is_built_in)
+        return None if is_harmless else self._deleted(position, event, server, index)
 
     def _truncated(
         self, position: int, event: ev.ServerEvent, last_index: Index
@@ -148,6 +148,9 @@ class MonotonicMatch(Invariant):
         before, since = known.get(event.follower, _UNKNOWN)
         known[event.follower] = event.match_index, position
         if before <= event.match_index < event.next_index:
+            return None
+        # Figure 2 allows a lower nextIndex, which only makes a leader send entries again
+        if before <= event.match_index and not self.servers[event.server].is_built_in:
             return None
         if event.match_index < before and (event.server, event.follower) in self.lost_entries:
             self.lost_entries.discard((event.server, event.follower))

@@ -16,8 +16,8 @@ from raftcore.custom_rules.difference_text import Effects
 from raftcore.custom_rules.errors import rule_title
 from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.custom_rules.timeout import NEVER_RETURNS, with_timeout
-from raftcore.vocabulary.errors import RuleError
+from raftcore.custom_rules.timeout import with_timeout
+from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
 from raftcore.vocabulary.source_lines import global_names_across_modules
 
 Result = TypeVar("Result")

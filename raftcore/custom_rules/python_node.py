@@ -1,0 +1,131 @@
+"""Runs a user's Node in this process, with the timeout and the error messages of a custom rule."""
+
+import sys
+from collections.abc import Callable
+from threading import RLock, get_ident
+from typing import Any, TextIO, TypeAlias
+
+import msgspec
+
+from raftcore.custom_rules.errors import raised_error, rule_wrapper, safe_repr
+from raftcore.custom_rules.timeout import limited
+from raftcore.nodes import protocol
+from raftcore.nodes.errors import MAX_PRINTED, node_error
+from raftcore.nodes.node import Node, step_node
+from raftcore.nodes.program import Program
+from raftcore.nodes.protocol import Input, Output
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.source_lines import definition_place
+
+NodeType: TypeAlias = type[Node] | Program
+"""A whole Raft."""
+
+_ENCODER, _DECODER = msgspec.msgpack.Encoder(), msgspec.msgpack.Decoder(Output)
+
+_STREAMS_LOCK = RLock()
+"""sys.stdout belongs to all threads, so one node at a time may replace it."""
+
+
+def is_node_type(value: object) -> bool:
+    return isinstance(value, Program) or (isinstance(value, type) and issubclass(value, Node))
+
+
+def node_title(node: NodeType) -> str:
+    """What views and errors call it."""
+    return node.title if isinstance(node, Program) else node.__name__
+
+
+class _Capture:
+    """Stands for sys.stdout or sys.stderr. What other threads print goes on to `stream`."""
+
+    def __init__(self, owner: "PythonNode") -> None:
+        self.stream: TextIO = sys.stdout
+        self._owner = owner
+
+    def write(self, text: str) -> int:
+        owner = self._owner
+        if get_ident() != owner.thread:
+            return self.stream.write(text)
+        if len(owner.printed) <= MAX_PRINTED:
+            owner.printed += text
+        return len(text)
+
+    def flush(self) -> None:
+        if get_ident() != self._owner.thread:
+            self.stream.flush()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.stream, name)
+
+
+class PythonNode:
+    """One object of a Node class, from its start to its crash.
+
+    thread: the one in which it runs a step now, or 0. printed: what was not taken yet.
+    """
+
+    def __init__(self, kind: type[Node], timeout_s: float) -> None:
+        self.title, self._kind = node_title(kind), kind
+        self.thread, self.printed = 0, ""
+        self._node: Node | None = None
+        self._out, self._errors = _Capture(self), _Capture(self)
+        self._step: Callable[[Input], Output] = limited(self._unlimited, timeout_s, self.title)
+
+    @rule_wrapper
+    def _unlimited(self, given: Input) -> Output:
+        if self._node is None:
+            self._node = self._kind()
+        return step_node(self._node, given)
+
+    def step(self, given: Input) -> Output:
+        """Call the node, and return a validated copy of its output. Raises RuleError."""
+        out, errors = self._out, self._errors
+        with _STREAMS_LOCK:
+            out.stream, errors.stream, self.thread = sys.stdout, sys.stderr, get_ident()
+            sys.stdout, sys.stderr = out, errors
+            try:
+                output = self._step(given)
+            except RuleError:
+                raise
+            except Exception as error:  # noqa: BLE001  it becomes a RuleError
+                raise raised_error(self.title, error) from None
+            finally:
+                sys.stdout, sys.stderr, self.thread = out.stream, errors.stream, 0
+        try:
+            return _DECODER.decode(_ENCODER.encode(output))
+        except (
+            msgspec.MsgspecError,
+            TypeError,
+            ValueError,
+            OverflowError,
+            RecursionError,
+        ) as error:
+            problem = str(error).replace("`$.state", "`report()").replace("`$.", "`")
+            raise node_error(
+                f"{self.title} gave an invalid output: {problem} "
+                f"(defined in {definition_place(self._kind)})"
+            ) from None
+
+    def take_printed(self) -> str:
+        """What it has printed since the last call."""
+        printed, self.printed = self.printed, ""
+        return printed
+
+    def describe(self, value: Input | Output) -> str:
+        """An input as the call of a method."""
+        match value:
+            case protocol.OnStart():
+                return f"on_start({value.saved!r})"
+            case protocol.OnMessage():
+                return f"on_message({value.source!r}, {value.message!r})"
+            case protocol.OnTimer():
+                return f"on_timer({value.name!r})"
+            case protocol.OnCommand():
+                return f"on_command({value.command!r})"
+            case protocol.OnSnapshot():
+                return f"on_snapshot({value.snapshot!r})"
+        return safe_repr(value, limit=1 << 20)
+
+    def close(self) -> None:
+        """Forget the object."""
+        self._node = None

@@ -1,0 +1,46 @@
+"""Other Rafts in the lab: write a `Node` in Python, or a `Program` in any language.
+
+    cluster = Cluster(size=5, node=MyRaft)
+
+docs/nodes.md specifies both.
+"""
+
+from raftcore.nodes.node import Node
+from raftcore.nodes.program import Program
+from raftcore.nodes.protocol import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientCommand,
+    Entry,
+    InstallSnapshot,
+    InstallSnapshotReply,
+    Message,
+    PreVote,
+    PreVoteReply,
+    RequestVote,
+    RequestVoteReply,
+    Saved,
+    Snapshot,
+    State,
+)
+from raftcore.vocabulary.basic_types import Role
+
+__all__ = [
+    "AppendEntries",
+    "AppendEntriesReply",
+    "ClientCommand",
+    "Entry",
+    "InstallSnapshot",
+    "InstallSnapshotReply",
+    "Message",
+    "Node",
+    "PreVote",
+    "PreVoteReply",
+    "Program",
+    "RequestVote",
+    "RequestVoteReply",
+    "Role",
+    "Saved",
+    "Snapshot",
+    "State",
+]

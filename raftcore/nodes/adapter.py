@@ -1,0 +1,307 @@
+"""Puts a node in the place of the built-in Raft: a server steps both in the same way.
+
+The adapter does what is not consensus: it redirects clients, answers stale reads, and keeps the
+timers. All other reads go through the log.
+"""
+
+from collections.abc import Callable, Iterable
+from typing import NamedTuple, TypeAlias
+
+from raftcore.consensus.node import RaftNode
+from raftcore.consensus.node_io import (
+    DeadlineReached,
+    ProposalBatch,
+    ProposeConfChange,
+    ProposeTransfer,
+    Ready,
+    Saved,
+    SnapshotReady,
+    Stimulus,
+)
+from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import refuse
+from raftcore.nodes import protocol
+from raftcore.nodes.errors import MAX_PRINTED, node_error
+from raftcore.nodes.mirror import Mirror
+from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
+from raftcore.nodes.translation import (
+    entries_for_node,
+    entry_of_node,
+    message_for_node,
+    message_of_node,
+)
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary import messages as lab
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
+from raftcore.vocabulary.commands import Get, ReadMode
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.persistent_state import HardState, Snapshot
+from raftcore.vocabulary.reasons import Reason
+
+
+class NodeStep(NamedTuple):
+    """One input of a node and its output, as the node's author knows them."""
+
+    server: ServerId
+    title: str
+    given: str
+    output: str
+
+
+class Attachment(NamedTuple):
+    """How a server gets its node.
+
+    title: what views and errors call it. launch: starts one. steps: collects each step, or None.
+    """
+
+    title: str
+    launch: Callable[[], RunningNode]
+    steps: list[NodeStep] | None = None
+
+
+Emit: TypeAlias = Callable[[ev.Event], None] | None
+
+MAX_QUOTED = 500
+"""The characters of an input that an error shows."""
+
+
+class NodeAdapter(RaftNode):
+    """A RaftNode whose decisions another Raft makes. Its steps raise RuleError.
+
+    emit: gets what the node prints at once, so that a step that fails does not lose it.
+    """
+
+    state: Mirror
+
+    def __init__(
+        self,
+        attachment: Attachment,
+        emit: Emit,
+        server_id: ServerId,
+        bootstrap: Configuration,
+        config: Config,
+        draw: Callable[[], float],
+        rules: Rules,
+        saved: HardState,
+        snapshot: Snapshot | None = None,
+        entries: Iterable[lab.Entry] = (),
+    ) -> None:
+        self.rules = rules
+        self.state = Mirror(server_id, bootstrap, config, draw, saved, snapshot, entries)
+        self.state.begin(attachment.title)
+        self._attachment, self._emit = attachment, emit
+        self._node: RunningNode | None = None
+        self._reported_commit = self._given_to_store = self.state.commit_index
+
+    def start(self, now_ms: float) -> Ready:
+        """Launch the node, and give it what the disk holds."""
+        me, config = self.state, self.state.config
+        me.now_ms = now_ms
+        me.emit(ev.NodeStarted(now_ms, me.id, me.title))
+        me.emit_configuration()
+        try:
+            self._node = self._attachment.launch()
+        except RuleError as error:
+            error.args = (f"{me.id}: {error}",)
+            raise
+        on_disk = (
+            protocol.Snapshot(me.log.base_index, me.log.base_term, me.snapshot.data)
+            if me.snapshot
+            else None
+        )
+        saved = protocol.Saved(
+            me.current_term, me.voted_for, on_disk, entries_for_node(me.log.entries)
+        )
+        timing = protocol.NodeConfig(
+            config.election_timeout_ms, config.heartbeat_ms, config.pre_vote, config.check_quorum
+        )
+        seed = int(me.draw() * 2**31)
+        self._call(protocol.OnStart(me.own_ms(now_ms), me.id, list(me.peers), seed, timing, saved))
+        return self._ready()
+
+    def stop(self) -> None:
+        """End the node."""
+        if self._node:
+            self._node.close()
+
+    def _dispatch(self, stimulus: Stimulus) -> None:
+        me = self.state
+        match stimulus:
+            case Saved():
+                me.synced_index = me.log.last_index
+            case DeadlineReached():
+                self._fire_timer(stimulus.forced)
+            case lab.ClientRequest():
+                self._answer_client_requests((stimulus,))
+            case ProposalBatch():
+                self._answer_client_requests(stimulus.requests)
+            case SnapshotReady():
+                self._offer_snapshot(stimulus)
+            case lab.ClientReply() | ProposeConfChange() | ProposeTransfer():
+                pass  # a cluster with nodes refuses these actions
+            case _:
+                if received := message_for_node(stimulus):
+                    if me.role is CANDIDATE or me.pre_votes:
+                        self._note_vote(stimulus)
+                    self._call(protocol.OnMessage(me.own_ms(me.now_ms), *received), stimulus)
+
+    # ---- inputs
+
+    def _fire_timer(self, forced: bool) -> None:
+        me = self.state
+        if forced and me.role is LEADER:  # it has won while the action waited for the disk
+            return
+        name = ELECTION if forced else min(me.timers, key=me.timers.__getitem__)
+        me.timers.pop(name, None)
+        self._call(protocol.OnTimer(me.own_ms(me.now_ms), name))
+
+    def _answer_client_requests(self, requests: tuple[lab.ClientRequest, ...]) -> None:
+        me = self.state
+        for it in requests:
+            if type(it.command) is Get and it.command.mode is ReadMode.STALE:
+                me.reads.append(it)
+            elif me.role is LEADER:
+                command = protocol.ClientCommand(
+                    it.client_id, it.sequence_num, it.session_id, me.now_ms, it.command
+                )
+                self._call(protocol.OnCommand(me.own_ms(me.now_ms), command))
+            else:
+                leader = me.leader_id if me.leader_id != me.id else None
+                me.send(it.client_id, refuse(me, it, Reason.NOT_LEADER, leader))
+
+    def _offer_snapshot(self, ready: SnapshotReady) -> None:
+        me = self.state
+        if me.snapshot_index < ready.index <= me.log.last_index:
+            snapshot = protocol.Snapshot(ready.index, me.log.term_at(ready.index), ready.data)
+            self._call(protocol.OnSnapshot(me.own_ms(me.now_ms), snapshot))
+
+    def _note_vote(self, reply: lab.Rpc) -> None:
+        """Emit a vote that a candidate has received, whether or not the node counts it."""
+        me = self.state
+        if type(reply) is lab.RequestVoteReply:
+            if reply.vote_granted and reply.term == me.current_term and me.role is CANDIDATE:
+                me.count_vote(reply.voter_id)
+        elif type(reply) is lab.PreVoteReply and reply.vote_granted and me.pre_votes:
+            self._note_pre_vote(reply.voter_id, reply.next_term)
+
+    def _note_pre_vote(self, voter: ServerId, term: int) -> None:
+        me = self.state
+        if term == me.current_term + 1 and voter not in me.pre_votes:
+            me.pre_votes.add(voter)
+            me.emit(ev.VoteCounted(me.now_ms, me.id, voter, term, pre_vote=True))
+
+    def _call(self, given: Input, request: lab.Rpc | None = None) -> None:
+        """Step the node, and take over its output. request: the message in the input."""
+        me, node, steps = self.state, self._node, self._attachment.steps
+        assert node
+        try:
+            try:
+                output = node.step(given)
+            finally:
+                if printed := node.take_printed():
+                    self._emit_printed(printed)
+            if steps is not None:
+                steps.append(NodeStep(me.id, me.title, node.describe(given), node.describe(output)))
+            self._take_over(given, output, request)
+        except RuleError as error:
+            node.close()
+            sent = short_repr(node.describe(given), MAX_QUOTED, str)
+            error.args = (f"{me.id} was sent {sent}, and {error}",)
+            raise
+
+    def _emit_printed(self, printed: str) -> None:
+        if self._emit:
+            kept = printed if len(printed) <= MAX_PRINTED else f"{printed[:MAX_PRINTED]}…"
+            for line in kept.encode(errors="replace").decode().splitlines():
+                self._emit(ev.Printed(self.state.now_ms, self.state.id, line))
+
+    # ---- outputs
+
+    def _take_over(self, given: Input, output: Output, request: lab.Rpc | None) -> None:
+        """Emit the changes of one step in the order in which Raft makes them."""
+        me, state = self.state, output.state
+        if me.role is LEADER is not state.role and me.current_term == state.current_term:
+            me.note_commit(state.commit_index)  # it has committed before it stepped down
+        me.note_role(state)
+        for record in output.save:
+            if isinstance(record, protocol.SaveEntries):
+                me.save_entries(record.first_index, record.entries)
+            elif isinstance(record, protocol.SaveTermAndVote):
+                me.save_term_and_vote(record)
+            else:
+                is_offered = (
+                    type(given) is protocol.OnSnapshot and given.snapshot == record.snapshot
+                )
+                me.save_snapshot(record, is_offered)
+        me.check_log_end(state)
+        if me.role is LEADER:
+            me.note_progress(state)
+        self._reported_commit = state.commit_index
+        if not self._waits_for_own_disk():
+            me.note_commit(state.commit_index)
+        for applied in output.apply:
+            me.note_applied(applied.index, entry_of_node(applied.entry))
+        me.note_timers(output.timers)
+        source = given.source if type(given) is protocol.OnMessage else None
+        for it in output.send:
+            self._send(it.target, it.message, request if it.target == source else None)
+
+    def _send(self, target: ServerId, given: protocol.Message, request: lab.Rpc | None) -> None:
+        me = self.state
+        sender, message = message_of_node(given, request, me.configuration)
+        if sender != me.id or target == me.id or target not in me.configuration.voters:
+            raise node_error(
+                f"{me.title} sent {type(given).__name__} to {target!r} in the name of {sender!r}; "
+                f"expected its own name, and one of its peers as the target: {', '.join(me.peers)}"
+            )
+        me.send(target, message)
+        now_ms, unknown = me.now_ms, Reason.UNKNOWN
+        match message, request:
+            case lab.AppendEntries(), _:
+                pass  # the most frequent
+            case lab.AppendEntriesReply(success=False), lab.AppendEntries(term, _, index):
+                me.emit(ev.AppendRefused(now_ms, me.id, target, term, index, unknown))
+            case lab.RequestVoteReply(vote_granted=False), lab.RequestVote(term):
+                me.emit(ev.VoteDenied(now_ms, me.id, target, term, unknown))
+            case lab.PreVoteReply(vote_granted=False), lab.PreVote(term):
+                me.emit(ev.VoteDenied(now_ms, me.id, target, term, unknown, pre_vote=True))
+            case lab.PreVote(term), _ if me.asked_ms != now_ms or not me.pre_votes:
+                me.asked_ms, me.pre_votes, me.leader_id = now_ms, set(), None
+                me.emit(ev.PreVoteStarted(now_ms, me.id, term))
+                self._note_pre_vote(me.id, term)
+
+    def _waits_for_own_disk(self) -> bool:
+        """A sole server commits what it has just saved. That holds only once the disk has it."""
+        me = self.state
+        return (
+            len(me.configuration.voters) == 1
+            and me.role is LEADER
+            and me.synced_index < self._reported_commit <= me.log.last_index
+        )
+
+    def _ready(self) -> Ready:
+        me = self.state
+        if me.installed_snapshot:
+            self._given_to_store = me.snapshot_index
+        first_index = self._given_to_store + 1
+        entries: tuple[lab.Entry, ...] = ()
+        if first_index <= me.last_applied and not self._waits_for_own_disk():
+            me.note_commit(self._reported_commit)
+            entries = me.log.after(first_index - 1, me.last_applied - self._given_to_store)
+            self._given_to_store += len(entries)
+        ready = Ready(
+            me.records,
+            me.outbox,
+            me.installed_snapshot,
+            entries,
+            first_index,
+            me.reads,
+            me.events,
+            me.deadline_ms,
+        )
+        me.records, me.outbox, me.reads, me.events = [], [], [], []
+        me.installed_snapshot = None
+        return ready

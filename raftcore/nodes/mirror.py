@@ -1,0 +1,262 @@
+"""What the lab knows of a node: the state that it reports, what it has saved, and its timers.
+
+Each change becomes an event, so views and checks need not know that the node is another Raft. The
+mirror never guesses and never corrects. It raises RuleError where no event could tell the truth.
+"""
+
+from math import inf
+
+from raftcore.consensus.leader_state import rescaled_moment
+from raftcore.consensus.state import NodeState
+from raftcore.nodes import protocol
+from raftcore.nodes.errors import node_error
+from raftcore.nodes.protocol import ELECTION, HEARTBEAT, State
+from raftcore.nodes.translation import entry_of_node
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import (
+    CANDIDATE,
+    LEADER,
+    FollowerState,
+    Index,
+    Role,
+    ServerId,
+    Term,
+)
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.persistent_state import (
+    Checkpoint,
+    HardState,
+    LogSuffix,
+    Record,
+    Snapshot,
+    is_snapshot_data,
+)
+
+WRONG_SAVE, WRONG_APPLY = "Log is saved wrongly", "Entry is applied wrongly"
+"""The names of these problems in hunts."""
+
+
+class Mirror(NodeState):
+    """A node's state in the form that a server reads. `begin` must be called first.
+
+    hard_state: the term and the vote that it has saved; the others are those that it reports.
+    log: the one that it has saved. records: what the disk must write after this step.
+    timers: when each runs out, in simulated milliseconds.
+    """
+
+    __slots__ = (
+        "_clock_was",
+        "_known",
+        "_shown_ms",
+        "hard_state",
+        "records",
+        "timers",
+        "title",
+    )
+
+    def begin(self, title: str) -> None:
+        """Set the fields that only a mirror has. title: what errors call the node."""
+        self.title = title
+        self.hard_state = HardState(self.current_term, self.voted_for)
+        self.records: list[Record] = []
+        self.timers: dict[str, float] = {}
+        self.deadline_ms = self._shown_ms = inf
+        self._clock_was = 0.0, 0.0  # the simulated time and its own, when its rate last changed
+        self._known: dict[ServerId, tuple[Index, Index]] = {}  # a leader's nextIndex and matchIndex
+
+    # ---- role, term and vote
+
+    def note_role(self, state: State) -> None:
+        """Take over what the node says about its election."""
+        role, term, vote = state.role, state.current_term, state.voted_for or None
+        if role is not self.role or term != self.current_term:
+            if role is LEADER and term > self.current_term and not self.peers:
+                self._enter(CANDIDATE, term)  # a sole server wins within one step
+                self._note_vote(vote)
+            self._enter(role, term)
+        if vote != self.voted_for or self.role is CANDIDATE:
+            self._note_vote(vote)
+        leader = self.id if role is LEADER else state.leader_id or None
+        if leader != self.leader_id:
+            self.leader_id = leader
+            if leader:
+                self._check_name("leader_id", leader)
+                self.pre_votes = set()
+                self.emit(ev.LeaderRecognized(self.now_ms, self.id, leader, term))
+
+    def _enter(self, role: Role, term: Term) -> None:
+        if term != self.current_term:
+            self.voted_for = None
+        self.current_term, self._known = term, {}
+        self._set_role(role)
+
+    def _note_vote(self, vote: ServerId | None) -> None:
+        if self.voted_for and not vote:
+            self.emit(ev.VoteCleared(self.now_ms, self.id, self.voted_for, self.current_term))
+        elif vote and vote != self.voted_for:
+            self._check_name("voted_for", vote)
+            self.emit(ev.VoteGranted(self.now_ms, self.id, vote, self.current_term))
+        self.voted_for = vote
+        if vote == self.id and self.role is CANDIDATE:
+            self.count_vote(vote)
+
+    def _check_name(self, field: str, name: str) -> None:
+        if name not in self.configuration.voters:
+            servers = ", ".join(self.configuration.voters)
+            raise node_error(f"{self.title} gave {field} as {name!r}; expected {servers} or nobody")
+
+    def note_progress(self, state: State) -> None:
+        """Take over a leader's nextIndex and matchIndex, if it reports them."""
+        next_index, match_index = state.next_index or {}, state.match_index or {}
+        for peer in self.configuration.voters:
+            if peer == self.id or (peer not in next_index and peer not in match_index):
+                continue
+            if peer not in next_index or peer not in match_index:
+                raise node_error(
+                    f"{self.title} gave only one of next_index and match_index for {peer}; "
+                    "expected both or neither"
+                )
+            known = next_index[peer], match_index[peer]
+            if known != self._known.get(peer):
+                self._known[peer] = known
+                unknown = FollowerState.UNKNOWN
+                self.emit(ev.ProgressChanged(self.now_ms, self.id, peer, *known, unknown))
+
+    # ---- disk
+
+    def save_term_and_vote(self, record: protocol.SaveTermAndVote) -> None:
+        saved = HardState(record.current_term, record.voted_for or None)
+        if saved != self.hard_state:
+            self._check_name("voted_for", saved.voted_for or self.id)
+            self.hard_state = saved
+            self.records.append(saved)
+
+    def save_entries(self, first_index: Index, saved: list[protocol.Entry]) -> None:
+        """Replace the log from there on. Entries that it has already cause no event."""
+        log = self.log
+        if not log.base_index < first_index <= log.last_index + 1:
+            raise node_error(
+                f"{self.title} saved entries from index {first_index}; expected an index from "
+                f"{log.base_index + 1} to {log.last_index + 1}, since the log that it has saved "
+                f"begins after index {log.base_index} and ends at index {log.last_index}",
+                WRONG_SAVE,
+            )
+        entries, same = tuple(map(entry_of_node, saved)), 0
+        for old, new in zip(log.after(first_index - 1, len(entries)), entries, strict=False):
+            if old != new:
+                break
+            same += 1
+        first_index, entries = first_index + same, entries[same:]
+        if first_index <= log.last_index:
+            self.synced_index = min(self.synced_index, first_index - 1)
+            self.emit(ev.LogTruncated(self.now_ms, self.id, first_index - 1))
+        elif not entries:
+            return
+        if entries:
+            self.emit(ev.EntriesAppended(self.now_ms, self.id, first_index, entries))
+        log.replace_from(first_index, entries)
+        self.records.append(LogSuffix(first_index, entries))
+
+    def save_snapshot(self, record: protocol.SaveSnapshot, is_offered: bool) -> None:
+        """Compact the log. A snapshot that the store has not just offered replaces the store."""
+        given, log = record.snapshot, self.log
+        index, term, data = given.last_included_index, given.last_included_term, given.data
+        if index < max(self.snapshot_index, 1):
+            raise node_error(
+                f"{self.title} saved a snapshot up to index {index}, and has one up to index "
+                f"{self.snapshot_index}; it must ignore an older one",
+                WRONG_SAVE,
+            )
+        if not is_offered and not is_snapshot_data(data):
+            raise node_error(
+                f"{self.title} saved a snapshot whose data no store has made; it must pass the "
+                "data on unchanged",
+                WRONG_SAVE,
+            )
+        self.snapshot = Snapshot(index, term, self.configuration, data)
+        kept = index <= log.last_index and log.has(index, term)
+        if kept:
+            log.compact(index)
+        else:
+            log.reset(index, term, self.configuration)
+            self.synced_index = 0
+        if is_offered:
+            self.emit(ev.SnapshotTaken(self.now_ms, self.id, index, term, len(data)))
+        else:
+            self.installed_snapshot, self.commit_index = self.snapshot, index
+            self.last_applied = max(self.last_applied, index) if kept else index
+            self.emit(ev.SnapshotInstalled(self.now_ms, self.id, index, term, kept, data))
+        self.save_entries(index + 1, record.entries)
+        self.records = [Checkpoint(self.hard_state, self.snapshot, tuple(log.entries))]
+
+    def check_log_end(self, state: State) -> None:
+        """The views show the saved log, which would be false if the node had another one."""
+        if state.last_log_index != self.log.last_index:
+            raise node_error(
+                f"{self.title} has a log that ends at index {state.last_log_index}, but its saved "
+                f"log ends at index {self.log.last_index}; it must save each change in the same "
+                "step, and start with what it has saved",
+                WRONG_SAVE,
+            )
+
+    # ---- commitment
+
+    def note_commit(self, commit_index: Index) -> None:
+        """Take over the commit index. What a snapshot covers is committed in any case."""
+        commit_index = max(commit_index, self.log.base_index)
+        if commit_index != self.commit_index:
+            self.commit_index = commit_index
+            self.emit(ev.Committed(self.now_ms, self.id, commit_index))
+
+    def note_applied(self, index: Index, entry: Entry) -> None:
+        """The store gets the saved entries in order, so the node must apply just these."""
+        if index != self.last_applied + 1:
+            problem = f"applied index {index}; expected index {self.last_applied + 1} next"
+        elif index > self.log.last_index:
+            problem = f"applied index {index}, but its log ends at index {self.log.last_index}"
+        elif self.log.after(index - 1, 1) != (entry,):
+            problem = (
+                f"applied an entry at index {index} that its saved log does not have there; the "
+                "first entry has index 1"
+            )
+        else:
+            self.last_applied = index
+            return
+        raise node_error(f"{self.title} {problem}", WRONG_APPLY)
+
+    # ---- time
+
+    def own_ms(self, now_ms: float) -> float:
+        """The time by this server's clock."""
+        simulated_ms, own_ms = self._clock_was
+        return own_ms + (now_ms - simulated_ms) * self.clock_rate
+
+    def note_timers(self, changes: list[protocol.SetTimer]) -> None:
+        """Start and stop timers, and emit the one that belongs to the role, or that it has none."""
+        timers = self.timers
+        for timer in changes:
+            if timer.after_ms is None:
+                timers.pop(timer.name, None)
+            else:
+                timers[timer.name] = self.now_ms + timer.after_ms / self.clock_rate
+        self.deadline_ms = min(timers.values()) if timers else inf
+        shown_ms = timers.get(HEARTBEAT if self.role is LEADER else ELECTION, inf)
+        if shown_ms != self._shown_ms:
+            self._shown_ms = shown_ms
+            self.emit(ev.TimerSet(self.now_ms, self.id, shown_ms))
+
+    def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
+        self.now_ms, self.timers[ELECTION] = now_ms, now_ms + remaining_ms
+        self.note_timers([])
+
+    def set_clock_rate(self, rate: float, now_ms: float) -> None:
+        self.now_ms, self._clock_was = now_ms, (now_ms, self.own_ms(now_ms))
+        for name, at_ms in self.timers.items():
+            self.timers[name] = rescaled_moment(at_ms, now_ms, self.clock_rate / rate)
+        self.clock_rate = rate
+        self._scale_timeouts()
+        self.note_timers([])
+
+    def set_config(self, config: Config, now_ms: float) -> None:
+        raise AssertionError("a node gets its timeouts only at its start")

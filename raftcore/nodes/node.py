@@ -1,0 +1,151 @@
+"""The base class of a whole Raft in Python."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable
+from random import Random
+from typing import Any, ClassVar, assert_never, get_args
+
+from raftcore.nodes.protocol import (
+    Apply,
+    ClientCommand,
+    Entry,
+    Input,
+    Message,
+    NodeConfig,
+    OnCommand,
+    OnMessage,
+    OnSnapshot,
+    OnStart,
+    OnTimer,
+    Output,
+    Saved,
+    SaveEntries,
+    SaveSnapshot,
+    SaveTermAndVote,
+    Send,
+    SetTimer,
+    Snapshot,
+    State,
+)
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.keywords import short_repr
+
+_MESSAGES = frozenset(get_args(Message))
+
+
+class Node(ABC):
+    """One server's Raft. Write a subclass, and run it with `Cluster(node=MyRaft)`.
+
+    The lab calls one `on_…` method at a time, and then `report`. After a crash it makes a new
+    object, without arguments. A node uses no clock, thread or file, and no other random numbers
+    than `self.random`. What it prints appears in the lab. See docs/nodes.md.
+
+    From `on_start` on, the lab provides:
+    id: this server's name. peers: the names of the others.
+    config: the election timeout and the heartbeat interval.
+    now_ms: the time by this server's clock, in milliseconds.
+    random: random numbers that repeat with the run.
+    """
+
+    has_pre_vote: ClassVar[bool] = False
+    """Whether it knows PreVote (thesis 9.6). Otherwise the cluster has `pre_vote` off."""
+
+    id: ServerId
+    peers: list[ServerId]
+    config: NodeConfig
+    now_ms: float
+    random: Random
+    _effects: "_Effects"
+
+    # ---- what a subclass defines
+
+    @abstractmethod
+    def on_start(self, saved: Saved) -> None:
+        """Start as a follower, with what the disk holds."""
+
+    @abstractmethod
+    def on_message(self, source: ServerId, message: Message) -> None:
+        """Handle a message. It may be late, repeated or out of order."""
+
+    @abstractmethod
+    def on_timer(self, name: str) -> None:
+        """Handle a timer that has run out. The action TimeOut lets "election" run out early."""
+
+    def on_command(self, command: ClientCommand) -> None:  # noqa: B027  elections come first
+        """As the leader, append a client's command. The lab answers when it is applied."""
+
+    def on_snapshot(self, snapshot: Snapshot) -> None:  # noqa: B027  snapshots are optional
+        """Compact the log with `save_snapshot`, or ignore this offer of the store (§7)."""
+
+    @abstractmethod
+    def report(self) -> State:
+        """This server's state, for the views and the checks."""
+
+    # ---- what a subclass calls
+
+    def send(self, target: ServerId, message: Message) -> None:
+        """Send a message to a peer, once everything that was saved is on the disk."""
+        if type(message) not in _MESSAGES:
+            raise TypeError(f"{short_repr(message)} is not a message of raftcore.nodes")
+        self._effects.send.append(Send(target, message))
+
+    def save_term_and_vote(self, current_term: Term, voted_for: ServerId | None) -> None:
+        """Save both, in the step in which one of them changes."""
+        self._effects.save.append(SaveTermAndVote(current_term, voted_for))
+
+    def save_entries(self, first_index: Index, entries: Iterable[Entry]) -> None:
+        """Replace the saved log from `first_index` to its end. Indexes start at 1."""
+        self._effects.save.append(SaveEntries(first_index, list(entries)))
+
+    def save_snapshot(self, snapshot: Snapshot, entries: Iterable[Entry]) -> None:
+        """Replace the saved snapshot and log by this snapshot and the entries that follow it.
+
+        The store takes over a leader's snapshot, so what that covers counts as applied.
+        """
+        self._effects.save.append(SaveSnapshot(snapshot, list(entries)))
+
+    def apply(self, index: Index, entry: Entry) -> None:
+        """Apply the next committed entry to the store, also a no-op."""
+        self._effects.apply.append(Apply(index, entry))
+
+    def set_timer(self, name: str, after_ms: float) -> None:
+        """Start a timer, or start it again. The lab draws "election" and "heartbeat"."""
+        self._effects.timers.append(SetTimer(name, after_ms))
+
+    def stop_timer(self, name: str) -> None:
+        """Stop a timer, if it runs."""
+        self._effects.timers.append(SetTimer(name))
+
+
+class _Effects:
+    """What a node has asked for in this step."""
+
+    __slots__ = ("apply", "save", "send", "timers")
+
+    def __init__(self) -> None:
+        self.save: list[Any] = []
+        self.send: list[Send] = []
+        self.apply: list[Apply] = []
+        self.timers: list[SetTimer] = []
+
+
+def step_node(node: Node, given: Input) -> Output:
+    """Pass one input to a node, and collect its output, which is not validated."""
+    node._effects = effects = _Effects()  # noqa: SLF001  no method, which a subclass might replace
+    node.now_ms = given.now_ms
+    match given:
+        case OnMessage():
+            node.on_message(given.source, given.message)
+        case OnTimer():
+            node.on_timer(given.name)
+        case OnCommand():
+            node.on_command(given.command)
+        case OnSnapshot():
+            node.on_snapshot(given.snapshot)
+        case OnStart():
+            node.id, node.peers, node.config = given.id, given.peers, given.config
+            node.random = Random(given.seed)
+            node.on_start(given.saved)
+        case _:
+            assert_never(given)
+    return Output(node.report(), effects.save, effects.send, effects.apply, effects.timers)

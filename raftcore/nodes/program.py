@@ -1,0 +1,215 @@
+"""A node in any language: a process that answers each line of JSON with one line.
+
+The lab waits for each answer, and no simulated time passes meanwhile. So a run with programs
+repeats like any other.
+"""
+
+import gc
+import os
+import re
+import select
+import shlex
+import signal
+import subprocess
+import weakref
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import ClassVar
+
+import msgspec
+
+from raftcore._support.stopwatch import Stopwatch
+from raftcore.nodes.errors import MAX_PRINTED, node_error
+from raftcore.nodes.protocol import Input, Output
+from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, ConfigError, RuleError
+from raftcore.vocabulary.keywords import short_repr, shortened
+from raftcore.vocabulary.scalars import as_float
+
+MAX_LINE_BYTES = 1 << 28
+"""The longest answer. A program that prints without end must not fill the memory."""
+
+COLLECT_EVERY = 64
+"""After so many running processes, those of clusters that nobody refers to are ended."""
+
+_ENCODER, _DECODER = msgspec.json.Encoder(), msgspec.json.Decoder(Output)
+_NULL_LIST = re.compile(rb'("(?:save|send|apply|timers|entries)"\s*:\s*)null')  # as Go writes it
+_CHUNK_BYTES = 1 << 16
+
+
+class Program:
+    """A Raft that runs as a process: `Cluster(node=Program(["./raft"]))`. See docs/nodes.md.
+
+    command: the program and its arguments; a string is split as a shell would. It runs in the
+        folder that is current now, with your rights.
+    timeout_s: the real time that one answer may take, in seconds.
+    has_pre_vote: whether it knows PreVote. Otherwise the cluster has `pre_vote` off.
+
+    Each server has a process of its own. A crash ends it, and so does `Cluster.close`. It needs
+    Linux or macOS. Raises ConfigError.
+    """
+
+    def __init__(
+        self,
+        command: str | Path | Sequence[str | Path],
+        timeout_s: float = 10.0,
+        has_pre_vote: bool = False,
+    ) -> None:
+        given: object = shlex.split(command) if isinstance(command, str) else command
+        words = list(given) if isinstance(given, list | tuple) else [given]
+        if not words or not all(isinstance(word, str | Path) for word in words):
+            raise ConfigError(
+                f'{short_repr(command)} is not a command; pass its words: Program(["./raft"])'
+            )
+        if not 0 < (as_float(timeout_s) or 0) <= 1e6:
+            raise ConfigError(f"timeout_s={short_repr(timeout_s)} must be a number of seconds")
+        self.command = [str(word) for word in words]
+        self.timeout_s = timeout_s
+        self.has_pre_vote = has_pre_vote
+        self.folder = Path.cwd()
+        self.title = shlex.join(self.command)
+
+    def __repr__(self) -> str:
+        return f"Program({self.command!r})"
+
+    def __call__(self) -> "ProgramProcess":
+        """Start one process. Raises RuleError if that is not possible."""
+        return ProgramProcess(self.command, self.folder, self.title, self.timeout_s)
+
+
+class ProgramProcess:
+    """One running process of a program."""
+
+    _running: ClassVar["weakref.WeakSet[ProgramProcess]"] = weakref.WeakSet()
+
+    def __init__(self, command: list[str], folder: Path, title: str, timeout_s: float) -> None:
+        self.title, self._timeout_s = title, timeout_s
+        if not hasattr(select, "poll") or not hasattr(os, "killpg"):
+            raise RuleError(f"{title} can't be started: programs need Linux or macOS, or WSL")
+        if len(self._running) % COLLECT_EVERY == COLLECT_EVERY - 1:
+            gc.collect()  # a cluster refers to itself
+        pipe = subprocess.PIPE
+        try:
+            # in a session of its own, so that an interrupt of the kernel does not end it
+            process = subprocess.Popen(  # noqa: S603  the user has asked for it
+                command, 0, stdin=pipe, stdout=pipe, stderr=pipe, cwd=folder, start_new_session=True
+            )
+        except (OSError, ValueError) as error:
+            raise RuleError(
+                f"{title} can't be started in {folder} ({error}); build it first, and give its "
+                'path, such as "./raft"'
+            ) from None
+        assert process.stdin and process.stdout and process.stderr  # noqa: PT018
+        self._process = process
+        self._end = weakref.finalize(self, _end_process, process)
+        self._running.add(self)
+        pipes = process.stdin.fileno(), process.stdout.fileno(), process.stderr.fileno()
+        self._input, self._output, self._errors = pipes
+        for number in pipes:
+            os.set_blocking(number, False)
+        self._poll = select.poll()
+        self._poll.register(self._output, select.POLLIN)
+        self._poll.register(self._errors, select.POLLIN)
+        self._printed = b""
+
+    def step(self, given: Input) -> Output:
+        """Send one line and read the answer. Raises RuleError."""
+        line, _, rest = self._exchange(_ENCODER.encode(given) + b"\n").partition(b"\n")
+        try:
+            output = _DECODER.decode(_NULL_LIST.sub(rb"\1[]", line))
+        except msgspec.ValidationError as error:
+            problem = f"answered {_quoted(line)}, which is no valid output: {shortened(error)}"
+        except UNREADABLE:
+            problem = (
+                f"wrote {_quoted(line)}, where one line of JSON was expected; write everything "
+                "else to standard error"
+            )
+        else:
+            if not rest:
+                return output
+            problem = f"wrote {_quoted(rest)} after its answer; each input gets exactly one line"
+        raise node_error(f"{self.title} {problem}")
+
+    def _exchange(self, line: bytes) -> bytes:
+        """Write the line, and read until a line is complete.
+
+        Nothing blocks: the program may stop reading, or fill the pipe of its standard error.
+        """
+        unsent, answer, watch = memoryview(line), bytearray(), Stopwatch()
+        while (left_s := self._timeout_s - watch.seconds) > 0:
+            if unsent:
+                with suppress(BlockingIOError, BrokenPipeError):
+                    unsent = unsent[os.write(self._input, unsent) :]
+            for number, _ in self._poll.poll(1 if unsent else left_s * 1_000):
+                if number == self._errors:
+                    self._read_printed()
+                    continue
+                chunk = os.read(number, _CHUNK_BYTES)
+                if not chunk:
+                    raise self._exit_error()
+                answer += chunk
+                if b"\n" in chunk or len(answer) > MAX_LINE_BYTES:
+                    return bytes(answer)
+        wrote = f"wrote {_quoted(answer)} and no newline" if answer else "wrote nothing"
+        raise node_error(
+            f"{self.title} {wrote} in {self._timeout_s:g} s, where one line was expected; it must "
+            "not wait or loop, and must flush its standard output",
+            f"{self.title} {NEVER_RETURNS}",
+        )
+
+    def _read_printed(self) -> None:
+        try:
+            chunk = os.read(self._errors, _CHUNK_BYTES)
+        except BlockingIOError:
+            return
+        if not chunk:  # it is closed
+            with suppress(KeyError):
+                self._poll.unregister(self._errors)
+        self._printed = (self._printed + chunk)[: 4 * MAX_PRINTED]
+
+    def _exit_error(self) -> RuleError:
+        with suppress(subprocess.TimeoutExpired):
+            self._process.wait(1)
+        self._read_printed()
+        code = self._process.returncode
+        ended = (
+            "closed its standard output"
+            if code is None
+            else f"exited with code {code}"
+            if code >= 0
+            else f"was ended by signal {-code}"
+        )
+        said = f" and printed {_quoted(self._printed)}" if self._printed.strip() else ""
+        return node_error(
+            f"{self.title} {ended}{said}, where one line was expected; it must run until its "
+            "standard input ends",
+            f"{self.title} exits",
+        )
+
+    def take_printed(self) -> str:
+        """What it has written to standard error since the last call."""
+        self._read_printed()
+        printed, self._printed = self._printed, b""
+        return printed.decode(errors="replace")
+
+    def describe(self, value: Input | Output) -> str:
+        """The value as a line of JSON."""
+        return _ENCODER.encode(value).decode()
+
+    def close(self) -> None:
+        """End the process, and those that it has started."""
+        self._running.discard(self)
+        self._end()
+
+
+def _end_process(process: "subprocess.Popen[bytes]") -> None:
+    with suppress(ProcessLookupError, PermissionError):  # macOS refuses for an ended process
+        os.killpg(process.pid, signal.SIGKILL)
+    with process:  # closes the pipes, and waits
+        pass
+
+
+def _quoted(text: bytes | bytearray) -> str:
+    """The beginning of what a program wrote, on one line."""
+    line = " ".join(text[:1_000].decode(errors="replace").split())
+    return f"`{line[:300]}…`" if len(line) > 300 else f"`{line}`"

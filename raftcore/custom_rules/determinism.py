@@ -61,7 +61,9 @@ def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object])
             if one.given != other.given:  # a custom rule has caused that
                 break
             if one.output != other.output:
-                at = next(n for n, (a, b) in enumerate(zip_longest(one.output, other.output)) if a != b)
+                at = next(
+                    n for n, (a, b) in enumerate(zip_longest(one.output, other.output)) if a != b
+                )
                 was, now = (it.output[max(at - 80, 0) : at + 40] for it in (one, other))
                 return (
                     f"{one.server} was sent {short_repr(one.given, MAX_QUOTED, str)}, and "

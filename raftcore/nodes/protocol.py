@@ -309,7 +309,7 @@ def json_schema() -> dict[str, object]:
     lines, definitions = msgspec.json.schema_components([Input, Output])
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
-        "anyOf": lines,
+        "anyOf": list(lines),
         "$defs": definitions,
     }
 

@@ -1,0 +1,156 @@
+"""A node that breaks the protocol gets one sentence, and the run can still be looked at."""
+
+import random
+from itertools import count
+
+import pytest
+from helpers.plain_raft import PlainRaft
+from msgspec.structs import replace
+
+import raftcore
+from raftcore import Cluster, Config, IncompleteStepError, Rulebook, RuleError
+from raftcore.fuzz import hunt
+from raftcore.nodes import Entry, Node, RequestVote, Snapshot
+from raftcore.vocabulary.events import Printed
+
+
+def as_leader(mistake):
+    """A node that makes this mistake when it gets a command."""
+
+    class Mine(PlainRaft):
+        def on_command(self, command):
+            mistake(self)
+
+    return Mine
+
+
+def reporting(**fields):
+    class Mine(PlainRaft):
+        def report(self):
+            return replace(super().report(), **fields) if self.log else super().report()
+
+    return Mine
+
+
+def applies_another(node):
+    node.replace_from(1, [Entry(1)])
+    node.apply(1, Entry(2))
+
+
+@pytest.mark.parametrize(
+    "node, problem",
+    [
+        (as_leader(lambda it: it.log[5]), r"raised IndexError: .* \(line \d+ of .*test_mistakes"),
+        (
+            as_leader(lambda it: it.log.append(Entry(1))),
+            "ends at index 1, but its saved log ends at",
+        ),
+        (
+            as_leader(lambda it: it.save_entries(0, [])),
+            "from index 0; expected an index from 1 to 1",
+        ),
+        (
+            as_leader(lambda it: it.save_entries(1, ["x"])),
+            r"Expected `object`, got `str` - at `save",
+        ),
+        (as_leader(lambda it: it.apply(2, Entry(1))), "applied index 2; expected index 1 next"),
+        (as_leader(lambda it: it.apply(1, Entry(1))), "but its log ends at index 0"),
+        (as_leader(applies_another), "that its saved log does not have there"),
+        (as_leader(lambda it: it.set_timer("x", -1)), r">= 0.0 - at `timers\[0\].after_ms"),
+        (as_leader(lambda it: it.save_term_and_vote(1, "S9")), "gave voted_for as 'S9'"),
+        (as_leader(lambda it: it.save_snapshot(Snapshot(1, 1, b"x"), [])), "no store has made"),
+        (as_leader(lambda it: it.send(it.id, RequestVote(1, it.id, 0, 0))), "one of its peers"),
+        (as_leader(lambda it: it.send("S1", RequestVote(1, "S3", 0, 0))), "in the name of 'S3'"),
+        (
+            as_leader(lambda it: it.send("S1", RequestVote(1, it.id, -1, 0))),
+            ">= 0 .*last_log_index",
+        ),
+        (
+            as_leader(lambda it: it.send("S1", raftcore.RequestVote(1, it.id, 0, 0))),
+            "is not a message of raftcore.nodes",
+        ),
+        (reporting(role="boss"), r"Invalid enum value 'boss' - at `report\(\).role`"),
+        (reporting(match_index=None), "only one of next_index and match_index for S1"),
+    ],
+)
+def test_the_error_names_the_server_its_input_and_what_was_expected(node, problem):
+    cluster = Cluster(size=3, node=node)
+    cluster.run_for(500)
+    with pytest.raises(RuleError, match=rf"^S2 was sent on_command\(.*\), and Mine .*{problem}"):
+        cluster.client("C1").set("x", "1")
+    with pytest.raises(IncompleteStepError):
+        cluster.run_for(1)
+    assert cluster.view.leader == cluster.fork(at_ms=400).leader == "S2"
+
+
+def test_what_a_node_printed_before_its_error_is_kept():
+    cluster = Cluster(size=3, node=as_leader(lambda _: print("about to fail") or 1 / 0))
+    with pytest.raises(RuleError, match="ZeroDivisionError"):
+        cluster.client("C1").set("x", "1")
+    assert cluster.trace[-1] == Printed(cluster.now_ms, "S2", "about to fail")
+
+
+def test_a_class_without_the_methods_says_which_are_missing():
+    class Empty(Node):
+        pass
+
+    with pytest.raises(RuleError, match=r"Empty raised TypeError: .*on_message.*report"):
+        Cluster(node=Empty)
+
+
+@pytest.mark.slow
+def test_an_endless_loop_that_prints_is_stopped_with_its_line():
+    def loop(_node):
+        while True:
+            print("again")
+
+    cluster = Cluster(size=3, rules=Rulebook(node=as_leader(loop), timeout_s=0.2))
+    with pytest.raises(RuleError, match=r"Mine has not returned for .*test_mistakes"):
+        cluster.client("C1").set("x", "1")
+    assert len(cluster.trace) < 5_000
+
+
+@pytest.mark.slow
+def test_timers_that_let_no_time_pass_end_the_run():
+    class Spins(PlainRaft):
+        def on_timer(self, name):
+            self.set_timer(name, 0)
+
+    with pytest.raises(RuleError, match="Spins causes an endless run"):
+        Cluster(size=1, node=Spins, trace=False).run_for(1_000)
+
+
+class GlobalRandom(PlainRaft):
+    def reset_election_timer(self):
+        self.set_timer("election", random.uniform(*self.config.election_timeout_ms))
+
+
+def test_a_fork_names_the_step_that_a_node_answers_differently():
+    cluster = Cluster(size=3, node=GlobalRandom)
+    cluster.run_for(500)
+    sentence = r"S1 was sent on_start.* GlobalRandom answered `.*after_ms.*` in a replay, where `"
+    with pytest.raises(RuleError, match=sentence):
+        cluster.fork()
+
+
+def quiet_hunt(node):
+    return hunt(node=node, seeds=20, cores=1, size=3, config=Config(), on_progress=lambda _: None)
+
+
+def test_a_hunt_says_that_a_failure_does_not_repeat():
+    starts = count()
+
+    class FailsOnce(GlobalRandom):
+        def start_leading(self):
+            assert next(starts)
+            super().start_leading()
+
+    assert "a node must be deterministic" in quiet_hunt(FailsOnce).violation.sentence
+
+
+@pytest.mark.slow
+def test_a_hunt_shrinks_a_mistake_in_the_protocol():
+    found = quiet_hunt(as_leader(lambda it: it.log.append(Entry(1))))
+    assert len(found.scenario.actions) <= 2
+    assert "must save each change in the same step" in found.violation.sentence
+    assert found.cluster().view.leaders

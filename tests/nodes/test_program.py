@@ -1,0 +1,189 @@
+"""A Raft runs as a process that speaks lines of JSON."""
+
+import gc
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+
+import jsonschema
+import msgspec
+import psutil
+import pytest
+from helpers.paths import ROOT
+from helpers.plain_raft import PlainRaft
+
+from raftcore import Cluster, ConfigError, RuleError
+from raftcore.nodes import Program
+from raftcore.nodes.node import step_node
+from raftcore.nodes.protocol import ELECTION, Input, Output, json_schema
+from raftcore.vocabulary.errors import UnknownRulesError
+from raftcore.vocabulary.events import NodeStarted, Printed
+
+STATE = (
+    '{"role":"follower","current_term":0,"voted_for":"","leader_id":null,"commit_index":0,'
+    '"last_log_index":0}'
+)
+STARTED = f'{{"state":{STATE},"send":null,"timers":[{{"name":"tick","after_ms":100}}]}}'
+GUIDE = (ROOT / "docs" / "nodes.md").read_text(encoding="utf-8")
+
+
+def script(after_start: str, timeout_s: float = 10) -> Program:
+    """A program that starts well, reads its timer, and then does this."""
+    text = f"echo $$ >&2; read line; echo '{STARTED}'; read line; {after_start}"
+    return Program(["sh", "-c", text], timeout_s)
+
+
+def process_ids(cluster: Cluster) -> list[int]:
+    return [int(it.text) for it in cluster.trace if type(it) is Printed and it.text.isdecimal()]
+
+
+def running(ids: list[int]) -> list[int]:
+    def runs(process: int) -> bool:
+        try:
+            return psutil.Process(process).status() != psutil.STATUS_ZOMBIE
+        except psutil.NoSuchProcess:
+            return False
+
+    return [*filter(runs, ids)]
+
+
+@pytest.mark.slow
+def test_a_program_gives_the_trace_of_the_same_node_in_python(monkeypatch):
+    monkeypatch.setenv("PYTHONPATH", os.pathsep.join([str(ROOT), str(ROOT / "tests")]))
+    program = Program(
+        [sys.executable, "-m", "helpers.node_program", "helpers.plain_raft:PlainRaft"]
+    )
+    traces = []
+    for node in (program, PlainRaft):
+        with Cluster(size=3, node=node) as cluster:
+            cluster.client("C1").set("x", "ü\n" * 200_000)  # more than a pipe holds
+            leader = cluster.leader
+            cluster.take_snapshot(leader)
+            cluster.run_for(10)
+            cluster.crash(leader)
+            cluster.restart(leader)
+            assert cluster.client("C1").get("x").ok
+            traces.append([event for event in cluster.trace if type(event) is not NodeStarted])
+    assert traces[0] == traces[1]
+
+
+@pytest.mark.parametrize(
+    "program, problem",
+    [
+        (
+            script("echo panic >&2; exit 3"),
+            "exited with code 3 and printed `panic`, where one line",
+        ),
+        (script("kill -9 $$"), "was ended by signal 9"),
+        (script("echo debug; cat"), "wrote `debug`, where one line of JSON was expected"),
+        (script("printf '\\377\\n'; cat"), "where one line of JSON was expected"),
+        (script("echo '{}'; cat"), "answered `{}`.* missing required field `state`"),
+        (script(f"""echo '{{"state":{STATE},"sends":[]}}'; cat"""), "unknown field `sends`"),
+        (script(f"printf '%s\\nmore\\n' '{STARTED}'; cat"), "wrote `more` after its answer"),
+        pytest.param(script("cat >&2", 2), "wrote nothing in 2 s.* flush", marks=pytest.mark.slow),
+        pytest.param(script("yes >&2", 2), "wrote nothing in 2 s", marks=pytest.mark.slow),
+        pytest.param(script("printf x; cat", 2), "`x` and no newline", marks=pytest.mark.slow),
+    ],
+)
+def test_a_bad_answer_gets_one_sentence_and_the_run_can_be_viewed(program, problem):
+    sent = re.escape('S1 was sent {"type":"timer","now_ms":100.0,"name":"tick"}, and sh -c ')
+    with Cluster(size=2, node=program) as cluster:
+        with pytest.raises(RuleError, match=f"^{sent}.*{problem}") as raised:
+            cluster.run_for(200)
+        assert "\n" not in str(raised.value)
+        assert running(process_ids(cluster)) == process_ids(cluster)[1:]
+        assert cluster.trace.view_at(50).servers["S1"].alive
+
+
+def test_a_program_that_does_not_start_ends_those_that_did(tmp_path):
+    nodes = {"S1": Program(["sh", "-c", f"echo $$ > {tmp_path}/id; read l; echo '{STARTED}'; cat"])}
+    with pytest.raises(RuleError, match=r"^S2: ./missing can't be started in .*build it first"):
+        Cluster(size=2, node=nodes | {"S2": Program("./missing")})
+    assert running([int((tmp_path / "id").read_text())]) == []
+
+
+@pytest.mark.parametrize("command", [[], "", None, [1], 5])
+def test_what_is_no_command_is_refused(command):
+    with pytest.raises(ConfigError, match="is not a command"):
+        Program(command)
+
+
+def test_a_crash_ends_one_process_and_the_end_of_the_cluster_all():
+    cluster = Cluster(size=3, node=script("cat"))
+    ids = process_ids(cluster)
+    cluster.crash("S2")
+    assert running(ids) == [ids[0], ids[2]]
+    cluster.restart("S2")
+    ids = process_ids(cluster)
+    assert len(running(ids)) == 3
+    del cluster
+    gc.collect()
+    assert running(ids) == []
+
+
+def test_closing_ends_what_a_program_has_started():
+    with Cluster(size=1, node=script(f"sleep 60 & echo $! >&2; echo '{STARTED}'; wait")) as cluster:
+        cluster.run_for(100)
+        processes = [psutil.Process(it) for it in process_ids(cluster)]
+    assert len(processes) == 2
+    psutil.wait_procs(processes, timeout=0.5)
+    assert running(process_ids(cluster)) == []
+
+
+@pytest.mark.slow
+def test_programs_end_when_python_is_killed():
+    code = (
+        "import os; from raftcore import Cluster; from raftcore.nodes import Program\n"
+        f"cluster = Cluster(size=1, node={script('cat')!r})\n"
+        "print(cluster.trace[0].text, flush=True); os.kill(os.getpid(), 9)"
+    )
+    done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=False)
+    assert done.returncode == -signal.SIGKILL
+    psutil.wait_procs(map(psutil.Process, running([int(done.stdout)])), timeout=5)
+    assert running([int(done.stdout)]) == []
+
+
+def test_a_scenario_never_starts_a_program():
+    with Cluster(size=1, node=script("cat")) as cluster, pytest.raises(UnknownRulesError):
+        Cluster.from_scenario(cluster.scenario)
+
+
+# ---- the specification
+
+
+def test_the_published_schema_is_current():
+    assert json.loads((ROOT / "docs" / "nodes.schema.json").read_text()) == json_schema()
+
+
+def comparable(output: Output) -> Output:
+    """Without random timeouts, the progress of servers that do not lead, and replaced records."""
+    state = output.state
+    if state.role.value != "leader":
+        state = msgspec.structs.replace(state, next_index=None, match_index=None)
+    timers = [(it.name, it.name == ELECTION and it.after_ms is None) for it in output.timers]
+    return msgspec.structs.replace(output, state=state, timers=timers)
+
+
+def test_the_exchange_in_the_guide_is_that_of_a_correct_node_and_fits_the_schema():
+    exchanges = re.findall(r"```text\n> (.*?)\n< (.*?)```", GUIDE, re.DOTALL)
+    assert len(exchanges) == 8
+    node = PlainRaft()
+    for given, answer in exchanges:
+        for line in (given, answer):
+            jsonschema.validate(json.loads(line), json_schema())
+        output = step_node(node, msgspec.json.decode(given, type=Input))
+        assert comparable(output) == comparable(msgspec.json.decode(answer, type=Output))
+
+
+def test_the_python_node_in_the_guide_runs():
+    names = {}
+    exec(
+        next(it for it in re.findall(r"```python\n(.*?)```", GUIDE, re.DOTALL) if "class" in it),
+        names,
+    )
+    cluster = names["cluster"]
+    assert cluster.violations == ()
+    assert [it for it in cluster.trace if type(it) is Printed]

@@ -169,17 +169,17 @@ class Rulebook(Struct, frozen=True):
         launch = node if isinstance(node, Program) else partial(PythonNode, node, self.timeout_s)
         return Attachment(node_title(node), launch, self.node_steps)
 
-    def fitted(self, config: Config) -> Config:
+    def fitted(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
         """The configuration without what the built-in Raft may not expect of another one.
 
         A node takes a snapshot only in one piece, may vote while a leader holds a lease, and may
-        not know pre-votes.
+        not know pre-votes. snapshot_bytes: the largest piece that the network takes.
         """
         if not self.nodes or not isinstance(config, Config):
             return config
         pre_vote = config.pre_vote and all(node.has_pre_vote for node in self.nodes.values())
         return replace(
-            config, pre_vote=pre_vote, leader_guard=False, snapshot_chunk_bytes=MAX_COUNT
+            config, pre_vote=pre_vote, leader_guard=False, snapshot_chunk_bytes=snapshot_bytes
         )
 
     # ---- rules

@@ -8,7 +8,7 @@ Only its owner may enter it, which protects these.
 import json
 import os
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from secrets import token_hex
 from typing import Any
@@ -346,9 +346,16 @@ def open_cluster(path: str | Path) -> DataDirectory:
 
 
 def open_or_create(
-    path: Path, size: int | None, config: Config | None, traced: bool | None, voters: int | None
+    path: Path,
+    size: int | None,
+    config: Config | None,
+    traced: bool | None,
+    voters: int | None,
+    fitted: Callable[[Config], Config] = lambda config: config,
 ) -> DataDirectory:
     """Open the cluster in this directory, or create one.
+
+    fitted: makes a configuration suit the cluster's nodes.
 
     Raises ConfigError for what does not fit, and what these functions raise.
     """
@@ -356,7 +363,7 @@ def open_or_create(
         return create_cluster(
             path,
             3 if size is None else size,
-            config or DEFAULTS,
+            fitted(config or DEFAULTS),
             traced is not False,
             voters=voters,
         )
@@ -371,7 +378,9 @@ def open_or_create(
             f"{path} has a cluster that began with {data.cluster.voters} voters; "
             "use change_membership"
         )
-    if config and with_real_links(config) != with_real_links(data.cluster.config):
+    if with_real_links(fitted(config or data.cluster.config)) != with_real_links(
+        data.cluster.config
+    ):
         raise ConfigError(
             f"{path} has a cluster with another configuration; "
             f"stop all servers before you change it in {path / FILE_NAME}"

@@ -102,6 +102,8 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
         action="store_true",
         help="stop when standard input ends, as it does when the parent process ends",
     )
+    # the open file in which a LiveCluster passes its rules and nodes
+    command.add_argument("--rules-from", type=int, help=argparse.SUPPRESS)
     for name, (kind, what) in _STORE_COMMANDS.items():
         command = _add_client(commands, name, what, _execute)
         for field in kind.__struct_fields__:
@@ -287,7 +289,9 @@ def _server(wanted: argparse.Namespace) -> int:
     output.setFormatter(JsonLines(wanted.id))
     logging.basicConfig(level=logging.INFO, handlers=[output])
     with asyncio.Runner(loop_factory=_fastest_loop()) as runner:
-        return runner.run(serve(open_cluster(wanted.data), wanted.id, wanted.until_eof))
+        return runner.run(
+            serve(open_cluster(wanted.data), wanted.id, wanted.until_eof, wanted.rules_from)
+        )
 
 
 def _fastest_loop() -> Callable[[], asyncio.AbstractEventLoop] | None:

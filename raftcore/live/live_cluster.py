@@ -7,8 +7,10 @@ import subprocess
 import sys
 import warnings
 from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from itertools import chain, permutations
 from pathlib import Path
+from tempfile import TemporaryFile
 from threading import Lock
 from types import TracebackType
 from typing import Any, Self, cast
@@ -17,7 +19,9 @@ from weakref import finalize
 from msgspec import UNSET
 from msgspec.structs import asdict, replace
 
+from raftcore.cluster.cluster import AnyRules
 from raftcore.cluster.world import client_not_found
+from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.live.background_clients import BackgroundClients
 from raftcore.live.cluster_file import open_or_create
 from raftcore.live.json_log import last_error
@@ -26,6 +30,7 @@ from raftcore.live.live_run import LiveRun
 from raftcore.live.server_process import READY
 from raftcore.live.temporary_folder import TemporaryFolder
 from raftcore.live.wire import VERSION, FrameReader, Hello, LinkRequest, encode_frame
+from raftcore.server import Server
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
 from raftcore.vocabulary.config import Config
@@ -34,10 +39,14 @@ from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.keywords import checks_keywords, short_repr, without_none
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.validation import check_action, check_path, names_in_action, sorted_names
+from raftcore.workers import pack
 
 START_LIMIT_S = 30.0
 STOP_LIMIT_S = 10.0
 ANSWER_LIMIT_S = 5.0
+
+MAX_SNAPSHOT_OF_NODES = 4_000_000
+"""Bytes. A node takes a snapshot in one message, which must fit into a frame."""
 
 _PROGRAM = Path(__file__).parents[2]
 """The folder of the package: servers run the same code as this process."""
@@ -58,6 +67,9 @@ class LiveCluster(LiveRun):
     voters: how many servers are members at first, by default all; the others can become members by
         `change_membership`.
 
+    rules, node: as for Cluster, but without a server class or a reference. They apply to the
+        servers that this object starts, and the directory does not keep them.
+
     Raises ConfigError, FileError, OSError, and ControlError if no server starts. If only some do,
     it warns.
     """
@@ -72,7 +84,11 @@ class LiveCluster(LiveRun):
         config: Config | None = None,
         trace: bool | None = None,
         voters: int | None = None,
+        rules: AnyRules = None,
+        node: AnyNode = None,
     ) -> None:
+        book = Rulebook.of(rules, node)
+        self._packed_rules = _packed(book)
         self._processes: dict[ServerId, subprocess.Popen[bytes]] = {}
         temporary = None
         if data is None:
@@ -80,7 +96,10 @@ class LiveCluster(LiveRun):
             data = temporary.path
         # also if nobody closes it, and at the end of this process
         self._remove = finalize(self, _remove_all, self._processes, temporary)
-        self._data = open_or_create(check_path(data), size, config, trace, voters)
+        fitted = partial(book.fitted, snapshot_bytes=MAX_SNAPSHOT_OF_NODES)
+        self._data = open_or_create(check_path(data), size, config, trace, voters, fitted)
+        for server in (*book.by_server, *filter(None, book.nodes)):
+            self._data.check_server(server)
         super().__init__(self._data)
         self._paused: set[ServerId] = set()
         # those that were ready, until their end is seen
@@ -442,9 +461,15 @@ class LiveCluster(LiveRun):
         If it is paused when this process ends, the operating system ends it, because it belongs to
         the same session.
         """
-        with (self.data / f"{server}.log").open("ab") as log:
+        command = [*self.program, "server", "--id", server, "--data", str(self.data), "--until-eof"]
+        # a file without a name, so that no data directory has code
+        with (self.data / f"{server}.log").open("ab") as log, TemporaryFile() as rules:
+            rules.write(self._packed_rules)
+            rules.seek(0)
+            passed = [rules.fileno()] if self._packed_rules else []
             return subprocess.Popen(  # noqa: S603  the program is this one
-                [*self.program, "server", "--id", server, "--data", self.data, "--until-eof"],
+                [*command, *(f"--rules-from={number}" for number in passed)],
+                pass_fds=passed,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=log,
@@ -474,6 +499,19 @@ class LiveCluster(LiveRun):
             for pipe in (process.stdin, process.stdout):
                 if pipe:
                     pipe.close()
+
+
+def _packed(book: Rulebook) -> bytes:
+    """The rules and nodes for a server; nothing for the built-in ones. Raises ConfigError."""
+    if book.server is not Server or book.reference:
+        raise ConfigError("a server class and reference rules need a simulated cluster")
+    packed = pack(book) if book.names() else b""
+    if packed is None:
+        raise ConfigError(
+            "the rules or nodes hold an object that can't be pickled, such as an open file, "
+            "so no server process can get them"
+        )
+    return packed
 
 
 def _remove_all(

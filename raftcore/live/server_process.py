@@ -19,7 +19,7 @@ from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS, why_no_
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
-from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import CORRECT, Rulebook
 from raftcore.live.addresses import ServerAddress
 from raftcore.live.cluster_file import NEW, DataDirectory, start_clock, trace_file
 from raftcore.live.guarded_server import GuardedServer
@@ -43,7 +43,7 @@ from raftcore.live.wire import (
 from raftcore.storage.wal import generations
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.basic_types import Address, ClientId, Role, ServerId
-from raftcore.vocabulary.errors import ControlError, DiskFullError, RaftLabError
+from raftcore.vocabulary.errors import ControlError, DiskFullError, RaftLabError, RuleError
 from raftcore.vocabulary.events import (
     Applied,
     ConfigurationChanged,
@@ -64,6 +64,7 @@ from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Envelope
 from raftcore.vocabulary.reasons import Reason
+from raftcore.workers import unpack
 
 LOG = logging.getLogger("raftcore.live")
 
@@ -85,7 +86,7 @@ class ServerProcess:
     Raises what `Server` raises, and ControlError if its data is in use.
     """
 
-    def __init__(self, data: DataDirectory, server_id: ServerId) -> None:
+    def __init__(self, data: DataDirectory, server_id: ServerId, book: Rulebook = CORRECT) -> None:
         self._loop = asyncio.get_running_loop()
         self._address = data.address(server_id, server_id)
         self._address_text = data.cluster.servers[server_id]
@@ -123,18 +124,20 @@ class ServerProcess:
         self._role_changed = asyncio.Event()
         self._is_changing = False  # a membership change was accepted and has not ended
         self._changes = self._given_up = 0
+        self._has_nodes = bool(book.nodes)
         self._first_voters = data.cluster.first_voters
         self._server = GuardedServer(
             server_id,
             Configuration(self._first_voters),
             data.cluster.config,
             SystemRandom().random,
-            Rules(),
+            book.of_server(server_id),
             self._disk,
             self._clock,
             self._send,
             self._emit,
             self._halt,
+            book.attachment(server_id),
         )
         self._server.reports_applied = self._trace is not None
         # which this server had saved
@@ -207,7 +210,7 @@ class ServerProcess:
         """
         state = self._server.node.state
         followers = [peer for peer in state.configuration.all_voters if peer in state.progress]
-        if state.role is not Role.LEADER or not followers:
+        if state.role is not Role.LEADER or not followers or self._has_nodes:
             return
         target = max(followers, key=lambda peer: state.progress[peer].match_index)
         LOG.info("%s transfers its leadership to %s", self.id, target)
@@ -235,6 +238,8 @@ class ServerProcess:
         if isinstance(error, DiskFullError):  # for the trace
             if not self._ended.done():
                 LOG.error("%s stops: %s", self.id, error)
+        elif isinstance(error, RuleError):
+            self._halt(self.id, str(error))
         else:
             loop.default_exception_handler(context)
         # there are too many open files for another connection; asyncio tries again after a second
@@ -387,6 +392,8 @@ class ServerProcess:
         state = self._server.node.state
         if self._server.is_full():  # it would drop the proposal
             return f"{self.id} has too many requests; try again"
+        if self._has_nodes and not isinstance(action, TakeSnapshot):
+            return "only the built-in Raft can change its membership or transfer its leadership"
         self._process_soon()
         match action:
             case TakeSnapshot():
@@ -456,15 +463,21 @@ def allow_connections() -> None:
         )
 
 
-async def serve(data: DataDirectory, server_id: ServerId, until_eof: bool) -> int:
+async def serve(
+    data: DataDirectory, server_id: ServerId, until_eof: bool, rules_from: int | None = None
+) -> int:
     """Run a server.
 
     Returns its exit code: 1 if it can't trust its disk or can't start. until_eof: also end with
-    standard input.
+    standard input. rules_from: the descriptor of a file with a pickled Rulebook.
     """
     allow_connections()
     try:
-        process = ServerProcess(data, server_id)
+        book = CORRECT
+        if rules_from is not None:
+            with os.fdopen(rules_from, "rb") as file:
+                book = unpack(file.read())
+        process = ServerProcess(data, server_id, book)
         if until_eof:
             asyncio.get_running_loop().add_reader(sys.stdin.fileno(), process.stop)
         await process.start()

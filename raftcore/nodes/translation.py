@@ -72,6 +72,8 @@ def message_for_node(it: lab.Rpc) -> tuple[ServerId, node.Message] | None:
                 it.term, it.next_term, it.voter_id, it.vote_granted
             )
         case lab.InstallSnapshot():
+            if it.offset or not it.done:  # a live leader sends a very large one in chunks
+                return None
             return it.leader_id, node.InstallSnapshot(
                 it.term, it.leader_id, it.last_included_index, it.last_included_term, it.data
             )

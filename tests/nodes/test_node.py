@@ -263,7 +263,7 @@ def test_what_only_the_built_in_raft_can_do_is_refused_and_the_run_goes_on(act):
 
 @pytest.mark.parametrize("node", [PlainRaft(), "./raft", ["./raft"], {"C1": PlainRaft}, dict])
 def test_what_is_no_node_is_refused(node):
-    with pytest.raises(ConfigError, match="must be a subclass of raftcore.nodes.Node, a Program"):
+    with pytest.raises(ConfigError, match=r"must be a subclass of raftcore.nodes.Node, a Program"):
         Cluster(node=node)
 
 

@@ -155,7 +155,8 @@ def test_a_scenario_never_starts_a_program():
 
 
 def test_the_published_schema_is_current():
-    assert json.loads((ROOT / "docs" / "nodes.schema.json").read_text()) == json_schema()
+    published = (ROOT / "docs" / "nodes.schema.json").read_text()
+    assert json.loads(published) == json.loads(json.dumps(json_schema()))
 
 
 def comparable(output: Output) -> Output:

@@ -130,6 +130,8 @@ class NodeAdapter(RaftNode):
     def _dispatch(self, stimulus: Stimulus) -> None:
         me = self.state
         match stimulus:
+            case lab.AppendEntries() | lab.AppendEntriesReply():  # the most frequent
+                self._receive(stimulus)
             case Saved():
                 me.synced_index = me.log.last_index
             case DeadlineReached():
@@ -143,12 +145,15 @@ class NodeAdapter(RaftNode):
             case lab.ClientReply() | ProposeConfChange() | ProposeTransfer():
                 pass  # a cluster with nodes refuses these actions
             case _:
-                if received := message_for_node(stimulus):
-                    if me.role is CANDIDATE or me.pre_votes:
-                        self._note_vote(stimulus)
-                    self._call(protocol.OnMessage(me.own_ms(me.now_ms), *received), stimulus)
+                self._note_vote(stimulus)
+                self._receive(stimulus)
 
     # ---- inputs
+
+    def _receive(self, message: lab.Rpc) -> None:
+        if received := message_for_node(message):
+            now_ms = self.state.own_ms(self.state.now_ms)
+            self._call(protocol.OnMessage(now_ms, *received), message)
 
     def _fire_timer(self, forced: bool) -> None:
         me = self.state
@@ -258,10 +263,13 @@ class NodeAdapter(RaftNode):
                 f"expected its own name, and one of its peers as the target: {', '.join(me.peers)}"
             )
         me.send(target, message)
-        now_ms, unknown = me.now_ms, Reason.UNKNOWN
+        if type(message) is not lab.AppendEntries and not getattr(message, "success", False):
+            self._note_sent(target, message, request)
+
+    def _note_sent(self, target: ServerId, message: lab.Rpc, request: lab.Rpc | None) -> None:
+        """Emit what only a message shows: a refusal, or the start of a pre-vote."""
+        me, now_ms, unknown = self.state, self.state.now_ms, Reason.UNKNOWN
         match message, request:
-            case lab.AppendEntries(), _:
-                pass  # the most frequent
             case lab.AppendEntriesReply(success=False), lab.AppendEntries(term, _, index):
                 me.emit(ev.AppendRefused(now_ms, me.id, target, term, index, unknown))
             case lab.RequestVoteReply(vote_granted=False), lab.RequestVote(term):

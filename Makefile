@@ -29,10 +29,11 @@ AS_ROOT := $(shell test "$$(id -u)" != 0 || echo --allow-root)
 # Without a screen no browser can open; Jupyter prints the address.
 SCREEN  := $(shell test "$$(uname)" != Linux || test -n "$$DISPLAY$$WAYLAND_DISPLAY$$BROWSER" || echo --no-browser)
 
-.PHONY: help setup lab test test-all check course-check conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab etcd test test-all check course-check conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
+	@echo 'make etcd     build the node Etcd, which needs the Debian packages golang-go and golang-etcd-server-dev'
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome'
 	@echo 'make check    check format, lint, types, and imports between packages'
@@ -94,6 +95,10 @@ lab: $(READY)
 	@$(JUPYTERLAB) workspaces import widgets/jupyterlab_workspace.json >/dev/null
 	@$(JUPYTERLAB) --ip=127.0.0.1 --port=$(PORT) $(AS_ROOT) $(SCREEN) \
 	    --log-level=WARN --LabApp.default_url=/lab/tree/labs/00_tour.ipynb
+
+etcd: $(READY)
+	@$(HERE)/python -c 'import sys; sys.tracebacklimit = 0; from raftcore.nodes import Etcd; Etcd.build()'
+	@echo 'Etcd is built: Cluster(node=Etcd)'
 
 # If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait for ever.
 PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0

@@ -5,6 +5,7 @@
 docs/nodes.md specifies both.
 """
 
+from raftcore.nodes.etcd import Etcd
 from raftcore.nodes.node import Node
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import (
@@ -30,6 +31,7 @@ __all__ = [
     "AppendEntriesReply",
     "ClientCommand",
     "Entry",
+    "Etcd",
     "InstallSnapshot",
     "InstallSnapshotReply",
     "Message",

@@ -145,10 +145,10 @@ SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarc
 wheel-check: build/wheels/.ready
 	@for python in $(PYTHONS); do for system in $(SYSTEMS); do \
 	    echo "Python $$python on $$system"; \
-	    build/wheels/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: \
+	    build/wheels/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: --no-binary pysyncobj \
 	        --python build/wheels/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
 	done; done
-	@echo 'Every dependency of the lab has wheels for all of these.'
+	@echo 'Every dependency of the lab has wheels for all of these, except pysyncobj, which is pure Python.'
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -m raftcore swarm --seeds $(RUNS)

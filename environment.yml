@@ -24,4 +24,5 @@ dependencies:
   - hypothesis>=6.100
   - pip:
       - sidecar>=0.8.1  # not every mirror of conda-forge has it
+      - pysyncobj==0.3.17
       - -e .

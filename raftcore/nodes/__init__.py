@@ -23,6 +23,7 @@ from raftcore.nodes.protocol import (
     Snapshot,
     State,
 )
+from raftcore.nodes.pysyncobj import PySyncObj
 from raftcore.vocabulary.basic_types import Role
 
 __all__ = [
@@ -37,6 +38,7 @@ __all__ = [
     "PreVote",
     "PreVoteReply",
     "Program",
+    "PySyncObj",
     "RequestVote",
     "RequestVoteReply",
     "Role",

@@ -1,0 +1,249 @@
+"""PySyncObj (https://github.com/bakwc/PySyncObj) as a node. Its code runs unchanged.
+
+The library has no public way to step it, so this module uses private names of the version that
+pyproject.toml requires. Its log begins with a dummy entry: each index is one above the lab's. Its
+times are given in milliseconds instead of seconds.
+"""
+
+from functools import cache
+from importlib import import_module
+from importlib.util import find_spec, module_from_spec
+from logging import Logger
+from math import inf, isfinite, nextafter
+from types import SimpleNamespace
+from typing import Any
+
+import msgspec
+
+from raftcore.nodes.node import Node
+from raftcore.nodes.protocol import (
+    ELECTION,
+    HEARTBEAT,
+    AppendEntries,
+    AppendEntriesReply,
+    ClientCommand,
+    Entry,
+    Message,
+    RequestVote,
+    RequestVoteReply,
+    Saved,
+    State,
+)
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, Role, ServerId, Term
+
+_ROLES = FOLLOWER, CANDIDATE, LEADER
+"""By the library's numbers."""
+
+_DEADLINES = {
+    ELECTION: "_SyncObj__raftElectionDeadline",
+    HEARTBEAT: "_SyncObj__newAppendEntriesTime",
+}
+"""The lab's timers take these over, so that the library needs no ticks while it is idle."""
+
+_NO_OP = b"\x01"
+"""The library replicates what follows this byte, and leaves it to the lab's store."""
+
+_DECODER = msgspec.msgpack.Decoder(ClientCommand)
+
+
+@cache
+def _library() -> Any:
+    """A copy of the library's main module, so that other users of it keep the real clock."""
+    spec = find_spec("pysyncobj.syncobj")
+    assert spec and spec.loader  # noqa: PT018
+    module = module_from_spec(spec)
+    spec.loader.exec_module(module)
+    resolver = import_module("pysyncobj.dns_resolver").DnsCachingResolver(0, 0)
+    vars(module).update(
+        globalDnsResolver=lambda: resolver,
+        createPoller=lambda _kind: SimpleNamespace(poll=lambda _seconds: None),
+        logger=Logger("pysyncobj"),  # noqa: LOG001  prints, however logging is configured
+    )
+    return module
+
+
+def _record(index: Index, entry: Entry) -> tuple[bytes, Index, Term]:
+    data = b"" if entry.command is None else msgspec.msgpack.encode(entry.command)
+    return _NO_OP + data, index + 1, entry.term
+
+
+def _entry(record: tuple[bytes, Index, Term]) -> Entry:
+    data, _, term = record
+    return Entry(term, None if data == _NO_OP else _DECODER.decode(data[1:]))
+
+
+class PySyncObj(Node):
+    """The Raft of the library PySyncObj: `Cluster(node=PySyncObj)`. See docs/nodes.md.
+
+    It takes no snapshots. It expects TCP, and is not safe if messages are repeated or reordered.
+    """
+
+    def on_start(self, saved: Saved) -> None:
+        """Create a SyncObj whose journal has what the disk holds."""
+        library = self._lend_clock()
+        self._journal = journal = import_module("pysyncobj.journal").MemoryJournal()
+        for index, entry in enumerate([Entry(0), *saved.entries]):
+            journal.add(*_record(index, entry))
+        journal.setCurrentTerm(saved.current_term, saved.voted_for)
+        library.createJournal = lambda _file: journal
+        self._saved_log, self._saved_vote = journal[:], (saved.current_term, saved.voted_for)
+        self._applied = 0
+        self._is_overdue = False  # its election timeout has passed while it led
+        self._outbox: list[tuple[ServerId, Message]] = []
+        self._nodes = {name: library.Node(name) for name in self.peers}
+        me = library.Node(self.id)
+        self._transport = library.Transport(None, me, [])
+        self._transport.send = lambda node, sent: self._outbox.append((node.id, self._read(sent)))
+        shortest, longest = self.config.election_timeout_ms
+        options = library.SyncObjConf(
+            autoTick=False,
+            raftMinTimeout=shortest,
+            # the library demands a range, and more than three heartbeats in each timeout
+            raftMaxTimeout=max(longest, nextafter(shortest, inf)),
+            appendEntriesPeriod=min(self.config.heartbeat_ms, shortest / 3.001),
+            leaderFallbackTimeout=longest if self.config.check_quorum else inf,
+            connectionTimeout=inf,
+            commandsWaitLeader=False,
+            logCompactionMinEntries=inf,
+            logCompactionMinTime=inf,
+        )
+        self._raft = library.SyncObj(me, self._nodes.values(), options, transport=self._transport)
+        self._private = vars(self._raft)
+        for node in self._nodes.values():
+            self._transport._onNodeConnected(node)  # noqa: SLF001  as each transport does
+        self._tick()
+
+    def on_message(self, source: ServerId, message: Message) -> None:
+        """Pass the message on, if the library has one like it."""
+        self._lend_clock()
+        if written := _write(message):
+            self._transport._onMessageReceived(self._nodes[source], written)  # noqa: SLF001
+        self._tick()
+
+    def on_timer(self, name: str) -> None:
+        """Let the library find that this deadline has passed."""
+        self._lend_clock()
+        if name == ELECTION and self._role == LEADER:
+            self._is_overdue = True
+        else:
+            self._private[_DEADLINES[name]] = -inf
+        self._tick()
+
+    def on_command(self, command: ClientCommand) -> None:
+        """Append the command. The library sends it with its next heartbeats."""
+        self._lend_clock()
+        self._raft._applyCommand(_record(0, Entry(0, command))[0], None)  # noqa: SLF001
+        self._raft.doTick()  # it appends last, so a sole server commits in the next tick
+        self._tick()
+
+    def report(self) -> State:
+        """The library's variables."""
+        private, leads = self._private, self._role == LEADER
+        leader = private["_SyncObj__raftLeader"]
+        next_index, match_index = (
+            {peer: max(private[name][node] - 1, 0) for peer, node in self._nodes.items()}
+            if leads
+            else None
+            for name in ("_SyncObj__raftNextIndex", "_SyncObj__raftMatchIndex")
+        )
+        return State(
+            role=self._role,
+            current_term=self._raft.raftCurrentTerm,
+            voted_for=private["_SyncObj__votedForNodeId"],
+            leader_id=leader.id if leader else None,
+            commit_index=self._raft.raftCommitIndex - 1,
+            last_log_index=len(self._journal) - 1,
+            next_index=next_index,
+            match_index=match_index,
+        )
+
+    @property
+    def _role(self) -> Role:
+        return _ROLES[int(self._private["_SyncObj__raftState"])]
+
+    def _lend_clock(self) -> Any:
+        """The library, with this server's time and random numbers. One node steps at a time."""
+        library, now_ms = _library(), self.now_ms
+        library.monotonicTime, library.random = lambda: now_ms, self.random
+        return library
+
+    def _tick(self) -> None:
+        """Let the library do what is due, and pass on what it has done in this step."""
+        self._raft.doTick()
+        if self._is_overdue and self._role != LEADER:
+            self._is_overdue = False
+            self.set_timer(ELECTION, 0)  # in a step of its own, so that the lab sees the follower
+        self._save()
+        while self._applied < self._raft.raftLastApplied - 1:
+            self._applied += 1
+            self.apply(self._applied, _entry(self._journal[self._applied]))
+        # the library goes through a set, whose order differs between processes
+        for target, message in sorted(self._outbox, key=lambda sent: sent[0]):
+            self.send(target, message)
+        self._outbox.clear()
+        for name, field in _DEADLINES.items():
+            if isfinite(at_ms := self._private[field]) and at_ms:
+                self.set_timer(name, at_ms - self.now_ms)
+                self._private[field] = inf
+
+    def _save(self) -> None:
+        """Save what the library has written to its journal."""
+        journal, log = self._journal, self._saved_log
+        vote = journal.getCurrentTerm(), journal.getVotedForNodeId()
+        if vote != self._saved_vote:
+            self._saved_vote = vote
+            self.save_term_and_vote(*vote)
+        kept = min(len(log), len(journal))
+        while log[kept - 1] is not journal[kept - 1]:  # each write makes a new tuple
+            kept -= 1
+        if kept < max(len(log), len(journal)):
+            log[kept:] = journal[kept:]
+            self.save_entries(kept, map(_entry, log[kept:]))
+
+    def _read(self, sent: dict[str, Any]) -> Message:
+        """A message of the library as one of the lab."""
+        match sent:
+            case {"type": "request_vote", "last_log_index": index}:
+                return RequestVote(sent["term"], self.id, index - 1, sent["last_log_term"])
+            case {"type": "response_vote"}:
+                return RequestVoteReply(sent["term"], self.id, vote_granted=True)
+            case {"type": "append_entries", "entries": records, "prevLogIdx": index}:
+                # None if nextIndex is beyond its log; no entry has the term 0 that stands for it
+                before = (index - 1, sent["prevLogTerm"]) if index else (len(self._journal), 0)
+                entries = list(map(_entry, records))
+                return AppendEntries(
+                    sent["term"], self.id, *before, entries, sent["commit_index"] - 1
+                )
+            case {"type": "next_node_idx", "next_node_idx": index}:
+                term = self._raft.raftCurrentTerm  # for the views: the library's reply has none
+                if sent["success"]:
+                    return AppendEntriesReply(term, self.id, success=True, match_index=index - 2)
+                return AppendEntriesReply(term, self.id, success=False, conflict_index=index - 1)
+        raise ValueError(
+            "PySyncObj sends a command of 64 KiB or more in pieces, for which the lab has no "
+            "message; submit smaller ones"
+        )
+
+
+def _write(message: Message) -> dict[str, Any] | None:
+    """A message of the lab as one of the library; None for those that it would never send."""
+    match message:
+        case RequestVote(term, _, index, last_term):
+            last = {"last_log_index": index + 1, "last_log_term": last_term}
+            return {"type": "request_vote", "term": term, **last}
+        case RequestVoteReply(term, vote_granted=True):
+            return {"type": "response_vote", "term": term}
+        case AppendEntries(term, _, index, prev_term, entries, commit_index):
+            return {
+                "type": "append_entries",
+                "term": term,
+                "commit_index": commit_index + 1,
+                "entries": [_record(*it) for it in enumerate(entries, index + 1)],
+                "prevLogIdx": index + 1 if prev_term or not index else None,
+                "prevLogTerm": prev_term,
+            }
+        case AppendEntriesReply(success=success) if success or message.conflict_index:
+            index = message.match_index + 2 if success else message.conflict_index + 1
+            outcome = {"success": success, "reset": not success}
+            return {"type": "next_node_idx", "next_node_idx": index, **outcome}
+    return None

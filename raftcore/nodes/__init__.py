@@ -24,6 +24,7 @@ from raftcore.nodes.protocol import (
     Snapshot,
     State,
 )
+from raftcore.nodes.pysyncobj import PySyncObj
 from raftcore.vocabulary.basic_types import Role
 
 __all__ = [
@@ -39,6 +40,7 @@ __all__ = [
     "PreVote",
     "PreVoteReply",
     "Program",
+    "PySyncObj",
     "RequestVote",
     "RequestVoteReply",
     "Role",

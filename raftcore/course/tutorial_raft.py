@@ -10,6 +10,7 @@ from raftcore.nodes import (
     Entry,
     Message,
     Node,
+    PreVote,
     RequestVote,
     RequestVoteReply,
     Role,
@@ -54,6 +55,7 @@ class Tutorial(Node):
             self.broadcast()
 
     def on_message(self, source: ServerId, message: Message) -> None:
+        assert not isinstance(message, PreVote)  # only for nodes with `has_pre_vote`
         term = self.term
         if message.term > term:
             self.become_follower(message.term)

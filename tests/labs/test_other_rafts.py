@@ -1,0 +1,80 @@
+"""What lab 14 says about two real Rafts, and about the mistakes of a tutorial's."""
+
+import re
+from typing import Any
+
+import nbformat
+import pytest
+from helpers.notebooks import code_cells, names_after
+from helpers.paths import ROOT
+
+from raftcore.course.tutorial_raft import Tutorial
+from raftcore.fuzz import hunt
+from raftcore.nodes import Etcd
+
+LAB = "14_other_rafts.ipynb"
+
+
+def cells_with(*texts: str) -> str:
+    return "\n".join(code for code in code_cells(LAB) if any(text in code for text in texts))
+
+
+@pytest.fixture(scope="module")
+def answers() -> dict[str, Any]:
+    """`check`, and the four classes as the folded answers have them."""
+    text = "\n".join(cell.source for cell in nbformat.read(ROOT / "labs" / LAB, 4).cells)
+    imports = re.findall(r"^from raftcore.*", text, re.MULTILINE)
+    classes = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
+    return names_after("\n".join([*imports, cells_with("def check"), *classes]))
+
+
+@pytest.mark.slow
+def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
+    table = names_after(cells_with("why_missing", "play(cluster)"))["table"]
+    assert ("etcd" in table) == (not Etcd.why_missing)
+    others = table.drop(columns="PySyncObj")
+    assert set(others.loc["elections"]) == set(others.loc["leaders"]) == {2}
+    assert table["PySyncObj"]["elections"] > 5
+    assert table["PySyncObj"]["leaders"] > 2
+    assert others.loc["command, ms"].between(55, 70).all()
+    assert table["PySyncObj"]["command, ms"] > 75
+    assert table.loc["failover, ms"].max() < 500
+    assert not table.loc["violations"].any()
+
+
+def test_the_first_hunt_finds_the_wrong_entry_with_two_servers_and_one_command(answers):
+    found = answers["found"]
+    assert "applied an entry at index 1" in str(found)
+    assert (found.scenario.size, len(found.scenario.actions)) == (2, 1)
+
+
+def test_the_second_hunt_finds_an_entry_that_only_the_leader_has(answers):
+    found = answers["check"](answers["Fix1"])
+    assert found.violation.property == "Committed Is Durable"
+    assert "only S1 has it on disk" in str(found)
+
+
+@pytest.mark.slow
+def test_the_third_hunt_finds_a_commit_index_that_goes_back_after_two_partitions(answers):
+    found = answers["check"](answers["Fix2"])
+    assert found.violation.property == "Monotonic Commit"
+    assert found.as_code().count("cluster.partition(") == 2
+
+
+@pytest.mark.slow
+def test_the_fourth_hunt_finds_a_candidate_that_forgets_its_own_vote(answers):
+    found = answers["check"](answers["Fix3"])
+    assert found.violation.property == "Vote Once"
+    assert re.search(r"(S\d) forgot its vote for \1", str(found))
+
+
+@pytest.mark.slow
+def test_the_corrected_raft_passes_also_with_all_kinds_of_faults(answers):
+    assert answers["check"](answers["Fix4"]) is None
+    assert hunt(node=answers["Fix4"], seeds=5, cores=1) is None
+
+
+def test_a_hunt_without_choices_finds_the_forgotten_vote_first():
+    found = hunt(node=Tutorial, cores=1)
+    assert found
+    assert found.violation.property == "Vote Once"

@@ -34,6 +34,7 @@ NAMES = (
     "commands",
     "live",
     "checks",
+    "nodes",
     "growth",
     "scaling",
     "time_travel",

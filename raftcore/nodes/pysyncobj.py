@@ -75,7 +75,7 @@ def _entry(record: tuple[bytes, Index, Term]) -> Entry:
 class PySyncObj(Node):
     """The Raft of the library PySyncObj: `Cluster(node=PySyncObj)`. See docs/nodes.md.
 
-    It takes no snapshots. It expects TCP, and is not safe if messages are repeated or reordered.
+    It takes no snapshots. Late, repeated and reordered messages can make it violate safety.
     """
 
     def on_start(self, saved: Saved) -> None:
@@ -209,10 +209,10 @@ class PySyncObj(Node):
                 return RequestVoteReply(sent["term"], self.id, vote_granted=True)
             case {"type": "append_entries", "entries": records, "prevLogIdx": index}:
                 # None if nextIndex is beyond its log; no entry has the term 0 that stands for it
-                before = (index - 1, sent["prevLogTerm"]) if index else (len(self._journal), 0)
+                at, term = (index - 1, sent["prevLogTerm"]) if index else (len(self._journal), 0)
                 entries = list(map(_entry, records))
                 return AppendEntries(
-                    sent["term"], self.id, *before, entries, sent["commit_index"] - 1
+                    sent["term"], self.id, at, term, entries, sent["commit_index"] - 1
                 )
             case {"type": "next_node_idx", "next_node_idx": index}:
                 term = self._raft.raftCurrentTerm  # for the views: the library's reply has none

@@ -9,7 +9,7 @@ from importlib import import_module
 
 import pytest
 
-from raftcore import Cluster, Config, Role, RuleError
+from raftcore import FIGURE_2, Cluster, Config, Role, RuleError
 from raftcore.nodes import PySyncObj
 
 
@@ -83,3 +83,90 @@ def test_a_run_repeats_in_processes_with_other_hashes():
     )
     assert first == second
     assert b"Committed" in first
+
+
+# ---- the library's faults, as docs/nodes.md lists them; the built-in Raft withstands each
+
+BOTH = pytest.mark.parametrize("node", [PySyncObj, None])
+CALM = Config(
+    election_timeout_ms=(1_000, 1_200), pre_vote=False, leader_guard=False, delay_ms=(1, 1)
+)
+
+
+def violated(cluster: Cluster) -> set[str]:
+    return {violation.property for violation in cluster.violations}
+
+
+def elect(cluster: Cluster, server: str) -> None:
+    cluster.time_out(server)
+    cluster.run_for(120)
+
+
+def hold_next(cluster: Cluster, *link: str) -> int:
+    def on_link(view):
+        return [it.id for it in view.messages.values() if (it.source, it.target) == link]
+
+    cluster.run_until(on_link)
+    [number] = on_link(cluster.view)
+    cluster.hold_message(number)
+    return number
+
+
+@BOTH
+def test_a_repeated_vote_makes_two_leaders_in_one_term(node):
+    cluster = Cluster(size=5, node=node, config=FIGURE_2)
+    cluster.partition(["S1", "S2"], ["S3", "S4", "S5"])
+    cluster.set_link("S2", "S1", duplication=1)
+    cluster.time_out("S1")
+    cluster.time_out("S3")
+    cluster.run_for(100)
+    assert violated(cluster) == ({"Election Safety", "Elected by Majority"} if node else set())
+
+
+@BOTH
+def test_a_heartbeat_that_was_overtaken_deletes_a_committed_write(node):
+    cluster = Cluster(size=3, node=node, config=CALM)
+    elect(cluster, "S1")
+    cluster.isolate("S3")
+    heartbeat = hold_next(cluster, "S1", "S2")
+    assert cluster.client("C1").set("x", "1").ok
+    cluster.crash("S1")
+    cluster.run_for(10)
+    cluster.release_message(heartbeat)
+    cluster.run_for(10)
+    cluster.heal()
+    elect(cluster, "S2")
+    assert cluster.client("C2").get("x").value == (None if node else "1")
+
+
+@BOTH
+def test_a_reply_of_an_earlier_term_commits_an_entry_without_a_majority(node):
+    logs = dict.fromkeys(["S1", "S2"], "1 1 1 1") | dict.fromkeys(["S3", "S4", "S5"], "1")
+    cluster = Cluster(size=5, node=node, config=CALM, logs=logs)
+    cluster.time_out("S1")
+    cluster.run_until_elected()
+    reply = hold_next(cluster, "S2", "S1")  # S2 has index 5, and sends S1 nothing after this
+    cluster.partition(["S1"], ["S2"])
+    elect(cluster, "S3")
+    cluster.partition(["S2"])
+    cluster.run_for(300)  # S3 cuts the log of S1 back to index 2
+    elect(cluster, "S1")
+    cluster.partition(["S1", "S2", "S4"])
+    cluster.set_link("S1", "S2", up=False)
+    cluster.release_message(reply)
+    cluster.submit("C1", "set x 1", through="S1")
+    cluster.run_for(120)
+    cluster.partition(["S1", "S4"])
+    elect(cluster, "S3")
+    assert "Leader Completeness" in violated(cluster) if node else not violated(cluster)
+
+
+@pytest.mark.slow
+@BOTH
+def test_a_log_is_not_repaired_if_replies_take_longer_than_a_heartbeat_interval(node):
+    logs = dict.fromkeys(["S1", "S2"], "1" + " 3" * 30) | {"S3": "1" + " 2" * 20}
+    cluster = Cluster(3, config=Config(heartbeat_ms=20, delay_ms=(1, 30)), logs=logs, node=node)
+    cluster.time_out("S1")
+    cluster.run_for(10_000)
+    assert cluster.view.servers["S3"].commit_index == (0 if node else 32)
+    assert cluster.violations == ()

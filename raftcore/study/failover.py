@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.network import quantile_at
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.study.parameters import Value
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.actions import Crash
@@ -48,6 +49,7 @@ def crash_leader(
     logs: Mapping[ServerId, str] = TWO_CANNOT_WIN,
     rules: Rules | None = None,
     limit_ms: float = 1e7,
+    node: AnyNode = None,
 ) -> Cluster:
     """A cluster in which a majority has just heard from a new leader, for
     `campaign(crash_leader, measure=downtime)`.
@@ -66,7 +68,7 @@ def crash_leader(
             "no majority is left"
         )
     config = replace(config, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
-    cluster = Cluster(size=len(logs), seed=seed, config=config, rules=rules, trace=False, logs=logs)
+    cluster = Cluster(len(logs), seed, config, rules, trace=False, logs=logs, node=node)
     random = Random(f"{seed} crash")
     cluster.act(Crash(random.uniform(0, shortest / 2), "S1"))
     heard = {server: _draw_delay_ms(config, random) for server in cluster.server_ids[1:]}

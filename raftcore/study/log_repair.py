@@ -8,6 +8,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.replication import handle_append_entries_reply
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.study.measures import recording_of
 from raftcore.study.parameters import Value
 from raftcore.trace.run import Run
@@ -37,12 +38,12 @@ or as at the end of §5.3.
 """
 
 
-def repair_logs(seed: int = 1, rules: Rules | None = None) -> Cluster:
+def repair_logs(seed: int = 1, rules: Rules | None = None, node: AnyNode = None) -> Cluster:
     """A cluster with the logs of Figure 7, one simulated second after S1 became a candidate.
 
     By then, all logs are equal.
     """
-    cluster = Cluster(len(FIGURE_7), seed, CALM, rules, logs=FIGURE_7)
+    cluster = Cluster(len(FIGURE_7), seed, CALM, rules, logs=FIGURE_7, node=node)
     cluster.time_out("S1")
     cluster.run_for(1_000)
     return cluster

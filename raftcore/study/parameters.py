@@ -7,6 +7,7 @@ from math import isnan
 from random import Random
 from typing import Any, TypeAlias
 
+from raftcore.custom_rules.python_node import is_node_type, node_title
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count
@@ -98,14 +99,19 @@ def arguments(point: Point) -> dict[str, Any]:
 def labels(point: Point) -> dict[str, Value]:
     """A point's parameters as cells of the table.
 
-    A range such as (150, 300) is written "150–300".
+    A range such as (150, 300) is written "150–300", a node by its name, and `node=None` as
+    "built-in".
     """
     return {name: _label(name, value) for name, value in point.items()}
 
 
-def _label(name: str, value: object) -> Value:
+def _label(name: str, value: Any) -> Value:
     if isinstance(value, Named):
         return value.name
+    if is_node_type(value):
+        return node_title(value)
+    if name == "node" and value is None:
+        return "built-in"
     if isinstance(value, tuple) and all(as_float(one) is not None for one in value):
         return "–".join(f"{as_float(one):.15g}" for one in value)
     # it equals nothing, so no row would be found again

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.cluster.cluster import AnyRules, Cluster
-from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.fuzz.hunt import Counterexample, minimize
 from raftcore.fuzz.runner import REPLAY_SLICE_MS, checks_needed_for, replay
 from raftcore.study.measures import require_cluster
@@ -62,10 +62,12 @@ def precedence(table: "pd.DataFrame") -> "pd.DataFrame":
     return pd.DataFrame(rows).T
 
 
-def group_failures(table: "pd.DataFrame", rules: AnyRules = None, most: int = 20) -> "pd.DataFrame":
+def group_failures(
+    table: "pd.DataFrame", rules: AnyRules = None, most: int = 20, node: AnyNode = None
+) -> "pd.DataFrame":
     """Shrink the failed runs of a campaign, and group those that come down to the same actions.
 
-    rules: the custom rules of the runs. most: how many failures are shrunk, which takes seconds for
+    rules, node: those of the runs. most: how many failures are shrunk, which takes seconds for
     each.
 
     One row for each group, the largest first. property: what is violated. actions: the kinds of the
@@ -85,7 +87,7 @@ def group_failures(table: "pd.DataFrame", rules: AnyRules = None, most: int = 20
     for scenario, parts in violated[: check_count("most", most)]:
         found = _shrunk(
             Scenario.from_json(scenario),
-            rules,
+            rules if node is None else Rulebook.of(rules, node),
             parts["property"],
             float(parts["at_ms"].replace(",", "")),
         )

@@ -10,6 +10,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.consensus import election
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.study.failover import SHORTEST_TIMEOUT_MS
 from raftcore.study.networks import normal
 from raftcore.study.parameters import Value
@@ -30,7 +31,10 @@ The longest is twice that.
 
 
 def elect_leader(
-    seed: int, timeout_ms: tuple[float, float] = (150.0, 300.0), rules: Rules | None = None
+    seed: int,
+    timeout_ms: tuple[float, float] = (150.0, 300.0),
+    rules: Rules | None = None,
+    node: AnyNode = None,
 ) -> Cluster:
     """A cluster that has just elected a leader, for
     `campaign(elect_leader, measure=election_time)`.
@@ -40,7 +44,7 @@ def elect_leader(
     """
     shortest, _ = check_range("timeout_ms", timeout_ms, minimum=SHORTEST_TIMEOUT_MS)
     config = replace(NETWORK, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
-    cluster = Cluster(size=5, seed=seed, config=config, rules=rules, trace=False)
+    cluster = Cluster(size=5, seed=seed, config=config, rules=rules, trace=False, node=node)
     cluster.run_until_elected(limit_ms=1e7)
     return cluster
 

@@ -4,14 +4,15 @@ A change in a variable or a function that these use is not noticed.
 """
 
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from hashlib import sha256
-from inspect import getsource
+from inspect import getsource, isfunction
 from linecache import getline
 from types import CodeType
 
-from raftcore.study.parameters import Named, Point
+from raftcore.custom_rules.python_node import is_node_type
+from raftcore.study.parameters import Named, Point, arguments, labels
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.source_lines import code_of, is_user_code
 
@@ -21,13 +22,14 @@ def hash_sources(
 ) -> dict[str, str]:
     """A hash for each part of a campaign. A dataset fits if no part that both have differs.
 
-    Of the parameters, these are the names, and each named value, since its column does not show it.
+    Of the parameters, these are the names, and each named value and each node, since a column
+    shows only their names.
     """
     texts = {
-        f"{name}={value.name}": _describe(value.value)
+        f"{name}={labels(point)[name]}": _describe(arguments(point)[name])
         for point in parameters
         for name, value in point.items()
-        if isinstance(value, Named)
+        if isinstance(value, Named) or is_node_type(value)
     }
     texts |= {
         "run": _describe(run),
@@ -39,10 +41,16 @@ def hash_sources(
 
 
 def _describe(value: object) -> str:
-    """The source text of a user's function, and the `repr` of everything else."""
+    """The source text of a user's function or node, and the `repr` of everything else."""
     if isinstance(value, partial):
         parts = (value.func, *value.args, *value.keywords, *value.keywords.values())
         return ", ".join(map(_describe, parts))
+    if isinstance(value, Mapping) and any(map(is_node_type, value.values())):
+        return ", ".join(f"{server}: {_describe(node)}" for server, node in value.items())
+    if isinstance(value, type) and is_node_type(value):
+        # by its methods, since Python does not find the text of a class in a notebook
+        methods = (it for kind in value.__mro__ for it in vars(kind).values() if isfunction(it))
+        return ", ".join([value.__name__, *map(_describe, methods)])
     code = code_of(value)
     if code and is_user_code(code.co_filename):
         return _source_text(code)

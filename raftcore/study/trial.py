@@ -62,7 +62,7 @@ class Trial(Struct, frozen=True):
     tables: tuple[str, ...]
 
     def __call__(self, job: Job) -> Row:
-        """Run a cluster and measure it.
+        """Run a cluster, measure it, and close it.
 
         Raises ConfigError where `run` or `measure` returns something else than it should.
         """
@@ -78,9 +78,11 @@ class Trial(Struct, frozen=True):
             violation = _first_violation(cluster) if isinstance(cluster, Cluster) else None
             tables = _tables_of(cluster, self.tables) if isinstance(cluster, Cluster) else {}
         except Exception as error:  # noqa: BLE001  it becomes a row
-            return Row(
-                job, failure=_describe(error), scenario=_scenario(cluster or _cluster_in(error))
-            )
+            cluster = cluster or _cluster_in(error)
+            return Row(job, failure=_describe(error), scenario=_scenario(cluster))
+        finally:
+            if isinstance(cluster, Cluster):
+                cluster.close()
         if not isinstance(cluster, Cluster):
             raise ConfigError(
                 f"run({job.seed}) must return the cluster that has run, "

@@ -8,6 +8,7 @@ from random import Random
 from typing import Any
 
 from raftcore.cluster.cluster import AnyRules, Cluster
+from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Command, Get, Set
 from raftcore.vocabulary.config import Config
@@ -21,6 +22,7 @@ def under_load(
     *,
     size: int = 5,
     rules: AnyRules = None,
+    node: AnyNode = None,
     run_ms: float = 10_000.0,
     clients: int = 5,
     commands_per_s: float = 50.0,
@@ -34,7 +36,7 @@ def under_load(
     """A cluster that has served clients, for `campaign(under_load, measure=…,
     parameters=grid(loss=[0, 0.1], clients=[1, 10]))`.
 
-    run_ms: simulated time after the first election.
+    rules, node: as for Cluster. run_ms: simulated time after the first election.
     clients, commands_per_s: the commands of all clients together come at random times (a Poisson
         process). A client sends one command at a time, and the next ones wait.
     read_share: how many of the commands are reads, from 0 to 1.
@@ -43,7 +45,7 @@ def under_load(
     trace: False is faster, and enough for the measure `throughput`. config: any options of Config.
         Raises ConfigError.
     """
-    cluster = Cluster(size, seed, Config(**config), rules, trace)
+    cluster = Cluster(size, seed, Config(**config), rules, trace, node=node)
     check_count("clients", clients)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
     if crash_every_ms != inf:

@@ -5,7 +5,9 @@ neither holds nor fails.
 from collections.abc import Container, Iterable
 
 from raftcore.checks.coverage.clients import read_completed
+from raftcore.checks.coverage.log import entry_committed
 from raftcore.checks.invariants.base import Invariant
+from raftcore.checks.invariants.indexes import MonotonicMatch
 from raftcore.checks.state_invariants.base import StateInvariant
 
 LINEARIZABILITY_PREMISE = read_completed
@@ -23,3 +25,11 @@ def exercised(
     situations: names, as in CoverageTracker.first_seen.
     """
     return [it.name for it in properties if it.premise.name in situations]
+
+
+def lacking_reports(situations: Container[str]) -> list[str]:
+    """The names of the invariants that a cluster with nodes gives no input: its leaders have
+    committed entries, and none has reported a matchIndex.
+    """
+    is_silent = entry_committed.name in situations and MonotonicMatch.premise.name not in situations
+    return [MonotonicMatch.name] if is_silent else []

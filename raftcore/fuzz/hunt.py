@@ -216,7 +216,7 @@ def _shortest(
 ) -> Counterexample | None:
     best: Counterexample | None = None
     signature, shrunk, enough = None, 0, inf
-    counts = RunStatistics()
+    counts = RunStatistics(bool(book.nodes))
     for tried, (seed, result) in enumerate(runs, 1):
         failure = result.failure
         counts.add(seed, result)

@@ -3,6 +3,7 @@
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
+from raftcore.checks.vacuity import lacking_reports
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
 
@@ -19,10 +20,11 @@ class RunStatistics:
 
     undecided: runs whose linearizability check ran out of steps. failed: the seeds that failed,
     with their failures. properties: in how many runs each was exercised. situations: in how many
-    runs each occurred.
+    runs each occurred. has_nodes: whether some servers run another Raft.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, has_nodes: bool = False) -> None:
+        self.has_nodes = has_nodes
         self.runs = self.undecided = 0
         self.failed: list[tuple[int, Failure]] = []
         self.properties = dict.fromkeys(ALL_PROPERTIES, 0)
@@ -41,6 +43,14 @@ class RunStatistics:
             for name in names:
                 counts[name] += 1
 
+    @property
+    def not_checked(self) -> tuple[str, ...]:
+        """The properties whose input the nodes do not report."""
+        if not self.has_nodes:
+            return ()
+        seen = {name for name, count in self.situations.items() if count}
+        return (*lacking_reports(seen), *(one.name for one in STATE_INVARIANTS))
+
     def summary(self, wanted: str | None) -> str:
         """One line for a search that found nothing.
 
@@ -48,12 +58,19 @@ class RunStatistics:
         """
         runs = f"{self.runs:,} run{'' if self.runs == 1 else 's'}"
         unknown = f", {self.undecided:,} undecided" if self.undecided else ""
+        skipped = self.not_checked
+        if wanted in skipped:
+            return f"{runs}: {wanted} was not checked, since the nodes do not report its input"
         if wanted:
             return (
                 f"{runs}{unknown}: no violation of {wanted}; exercised in "
                 f"{self.properties[wanted]:,}"
             )
-        idle = [name for name, count in self.properties.items() if not count]
-        return f"{runs}{unknown}: no violation" + (
-            f"; not exercised: {', '.join(idle)}" if idle else ""
+        idle = [
+            name for name, count in self.properties.items() if not count and name not in skipped
+        ]
+        return f"{runs}{unknown}: no violation" + "".join(
+            f"; not {what}: {', '.join(names)}"
+            for what, names in (("exercised", idle), ("checked", skipped))
+            if names
         )

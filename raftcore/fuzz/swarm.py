@@ -32,7 +32,8 @@ class SwarmResult(Struct, frozen=True):
 
     seconds: wall-clock time. undecided: runs whose linearizability check ran out of steps. failed:
     the seeds that failed, with their failures. properties: in how many runs each was exercised.
-    situations: in how many runs each occurred.
+    situations: in how many runs each occurred. not_checked: the properties whose input the nodes
+    do not report.
     """
 
     runs: int
@@ -41,6 +42,7 @@ class SwarmResult(Struct, frozen=True):
     failed: tuple[tuple[int, Failure], ...]
     properties: dict[str, int]
     situations: dict[str, int]
+    not_checked: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         counts = {"failed": len(self.failed), "undecided": self.undecided}
@@ -65,6 +67,7 @@ class SwarmResult(Struct, frozen=True):
         yield f"{title:{NAME_WIDTH}}{f'of {self.runs:,} runs':>18}"
         for name, count in counts.items():
             share = f"{count:,} {count / self.runs:>7.1%}" if count else none
+            share = "not checked" if name in self.not_checked else share
             yield f"{name:{NAME_WIDTH}}{share:>18}"
 
 
@@ -91,8 +94,9 @@ def swarm(
     numbers, count = check_seeds(seeds), count_cores(cores)
     total = as_int(seeds) or (len(seeds) if isinstance(seeds, Sized) else None)
     of_total = f" of {total:,}" if total else ""
-    watch, counts = Stopwatch(), RunStatistics()
-    work = partial(run_seed, rules=with_long_timeout(Rulebook.of(rules, node)))
+    book = Rulebook.of(rules, node)
+    watch, counts = Stopwatch(), RunStatistics(bool(book.nodes))
+    work = partial(run_seed, rules=with_long_timeout(book))
     note = single_core_note(work, count)
     with (
         progress_callback(on_progress) as show,
@@ -122,4 +126,5 @@ def swarm(
         tuple(counts.failed),
         counts.properties,
         counts.situations,
+        counts.not_checked,
     )

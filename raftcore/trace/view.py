@@ -258,6 +258,11 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         )
 
     @property
+    def has_nodes(self) -> bool:
+        """Whether some server runs another Raft than the built-in one."""
+        return any(server.node for server in self.servers.values())
+
+    @property
     def waiting(self) -> list[OperationView]:
         """The commands that clients wait for, in the order in which they were submitted."""
         return sorted(

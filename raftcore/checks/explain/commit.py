@@ -163,6 +163,8 @@ def _but_unreachable(view: ClusterView, leader: ServerView, holder: ServerView) 
 def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) -> str:
     """Why a leader can't commit the entry yet by counting replicas (§5.3, §5.4.2)."""
     counted, paused = _counted(leader, index), paused_prefix(leader)
+    if leader.node:
+        return f"{paused}{_not_reported_by_node(view, leader, index)}"
     if leader.log.term_at(index) < leader.current_term:
         return f"{paused}{_of_an_earlier_term(view, leader, index)}"
     if not groups_without_majority(leader.configuration, counted):
@@ -177,6 +179,29 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
         f"{majority_needed(leader.configuration)} servers have stored it. "
         f"{_known_so_far(counted)}; {missing}. {section}"
     )
+
+
+def _not_reported_by_node(view: ClusterView, leader: ServerView, index: Index) -> str:
+    """What Raft requires and what the disks hold, since a node does not report what it counts."""
+    stored = [
+        it.id
+        for it in view.servers.values()
+        if _holds_same(leader, it, index) and it.synced_index >= index
+    ]
+    text = (
+        f"{leader.id} has not committed entry {index}, and does not report why. Raft requires that "
+        f"{majority_needed(leader.configuration)} servers have stored it; so far "
+        f"{clause(stored or ['no server'], 'has done so')}"
+    )
+    if missing := missing_voters(leader.configuration, stored):
+        why = clauses_by_server(missing, lambda name: _why_not_counted(view, leader, name, index))
+        text += f"; {why}"
+    if _term(leader, index) < leader.current_term:
+        return (
+            f"{text}. It is of term {_term(leader, index)}, so Raft also requires that of a later "
+            f"entry of term {leader.current_term}. §5.4.2, Figure 8"
+        )
+    return f"{text}. §5.3"
 
 
 def _counted(leader: ServerView, index: Index) -> list[ServerId]:

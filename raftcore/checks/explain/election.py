@@ -1,7 +1,10 @@
 """Why there is no leader."""
 
+from msgspec.structs import replace
+
 from raftcore.checks.explain.connectivity import (
     can_win,
+    clause,
     clauses_by_server,
     is_running,
     majority_needed,
@@ -36,25 +39,39 @@ def why_no_leader(view: ClusterView) -> str:
     now = (
         _election(view) or _pre_vote_round(view) or _leader_without_majority(view) or _waiting(view)
     )
-    return f"{timing_problem(view.config)} {now}".lstrip()
+    # a node may ignore check_quorum
+    config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
+    return f"{timing_problem(config)} {now}".lstrip()
 
 
 def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
-    """When the next election timer of a voter runs out, and whose; None if none runs.
-
-    Only voters become candidates (§6).
+    """When the next election timer of a voter runs out, and whose; None if none runs, or if a
+    node does not report its own.
     """
+    able = _may_stand(view)
+    if _timers_unknown(able):
+        return None
+    return min(((it.timer_ms[1], it.id) for it in able if it.timer_ms), default=None)
+
+
+def _timers_unknown(servers: list[ServerView]) -> str:
+    """A clause about the nodes that report no election timer; "" if there are none."""
+    names = [it.id for it in servers if it.node and not it.timer_ms]
+    return clause(names, "does not report an election timer") if names else ""
+
+
+def _may_stand(view: ClusterView) -> list[ServerView]:
+    """The servers that may become candidates: only voters do (§6)."""
     voters = [
         it
         for it in view.servers.values()
         if it.id in view.configuration.all_voters or can_win(view, it)
     ]
-    able = [
+    return [
         it
         for it in voters
         if is_running(it) and it.role is not Role.LEADER and it.id in it.configuration.all_voters
     ]
-    return min(((it.timer_ms[1], it.id) for it in able if it.timer_ms), default=None)
 
 
 def _has_leader(view: ClusterView, leader: ServerView) -> str:
@@ -85,6 +102,8 @@ def _unreachable_followers(view: ClusterView, leader: ServerView) -> str:
 
 
 def _first_timeout(view: ClusterView) -> str:
+    if unknown := _timers_unknown(_may_stand(view)):
+        return f"; {unknown}"
     first = first_election_timeout(view)
     return f"; {first[1]}'s election timer runs out first, at {first[0]:,.0f} ms" if first else ""
 
@@ -150,12 +169,15 @@ def _election(view: ClusterView) -> str:
     rivals = [server for server in candidates if server.current_term == term]
     if len(rivals) == 1 or not is_split(view, rivals):
         return f"{'. '.join(_candidacy(view, candidate) for candidate in rivals)}. §5.2"
-    ends_ms = min(server.timer_ms[1] for server in rivals if server.timer_ms)
+    if unknown := _timers_unknown(rivals):
+        when = f", but {unknown}"
+    else:
+        when = f", at {min(server.timer_ms[1] for server in rivals if server.timer_ms):,.0f} ms"
     votes = join_with_and(f"{candidate.id} has {_count_votes(candidate)}" for candidate in rivals)
     return (
         f"The vote in term {term} is split: {votes}, and a leader needs "
         f"{majority_needed(view.configuration)}. "
-        f"The next election starts when a candidate's timer runs out, at {ends_ms:,.0f} ms. §5.2"
+        f"The next election starts when a candidate's timer runs out{when}. §5.2"
     )
 
 
@@ -182,10 +204,8 @@ def _candidacy(view: ClusterView, candidate: ServerView) -> str:
     """The votes that a candidate has, and why it lacks the others."""
     agreeing = {*candidate.votes, candidate.id}
     if not groups_without_majority(candidate.configuration, agreeing):
-        return (
-            f"{candidate.id} has the votes of a majority in term {candidate.current_term} and is "
-            "about to become leader"
-        )
+        then = ", but does not lead" if candidate.node else " and is about to become leader"
+        return f"{candidate.id} has the votes of a majority in term {candidate.current_term}{then}"
     why = clauses_by_server(
         missing_voters(candidate.configuration, agreeing),
         lambda name: _no_vote(view, candidate, name),
@@ -208,10 +228,8 @@ def _pre_vote_round(view: ClusterView) -> str:
         return ""
     best = max(asking, key=lambda server: (server.current_term, len(server.pre_votes)))
     if not groups_without_majority(best.configuration, best.pre_votes):
-        return (
-            f"{best.id} has the pre-votes of a majority and is about to become a candidate. "
-            "Thesis 9.6"
-        )
+        then = ", but has not begun a term" if best.node else " and is about to become a candidate"
+        return f"{best.id} has the pre-votes of a majority{then}. Thesis 9.6"
     why = clauses_by_server(
         missing_voters(best.configuration, best.pre_votes), lambda name: _no_vote(view, best, name)
     )

@@ -178,6 +178,8 @@ def _read_before_first_commit(view: ClusterView, operation: OperationView) -> st
     leader = view.latest_leader
     if leader is None or operation.mode not in (ReadMode.READ_INDEX, ReadMode.LEASE):
         return ""
+    if leader.node:  # its reads go through the log
+        return ""
     if leader.log.term_at(leader.commit_index) == leader.current_term:
         return ""
     last = leader.log.last_index

@@ -22,7 +22,9 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.reasons import Reason
 
+_UNKNOWN = "{server} does not report why it refused."
 _VOTES = {
+    Reason.UNKNOWN: _UNKNOWN,
     Reason.STALE_TERM: "{server} is in a later term than the election. §5.1",
     Reason.ALREADY_VOTED: (
         "{server} has already voted for another candidate in term {term}; "
@@ -40,6 +42,7 @@ _VOTES = {
     ),
 }
 _VOTES_BRIEFLY = {
+    Reason.UNKNOWN: "refused without reporting why",
     Reason.STALE_TERM: "refused because of a later term (§5.1)",
     Reason.ALREADY_VOTED: "refused after voting for another candidate (§5.2)",
     Reason.LOG_BEHIND: "refused because of a more up-to-date log (§5.4.1)",
@@ -48,6 +51,7 @@ _VOTES_BRIEFLY = {
     ),
 }
 _APPENDS = {
+    Reason.UNKNOWN: _UNKNOWN,
     Reason.STALE_TERM: (
         "{server} is in a later term than {leader}, which steps down when it learns that. §5.1"
     ),
@@ -199,6 +203,8 @@ def _reply_refused(event: MessageSent | MessageDelivered) -> str:
                 )
             case ClientReply():
                 return _sentence(_CLIENTS, reason, server=event.source)
+    if not getattr(reply, "vote_granted", getattr(reply, "success", True)):
+        return _UNKNOWN.format(server=event.source)
     raise ConfigError(
         f"{type(reply).__name__} from {event.source} refuses nothing; "
         "ask about a reply with a reason"

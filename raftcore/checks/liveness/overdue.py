@@ -145,10 +145,12 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
     last_index = then.log.last_index
     if then.current_term != leader.current_term:
         return None
+    # without a no-op, entries of earlier terms wait for a command (§5.4.2)
+    applicable = last_index if then.log.end[0] == then.current_term else then.commit_index
     behind = [
         it
         for it in map(now.servers.__getitem__, leader.configuration.members)
-        if it.alive and it.last_applied < last_index
+        if it.alive and (it.last_applied < applicable or it.log.last_index < last_index)
     ]
     receiving = {
         name

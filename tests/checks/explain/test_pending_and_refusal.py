@@ -106,7 +106,7 @@ def test_every_refusal_has_a_sentence() -> None:
         assert seen, kind
         for reason, sentence in seen.items():
             assert sentence.endswith(sections[reason]), (kind, reason)
-    assert {reason for _, reason in asked} == set(Reason) - SELDOM
+    assert {reason for _, reason in asked} == set(Reason) - SELDOM - {Reason.UNKNOWN}  # of nodes
     full = MessageDropped(
         9.0, 1, "S1", "S2", RequestVoteReply(1, "S1", vote_granted=True), Reason.SERVER_FULL
     )

@@ -26,7 +26,7 @@ from raftcore.recording.message_tables import events_frame, messages_frame
 from raftcore.recording.operation_tables import operations_frame
 from raftcore.recording.outage_tables import outages_frame
 from raftcore.recording.parquet_file import Header, from_parquet, to_parquet, versions
-from raftcore.recording.server_tables import servers_frame
+from raftcore.recording.server_tables import printed_frame, servers_frame
 from raftcore.recording.sources import FileSource, Source
 from raftcore.recording.table_schemas import TABLES, describe_columns
 from raftcore.recording.violation_tables import violations_frame
@@ -216,6 +216,12 @@ class Recording:
         `at_ms`.
         """
         return self._frame("violations", lambda rows: violations_frame(self._violations(len(rows))))
+
+    @property
+    @_document_columns
+    def printed(self) -> pd.DataFrame:
+        """One row for each line that a node printed, in order of `at_ms`."""
+        return self._frame("printed", printed_frame)
 
     def _frame(
         self, name: str, make: Callable[[EventRows], pd.DataFrame | dict[str, pd.DataFrame]]

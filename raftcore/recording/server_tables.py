@@ -4,9 +4,16 @@ from typing import Any
 
 import numpy as np
 import pandas as pd
+from msgspec.structs import asdict
 
 from raftcore.recording.event_rows import Array, EventRows
-from raftcore.recording.table_schemas import SERVERS, CategoryValues, to_frame
+from raftcore.recording.table_schemas import (
+    PRINTED,
+    SERVERS,
+    CategoryValues,
+    rows_to_frame,
+    to_frame,
+)
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, Role
 
@@ -129,3 +136,8 @@ def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     data["server"] = CategoryValues(rows.codes("server")[at], rows.words("server"))
     data["at_ms"] = rows.numbers("at_ms")[at]
     return to_frame(SERVERS, data)
+
+
+def printed_frame(rows: EventRows) -> pd.DataFrame:
+    """One row for each line that a node printed."""
+    return rows_to_frame(PRINTED, [asdict(event) for _, event in rows.events(ev.Printed)])

@@ -316,6 +316,12 @@ VIOLATIONS: Columns = {
     ),
 }
 
+PRINTED: Columns = {
+    "at_ms": Column(TIME, "when it was printed"),
+    "server": Column(TEXT, "the server whose node printed it"),
+    "text": Column(TEXT, "the line"),
+}
+
 TABLES: Mapping[str, Columns] = {
     "events": EVENTS,
     "messages": MESSAGES,
@@ -328,6 +334,7 @@ TABLES: Mapping[str, Columns] = {
     "outages": OUTAGES,
     "removals": REMOVALS,
     "violations": VIOLATIONS,
+    "printed": PRINTED,
 }
 
 

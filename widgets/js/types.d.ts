@@ -1,6 +1,6 @@
 // Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. Do not edit.
 
-type VerdictName = "holds" | "broken" | "idle" | "ahead" | "unknown" | "waits";
+type VerdictName = "holds" | "broken" | "idle" | "skipped" | "ahead" | "unknown" | "waits";
 type EntryState = [number, string, string, string];
 type AnswerKind = "choice" | "several" | "number" | "order";
 type RoleName = "follower" | "candidate" | "leader";
@@ -143,7 +143,7 @@ interface ChallengeState {
 interface InvariantState {
   name: string;
   about: string;
-  state: "holds" | "broken" | "idle" | "ahead" | "unknown" | "waits";
+  state: "holds" | "broken" | "idle" | "skipped" | "ahead" | "unknown" | "waits";
   at_ms?: number;
 }
 
@@ -448,6 +448,7 @@ interface DiskState {
 
 /** A server of the ring.
 
+node: the name of its Raft; "" for the built-in one.
 lacks_majority: it leads and can't commit. followed: how the leader sends to it.
 
 tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it
@@ -456,6 +457,7 @@ timer, lease: [begin, end]. A timer begins the longest election timeout before i
 the shortest rest is the shortest arc. */
 interface ServerState {
   id: string;
+  node: string;
   alive: boolean;
   paused: boolean;
   halted: string;

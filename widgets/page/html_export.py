@@ -21,6 +21,7 @@ from raftcore.checks.vacuity import exercised
 from raftcore.checks.violation import Violation
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.validation import check_path
 from widgets.assets import read_assets
 from widgets.commit_plot.commit_lines import commit_lines
@@ -110,7 +111,8 @@ def page_html(run: Run) -> str:
         invariants=escape(invariants_text(checked)),
         left_out=escape(left_out(replay_data) + coarse_steps(run)),
         again=escape(
-            "cluster = Cluster.from_scenario(Scenario.load('run.json')); "
+            "cluster = Cluster.from_scenario(Scenario.load('run.json')"
+            f"{', node=…' if checked.has_nodes else ''}); "
             f"cluster.run_to({run.now_ms!r})"
         ),
         repeatable="hidden" if is_live else "",
@@ -138,11 +140,13 @@ def invariants_text(checked: CheckReport) -> str:
     broken = {it.violation.property for it in checked.first_violations}
     whole = [it for it in INVARIANTS if it.name not in broken]
     hold = exercised(whole, checked.situations)
-    idle = ", ".join(it.name for it in whole if it.name not in hold)
+    idle = ", ".join(it.name for it in whole if it.name not in (*hold, *checked.not_checked))
+    skipped = ", ".join(checked.not_checked)
     missing = overdue_state(checked.overdue) if checked.overdue else None
     late = f" {missing['title']}: {missing['sentence']}" if missing else ""
     return (
         f"Of {len(INVARIANTS)} invariants {len(hold)} hold"
+        + (f"; not checked: {skipped}" if skipped else "")
         + (f"; not exercised: {idle}." if idle else ".")
         + late
     )
@@ -175,8 +179,11 @@ def run_facts(run: Run) -> Iterator[str]:
         ", ".join(f"{name}={value_text(value)}" for name, value in changed.items())
         or "default configuration"
     )
-    if run.scenario.rules:
-        yield "with custom rules: " + ", ".join(rule.rule for rule in run.scenario.rules)
+    if rules := [it.rule for it in run.scenario.rules if it.rule != NODE]:
+        yield "with custom rules: " + ", ".join(rules)
+    for it in run.scenario.rules:
+        if it.rule == NODE:
+            yield f"{it.server or 'every server'} runs {it.display_name}"
 
 
 def value_text(value: object) -> str:

@@ -37,7 +37,12 @@ from widgets.text.events import event_kind, event_participants, event_text
 from widgets.text.format import clip
 from widgets.text.messages import message_text
 from widgets.views.base import ViewState
-from widgets.views.event_feed.event_feed import HIDDEN_EVENTS, KINDS, MAX_LINES_PER_KIND
+from widgets.views.event_feed.event_feed import (
+    HIDDEN_EVENTS,
+    KINDS,
+    MAX_LINES_PER_KIND,
+    shown_kinds,
+)
 from widgets.views.log.log_grid import entry_state, log_state
 from widgets.views.ring.ring import MAX_FLIGHTS, flight, ring_state
 from widgets.views.status.status_line import status_state
@@ -68,7 +73,7 @@ def build_replay_data(run: Run) -> ReplayData:
     lines, more_left_out = feed_lines_of(run, names, texts)
     return {
         "end": microseconds(run.now_ms),
-        "kinds": list(KINDS),
+        "kinds": shown_kinds(run.trace.view()),
         **view_states_of(run),
         "messages": messages,
         "drops": drops,

@@ -11,10 +11,12 @@ from msgspec.structs import replace
 from raftcore.checks.linearizability import KEY_VALUE, Result, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
+from raftcore.checks.vacuity import lacking_reports
 from raftcore.checks.violation import Violation
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.events import Event
 from widgets.play.liveness_checker import LivenessChecker
 from widgets.play.run_adapter import adapt_run
@@ -71,7 +73,8 @@ class CheckReport(Struct, frozen=True):
     (raftcore.checks.coverage). overdue: what should have converged by now, and has not.
     operation_count, result: the length of the clients' history, and whether it is linearizable; 0
     and None while the run plays, and None for a history that is too long. A linearizable result may
-    be that of a later position. unchecked_lease_reads: those that are exempt.
+    be that of a later position. unchecked_lease_reads: those that are exempt. has_nodes: whether
+    some servers run another Raft.
     """
 
     has_invariants: bool = True
@@ -84,6 +87,12 @@ class CheckReport(Struct, frozen=True):
     unchecked_lease_reads: UncheckedLeaseReads | None = None
     situations: frozenset[str] = frozenset()
     overdue: NotConverged | None = None
+    has_nodes: bool = False
+
+    @property
+    def not_checked(self) -> list[str]:
+        """The invariants whose input the nodes do not report."""
+        return lacking_reports(self.situations) if self.has_nodes else []
 
     @property
     def visible_violations(self) -> tuple[ViolationReport, ...]:
@@ -125,6 +134,7 @@ class RunChecker:
     def __init__(self, run: Run) -> None:
         self.run = run
         self._adapter = adapt_run(run)
+        self._has_nodes = any(it.rule == NODE for it in run.scenario.rules)
         self._violations: list[ViolationReport] = []  # of invariants
         self._first_violations: dict[str, ViolationReport] = {}  # by property
         self._situations: Mapping[str, int] = {}
@@ -182,6 +192,7 @@ class RunChecker:
                 name for name, first in self._situations.items() if first < position
             ),
             overdue=self._liveness.overdue_at(view) if view else None,
+            has_nodes=self._has_nodes,
         )
 
     def _catch_up(self) -> bool:

@@ -132,7 +132,8 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if not can_commit(view, leader):
         return _isolated_text(view, leader)
     following = true_followers(view, leader)
-    if not is_quorum(leader.configuration, following) and leader.quorum_heard_ms is None:
+    is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
+    if is_new and not is_quorum(leader.configuration, following):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
     followers = _followers_text(leader, following - {leader.id})
     return f"{leads}. {followers}{_absent_text(view, leader, following)}."

@@ -128,6 +128,21 @@ def transfer_ended(event: events.TransferEnded) -> str:
     return f"{event.server}'s transfer of leadership to {event.target} {how}"
 
 
+def timer_set(event: events.TimerSet) -> str:
+    if event.deadline_ms == inf:
+        return f"{event.server}'s timer is no longer known"
+    return f"{event.server}'s timer runs until {event.deadline_ms:,.0f} ms"
+
+
+def printed(event: events.Printed) -> str:
+    """Control characters become spaces, since an SVG picture can't hold them."""
+    text = "".join(it if it.isprintable() else " " for it in clip(event.text, 200))
+    return f"{event.server} prints: {text}"
+
+
+PRINTED = "printed"
+"""The kind of the lines that nodes print."""
+
 EventText = Callable[[Any], str]
 
 EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
@@ -142,6 +157,10 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
             f"{e.server} votes for {'itself' if e.candidate == e.server else e.candidate} "
             f"in term {e.term}"
         ),
+    ),
+    events.VoteCleared: (
+        "elections",
+        lambda e: f"{e.server} forgets its vote for {e.candidate} in term {e.term}",
     ),
     events.VoteDenied: ("elections", vote_denied),
     events.VoteCounted: ("elections", vote_counted),
@@ -158,10 +177,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.EntriesAppended: ("log", entries_appended),
     events.LogTruncated: (
         "log",
-        lambda e: (
-            f"{e.server} removed its entries after entry {e.last_index}, "
-            "which conflict with the leader's log"
-        ),
+        lambda e: f"{e.server} removed its entries after entry {e.last_index}",
     ),
     events.AppendRefused: (
         "log",
@@ -178,10 +194,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
         ),
     ),
     events.Committed: ("log", lambda e: f"{e.server} committed its log up to entry {e.index}"),
-    events.TimerSet: (
-        "elections",
-        lambda e: f"{e.server}'s timer runs until {e.deadline_ms:,.0f} ms",
-    ),
+    events.TimerSet: ("elections", timer_set),
     events.QuorumHeard: (
         "elections",
         lambda e: (
@@ -243,9 +256,8 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.ClockRateChanged: ("faults", lambda e: f"{e.server}'s clock runs {e.rate:g}×"),
     events.DiskChanged: ("faults", disk_changed),
     events.DiskDamaged: ("faults", lambda e: f"{e.server}'s disk is damaged: {e.what}"),
-    events.NodeStarted: ("faults", lambda e: f"{e.server} runs {e.node}"),
-    events.Printed: ("faults", lambda e: f"{e.server} prints: {e.text}"),
-    events.VoteCleared: ("faults", lambda e: f"{e.server} forgets its vote for {e.candidate}"),
+    events.NodeStarted: ("membership", lambda e: f"{e.server} runs {e.node}"),
+    events.Printed: (PRINTED, printed),
     events.Paused: ("faults", lambda e: f"{e.server} is paused"),
     events.Resumed: ("faults", lambda e: f"{e.server} is resumed"),
     events.MessageSent: (
@@ -277,8 +289,8 @@ def event_text(event: AnyEvent) -> str:
 
 
 def event_kind(event: AnyEvent) -> str:
-    """The kind, by which the event feed filters: messages, elections, log, membership, clients or
-    faults.
+    """The kind, by which the event feed filters: messages, elections, log, membership, clients,
+    faults or printed.
     """
     return EVENT_TEXTS[type(event)][0]
 

@@ -78,6 +78,8 @@ def message_text(message: Message) -> str:
             )
         case AppendEntriesReply(success=True):
             return f"AppendEntries reply +, has the log up to entry {message.match_index}"
+        case AppendEntriesReply(reason=None, prev_log_index=0):  # a node need not name the index
+            return "AppendEntries reply −"
         case AppendEntriesReply():
             return (
                 f"AppendEntries reply −{reason_suffix(message.reason)} at {message.prev_log_index}"

@@ -8,6 +8,7 @@ REASONS = {
     Reason.LOG_GAP: "missing entry",
     Reason.LOG_CONFLICT: "conflicting entry",
     Reason.LEADER_HEARD: "heard from a leader",
+    Reason.UNKNOWN: "reason unknown",
 }
 """Where the reason's own value is a technical term."""
 

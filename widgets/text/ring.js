@@ -52,7 +52,12 @@ export const SHAPES = {
 };
 
 export const PLACES = { voter: "", learner: "learner", outsider: "not a member" };
-const SENDING = { probe: " (probing)", replicate: "", snapshot: " (after its snapshot)" };
+const SENDING = {
+  probe: " (probing)",
+  replicate: "",
+  unknown: "",
+  snapshot: " (after its snapshot)",
+};
 
 /** What is special about a server, in a few words each. @param {ServerState} server */
 function serverNotes(server) {
@@ -61,6 +66,7 @@ function serverNotes(server) {
     PLACES[server.place],
     clock,
     ...server.disk.faults.map((fault) => `disk ${fault}`),
+    server.node,
   ].filter(Boolean);
 }
 

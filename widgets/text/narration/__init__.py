@@ -35,6 +35,8 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
     (events.Halted, faults.halted),
     (events.Crashed, faults.crashed),
     (events.Restarted, faults.restarted),
+    (events.RoleChanged, elections.term_lowered),
+    (events.VoteCleared, elections.vote_cleared),
     (events.RoleChanged, elections.leader_elected),
     (events.RoleChanged, elections.leadership_lost),
     (events.Created, faults.created),

@@ -2,6 +2,8 @@
 are lost.
 """
 
+from math import inf
+
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.messages import (
@@ -70,7 +72,7 @@ def delivered(event: events.MessageDelivered, context: EventContext) -> Narratio
 def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
     source, target, message = event.source, event.target, event.message
     match message:
-        case AppendEntries(entries=()) if context.later(events.TimerSet, target):
+        case AppendEntries(entries=()) if _restarts_timer(context, target):
             return f"{source}'s heartbeat reaches {target}, which restarts its election timer."
         case AppendEntriesReply() | InstallSnapshotReply():
             return _follower_reply(event, context)
@@ -89,9 +91,16 @@ def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
     return f"{source}'s {message_name(message)} reaches {target}."
 
 
+def _restarts_timer(context: EventContext, server: str) -> bool:
+    return any(it.deadline_ms < inf for it in context.later(events.TimerSet, server))
+
+
 def _follower_reply(event: events.MessageDelivered, context: EventContext) -> str:
     """A follower's reply to its leader."""
     follower, leader, reply = event.source, event.target, event.message
+    if context.server(leader).node:  # what it concludes is unknown
+        refuses = isinstance(reply, AppendEntriesReply) and not reply.success
+        return f"{follower}'s {'refusal' if refuses else 'reply'} reaches {leader}."
     progress = next(
         (it for it in context.later(events.ProgressChanged, leader) if it.follower == follower),
         None,
@@ -127,6 +136,8 @@ def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted
             f"{'would not vote' if what == 'pre-vote' else 'has not voted'} for it."
         )
     leads = target in context.before.servers and context.server(target).role is Role.LEADER
+    if not leads and context.server(target).node:
+        return f"{source}'s {what} reaches {target}."
     return (
         f"{source}'s {what} reaches {target}, which "
         f"{'leads already' if leads else 'no longer counts it'}."

@@ -39,6 +39,8 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
         return Narration(f"{text} and steps down. §5.1", (name, *source), cause.id if cause else 0)
     if name not in leader.configuration.all_voters:
         return Narration(f"{name} is no longer a voter and steps down. §6", (name,))
+    if leader.node:
+        return Narration(f"{name} steps down, and does not report why.", (name,))
     if cause is None:
         return Narration(
             f"No majority has answered {name} for an election timeout: it steps down. Thesis 6.2",
@@ -89,6 +91,8 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
             f"{vote.voter}'s pre-vote reaches {name}: {count}. {name} {becomes}", (name, vote.voter)
         )
     rivals = context.same_kind(lambda it: it.role is Role.CANDIDATE and it.term == event.term)
+    if not _have_timed_out(rivals, context):
+        return Narration(f"{name} {becomes}", (name,))
     if len(rivals) > 1:
         text = (
             f"{timeouts_over(rivals)} become candidates in term {event.term}, "
@@ -96,6 +100,16 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
         )
         return Narration(text, rivals)
     return Narration(f"{name}'s election timeout is over: it {becomes}", (name,))
+
+
+def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
+    """Whether that is known of all these servers. A node may keep its timeout to itself."""
+    before = context.moment.trace.view_after(context.moment.first)
+    return all(
+        not it.node or (it.timer_ms is not None and it.timer_ms[1] <= context.after.at_ms)
+        for it in before.servers.values()
+        if it.id in names
+    )
 
 
 def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
@@ -132,6 +146,23 @@ def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | 
     )
 
 
+def term_lowered(event: events.RoleChanged, context: EventContext) -> Narration | None:
+    """A server has gone back to an earlier term."""
+    if event.term >= context.server(event.server).current_term:
+        return None
+    text = f"{event.server} goes back to term {event.term}, which Raft forbids. §5.1"
+    return Narration(text, (event.server,))
+
+
+def vote_cleared(event: events.VoteCleared, context: EventContext) -> Narration:
+    """A node has taken back its vote, which Raft forbids."""
+    whom = "itself" if event.candidate == event.server else event.candidate
+    return Narration(
+        f"{event.server} forgets that it has voted for {whom} in term {event.term}. §5.2",
+        (event.server,),
+    )
+
+
 def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration | None:
     """A vote or pre-vote has arrived that decides nothing yet."""
     candidate = context.server(event.server)
@@ -147,6 +178,9 @@ def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration 
 def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Narration:
     """A server asks the others whether it would win."""
     rivals = context.same_kind(lambda it: it.term == event.term)
+    if not _have_timed_out(rivals, context):
+        text = f"{event.server} asks who would vote for it in term {event.term}. Thesis 9.6"
+        return Narration(text, (event.server,))
     if len(rivals) > 1:
         return Narration(
             f"{timeouts_over(rivals)} ask who would vote for them in term {event.term}. Thesis 9.6",
@@ -179,6 +213,8 @@ def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
 def _why_refused(event: events.VoteDenied, context: EventContext) -> str:
     voter = context.server(event.server)
     match event.reason:
+        case Reason.UNKNOWN:
+            return "it does not report why."
         case Reason.LOG_BEHIND:
             return _compare_logs(event, voter, context)
         case Reason.ALREADY_VOTED if voter.voted_for:

@@ -191,10 +191,8 @@ def _resumed(action: actions.Resume, context: EventContext) -> Narration:
 
 
 def _clock_changed(action: actions.SetClockRate, context: EventContext) -> Narration:
-    text = (
-        f"{action.server}'s clock runs at {action.rate:g}× from now on. "
-        "Leases need nearly equal clocks. Thesis 6.4.1"
-    )
+    matters = "§5.6" if context.after.has_nodes else "Leases need nearly equal clocks. Thesis 6.4.1"
+    text = f"{action.server}'s clock runs at {action.rate:g}× from now on. {matters}"
     return Narration(text, (action.server,))
 
 

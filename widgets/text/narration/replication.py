@@ -24,6 +24,12 @@ from widgets.text.quorums import quorums, tally
 def committed(event: events.Committed, context: EventContext) -> Narration:
     """A leader has committed entries by counting replicas, or a follower has learned of it."""
     name, server = event.server, context.server(event.server)
+    if event.index < server.commit_index:
+        text = f"{name} lowers its commitIndex from {server.commit_index} to {event.index}."
+        return Narration(f"{text} Figure 2", (name,))
+    if event.index > server.log.last_index:
+        text = f"{name} commits up to {event.index}, but its log ends at {server.log.last_index}."
+        return Narration(f"{text} Figure 2", (name,))
     what = entries_text(server.commit_index + 1, event.index)
     if server.role is Role.LEADER:
         return Narration(
@@ -52,13 +58,13 @@ def _counted(event: events.Committed, leader: ServerView, context: EventContext)
     answers = f" and answers {join_with_and(answered)}" if answered else ""
     if leader.configuration.all_voters == (leader.id,):
         return f"{leader.id}, the only voter, commits {entries_text(first, last)}{answers}. §5.3"
-    commits, pronoun = (
-        f"{leader.id} commits {entries_text(first, last)}: it knows that {count} have",
-        "it" if first == last else "them",
-    )
+    pronoun = "it" if first == last else "them"
+    applies = f" It applies {pronoun}{answers}." if _applies(event, context) else ""
+    if leader.node:  # it does not report what it has counted
+        return f"{leader.id} commits {entries_text(first, last)}.{applies} §5.3"
+    commits = f"{leader.id} commits {entries_text(first, last)}: it knows that {count} have"
     if leader.log.term_at(first) < leader.current_term == leader.log.term_at(last):
         return f"{commits} entry {last}, of its own term. §5.4.2"
-    applies = f" It applies {pronoun}{answers}." if _applies(event, context) else ""
     return f"{commits} {pronoun}.{applies} §5.3"
 
 
@@ -87,7 +93,7 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     )
     # by an earlier leader
     is_committed = any(server.known_committed >= index for server in context.after.servers.values())
-    if not is_earlier or is_committed or context.delivery(leader.id) is None:
+    if leader.node or not is_earlier or is_committed or context.delivery(leader.id) is None:
         return None
     groups = quorums(leader.configuration, _known_holders(leader, index))
     if not all(group.is_met for group in groups):
@@ -113,7 +119,7 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration:
     """A follower has deleted entries that conflict with the leader's."""
     name, cause = event.server, context.delivery(event.server)
     what = entries_text(event.last_index + 1, context.server(name).log.last_index)
-    if cause is None:
+    if cause is None or context.server(name).node:  # a node may delete them without a conflict
         return Narration(f"{name} deletes {what}. §5.3", (name,), entry=event.last_index + 1)
     text = f"{name} deletes {what}: the log of {cause.source}, its leader, differs there. §5.3"
     return Narration(text, (name, cause.source), cause.id, event.last_index + 1)
@@ -123,6 +129,7 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
     """A server has refused an AppendEntries, with the reason."""
     name, prev = event.server, event.prev_log_index
     reasons = {
+        Reason.UNKNOWN: "it does not report why.",
         Reason.STALE_TERM: (
             f"{event.leader} sent it in term {event.term}, and {name} is in term "
             f"{context.server(name).current_term}. §5.1"
@@ -148,7 +155,7 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration:
     if context.server(name).role is Role.LEADER:
         copies = (
             ", and starts to copy it to the others"
-            if len(context.server(name).configuration.members) > 1
+            if len(context.server(name).configuration.members) > 1 and not context.server(name).node
             else ""
         )
         return Narration(
@@ -184,7 +191,8 @@ def synced(event: events.Synced, context: EventContext) -> Narration:
     """
     name, last = event.server, event.last_index
     sent = next(iter(context.later(events.MessageSent, name)), None)
-    match sent.message if sent else None:
+    # a node may send what it has not saved
+    match sent.message if sent and not context.server(name).node else None:
         case RequestVote(term=term):
             return Narration(
                 (

@@ -8,11 +8,20 @@ import { CHECKS } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-const SIGNS = { holds: "✓", broken: "✗", idle: "–", ahead: "→", unknown: "?", waits: "○" };
+const SIGNS = {
+  holds: "✓",
+  broken: "✗",
+  idle: "–",
+  skipped: "?",
+  ahead: "→",
+  unknown: "?",
+  waits: "○",
+};
 const VERDICTS = {
   holds: "holds",
   broken: "is violated",
   idle: "is not exercised",
+  skipped: "is not checked",
   unknown: "is not decided",
   waits: "is checked at each pause",
 };
@@ -123,7 +132,7 @@ function updateInvariant(node, { name, about, state, at_ms = 0 }) {
   });
   const [sign, text] = node.children;
   setAttributes(sign, { text: SIGNS[state] });
-  setAttributes(text, { text: state === "ahead" ? label : name });
+  setAttributes(text, { text: state === "ahead" || state === "skipped" ? label : name });
 }
 
 export default defineView("checks", (root, send) => new ChecksPanel(root, send));

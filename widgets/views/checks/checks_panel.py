@@ -28,6 +28,12 @@ from widgets.views.checks.state import (
 
 MAX_SHOWN = 3
 
+PRIVATE_STATE: InvariantState = {
+    "name": "The servers' private state",
+    "about": "The state invariants read variables of the built-in Raft, which no node reports.",
+    "state": "skipped",
+}
+
 
 class ChecksPanel(View):
     """Sends GoToEvent (play/commands.py)."""
@@ -46,7 +52,8 @@ class ChecksPanel(View):
             "invariants": [
                 with_later_violation(invariant_row(one, broken, checked), ahead.get(one.name))
                 for one in checked_properties(checked)
-            ],
+            ]
+            + ([PRIVATE_STATE] if checked.has_nodes else []),
             "history": with_later_violation(linearizability_row(checked), ahead.get(LINEARIZABLE)),
             "broken": [violation_state(it) for it in checked.visible_violations[:MAX_SHOWN]],
             "overdue": overdue_state(checked.overdue) if checked.overdue else None,
@@ -73,6 +80,9 @@ def invariant_row(
     about = f"{' '.join((invariant.__doc__ or '').split())} {invariant.section}"
     if invariant.name in broken:
         return {"name": invariant.name, "about": about, "state": "broken"}
+    if invariant.name in checked.not_checked:
+        about = f"{about} No leader has reported its matchIndex."
+        return {"name": invariant.name, "about": about, "state": "skipped"}
     return with_premise(
         {"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked
     )

@@ -2,7 +2,7 @@
 
 from typing import Literal, NotRequired, TypeAlias, TypedDict
 
-VerdictName: TypeAlias = Literal["holds", "broken", "idle", "ahead", "unknown", "waits"]
+VerdictName: TypeAlias = Literal["holds", "broken", "idle", "skipped", "ahead", "unknown", "waits"]
 
 
 class InvariantState(TypedDict):

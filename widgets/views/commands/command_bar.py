@@ -5,7 +5,7 @@ from raftcore.vocabulary.commands import ReadMode
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text, outcome_text
-from widgets.text.tooltips import READ_MODES
+from widgets.text.tooltips import READ_MODES, READS_OF_NODES
 from widgets.views.base import View
 from widgets.views.commands.state import CommandBarState, ReadModeState
 
@@ -27,7 +27,7 @@ class CommandBar(View):
         return {
             "servers": list(view.servers),
             "clients": sorted({*CLIENTS, *view.pending}),
-            "reads": read_mode_options(frame.view.config.reads),
+            "reads": read_mode_options(view.config.reads, view.has_nodes),
             "pending": [
                 {"client": it.client, "text": pending_text(it, view.at_ms)} for it in view.waiting
             ],
@@ -38,14 +38,17 @@ class CommandBar(View):
         return ""  # useless without a kernel
 
 
-def read_mode_options(usual: ReadMode) -> list[ReadModeState]:
+def read_mode_options(usual: ReadMode, has_nodes: bool) -> list[ReadModeState]:
     """The read modes; first the configured one, whose mode is ""."""
+    texts = dict(READ_MODES)
+    if has_nodes:
+        for mode in (ReadMode.READ_INDEX, ReadMode.LEASE):
+            texts[mode] = f"{READS_OF_NODES} The built-in Raft: {texts[mode]}"
     chosen: list[ReadModeState] = [
-        {"mode": mode.value, "label": mode.value, "about": about}
-        for mode, about in READ_MODES.items()
+        {"mode": mode.value, "label": mode.value, "about": about} for mode, about in texts.items()
     ]
     return [
-        {"mode": "", "label": f"as configured: {usual.value}", "about": READ_MODES[usual]},
+        {"mode": "", "label": f"as configured: {usual.value}", "about": texts[usual]},
         *chosen,
     ]
 

@@ -18,7 +18,7 @@ from raftcore.vocabulary.events import (
 )
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
-from widgets.text.events import event_kind, event_participants, event_text
+from widgets.text.events import PRINTED, event_kind, event_participants, event_text
 from widgets.text.format import clip
 from widgets.views.base import View
 from widgets.views.event_feed.state import EventFeedState, EventLine
@@ -28,7 +28,7 @@ MAX_LINES_PER_KIND = 40
 STATIC_LINES = 15
 FRAMES_PER_UPDATE = 4
 """The state is long, and nobody reads ten a second."""
-KINDS = ("messages", "elections", "membership", "log", "clients", "faults")
+KINDS = ("messages", "elections", "membership", "log", "clients", "faults", PRINTED)
 HIDDEN_EVENTS = (TimerSet, ProgressChanged, Synced, MessageDelivered, QuorumHeard)
 """Frequent events that other views show better."""
 
@@ -65,7 +65,7 @@ class EventFeed(View):
 
     def view_state(self, frame: Frame) -> EventFeedState:
         return {
-            "kinds": list(KINDS),
+            "kinds": shown_kinds(frame.view),
             "servers": list(frame.view.servers),
             "lines": self._newest_first(),
             "playing": frame.lab.playing,
@@ -98,6 +98,11 @@ class EventFeed(View):
                 *(f"{one['at_ms']:,.1f} ms  {one['text']}" for one in latest),
             ]
         )
+
+
+def shown_kinds(view: ClusterView) -> list[str]:
+    """The kinds that can be filtered. Only nodes print; the others keep their places in KINDS."""
+    return [kind for kind in KINDS if kind != PRINTED or view.has_nodes]
 
 
 def event_line(number: int, event: AnyEvent) -> EventLine:

@@ -10,7 +10,7 @@ from typing import Any
 
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
-from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.basic_types import FollowerState, Index, ServerId
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.events import (
     Applied,
@@ -198,6 +198,12 @@ def row(
     """
     leader = view.latest_leader
     progress = leader.progress.get(server.id) if leader and leader.id != server.id else None
+    sending, sent = "", ""
+    if leader and progress:
+        sending, sent = progress.state.value, sent_text(leader.id, server.id, progress)
+    elif leader and leader.node and leader.id != server.id:
+        sending = FollowerState.UNKNOWN.value
+        sent = f"{leader.id} does not report its matchIndex and nextIndex for {server.id}."
     return {
         "id": server.id,
         "alive": server.alive,
@@ -216,8 +222,8 @@ def row(
         ],
         "match": progress.match_index if progress else None,
         "next": progress.next_index if progress else None,
-        "sending": progress.state.value if progress else "",
-        "sent": sent_text(leader.id, server.id, progress) if leader and progress else "",
+        "sending": sending,
+        "sent": sent,
     }
 
 

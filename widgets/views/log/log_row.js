@@ -79,7 +79,7 @@ function notesOf({ alive, halted, paused, place, role, sending, match, next }) {
   if (!alive) return [halted ? "halted" : "crashed"];
   if (paused) return ["paused"];
   if (sending === "snapshot") return ["gets a", "snapshot"];
-  if (next !== null && role !== "leader") return [`match ${match}`, `next ${next}`];
+  if (sending && role !== "leader") return [`match ${match ?? "?"}`, `next ${next ?? "?"}`];
   return (PLACES[place] || role).split(/ (?=\S+$)/);
 }
 

@@ -116,6 +116,7 @@ def disc(server: ServerView, x: float, y: float, configuration: Configuration) -
     fill, ink = term_colours(server.current_term)
     votes = place(server.id, configuration) == "voter"
     notes = [*MEMBER_NOTES[place(server.id, configuration)], *groups_of(server.id, configuration)]
+    notes += [server.node] if server.node else []
     below = text(
         x,
         y + 46,

@@ -33,6 +33,7 @@ def server_state(
     timed = server.alive and server.timer_ms is not None and not leads
     return {
         "id": server.id,
+        "node": server.node,
         "alive": server.alive,
         "paused": server.paused,
         "halted": server.halted,

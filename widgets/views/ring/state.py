@@ -43,6 +43,7 @@ class DiskState(TypedDict):
 class ServerState(TypedDict):
     """A server of the ring.
 
+    node: the name of its Raft; "" for the built-in one.
     lacks_majority: it leads and can't commit. followed: how the leader sends to it.
 
     tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it
@@ -52,6 +53,7 @@ class ServerState(TypedDict):
     """
 
     id: ServerId
+    node: str
     alive: bool
     paused: bool
     halted: str

@@ -1,0 +1,318 @@
+"""Other Rafts in the lab: what a node does not report is unknown, and nothing is invented."""
+
+import re
+from contextlib import suppress
+from functools import cache
+from xml.etree.ElementTree import fromstring
+
+import pytest
+from helpers.plain_raft import PlainRaft
+from msgspec.structs import replace
+
+from raftcore import Cluster
+from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.checks.liveness.overdue import overdue
+from raftcore.checks.state_invariants import STATE_INVARIANTS
+from raftcore.fuzz import hunt, swarm
+from raftcore.nodes import Role
+from raftcore.recording import Recording
+from raftcore.recording.table_schemas import TABLES
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.messages import AppendEntriesReply, RequestVoteReply
+from widgets import Lab, to_html
+from widgets.page.html_export import invariants_text, run_facts
+from widgets.play.frame import Frame
+from widgets.play.run_adapter import adapt_run
+from widgets.play.run_checker import RunChecker
+from widgets.text.cluster_status import cluster_status
+from widgets.text.events import event_text
+from widgets.text.narration import narrate
+from widgets.views.checks.checks_panel import ChecksPanel
+from widgets.views.commands.command_bar import CommandBar
+from widgets.views.event_feed.event_feed import EventFeed
+from widgets.views.lab_svg import lab_svg
+from widgets.views.log.log_grid import log_state
+from widgets.views.ring.ring import ring_state
+from widgets.views.sessions.sessions import Sessions
+from widgets.views.stores.kv_table import KvTable
+
+
+class Silent(PlainRaft):
+    """Reports no nextIndex and matchIndex, and has only a timer "tick"."""
+
+    def on_start(self, saved):
+        self.due_ms = {}
+        super().on_start(saved)
+        super().set_timer("tick", 25)
+
+    def set_timer(self, name, after_ms):
+        self.due_ms[name] = self.now_ms + after_ms
+
+    def stop_timer(self, name):
+        self.due_ms.pop(name, None)
+
+    def on_timer(self, name):
+        super().set_timer("tick", 25)
+        for due in [it for it, at_ms in self.due_ms.items() if at_ms <= self.now_ms or it == name]:
+            del self.due_ms[due]
+            super().on_timer(due)
+
+    def report(self):
+        return replace(super().report(), next_index=None, match_index=None)
+
+
+class Talkative(PlainRaft):
+    def start_leading(self):
+        print("<b>I lead</b>\x1b", "x" * 500)
+        super().start_leading()
+
+
+class CommitsBeyondLog(PlainRaft):
+    def report(self):
+        return replace(super().report(), commit_index=self.commit_index + 3)
+
+
+class LowersCommit(PlainRaft):
+    def report(self):
+        return replace(super().report(), commit_index=self.commit_index * (self.now_ms % 200 < 100))
+
+
+class TermGoesBack(PlainRaft):
+    def report(self):
+        is_wrong = self.role is Role.FOLLOWER and self.now_ms % 200 > 100
+        return replace(super().report(), current_term=0 if is_wrong else self.current_term)
+
+
+class ForgetsVote(PlainRaft):
+    def follow(self, leader):
+        self.voted_for = None
+        super().follow(leader)
+
+
+class Resigns(PlainRaft):
+    def on_command(self, command):
+        self.stop_timer("heartbeat")
+        self.follow(None)
+
+
+class NoTimers(PlainRaft):
+    def set_timer(self, name, after_ms):
+        pass
+
+
+@cache
+def eventful(node, mixed=False) -> Cluster:
+    """S1 leads, is cut off with an entry and a read, and loses the entry."""
+    cluster = Cluster(size=3, seed=1, node={"S1": node, "S2": node} if mixed else node)
+    with suppress(RuleError):  # a faulty node may end its run, which can still be viewed
+        cluster.time_out("S1")
+        cluster.run_for(80)
+        cluster.submit("C1", "SET x 1", through="S1")
+        cluster.run_for(200)
+        cluster.partition(["S1"], ["S2", "S3"])
+        cluster.submit("C1", "SET x 2", through="S1")
+        cluster.submit("C2", "GET x", through="S1")
+        cluster.run_for(600)
+        cluster.heal()
+        cluster.run_for(300)
+    return cluster
+
+
+def frame_of(run) -> Frame:
+    position = len(run.trace)
+    checked = RunChecker(run).report_at(position, paused=True, view=run.view)
+    return Frame(
+        view=run.view,
+        trace=run.trace,
+        events=tuple(run.trace),
+        position=position,
+        check_report=checked,
+    )
+
+
+def all_texts(cluster: Cluster) -> str:
+    """What the lab can say at any moment. The views are drawn too."""
+    trace = cluster.trace
+    texts = set(map(event_text, trace))
+    texts |= {why_refused(it) for it in trace if isinstance(it, ev.VoteDenied | ev.AppendRefused)}
+    for at_ms in sorted({event.at_ms for event in trace}):
+        view = trace.view_at(at_ms)
+        texts |= {narrate(trace, trace.position_at(at_ms)).text, cluster_status(view).text}
+        texts |= {why_no_leader(view), *(why_pending(view, it) for it in view.waiting)}
+        texts |= {row["sent"] for row in log_state(view, None)["servers"]}
+        ring_state(view)
+        for server in view.servers.values():
+            if server.log.last_index:
+                texts.add(why_not_committed(view, server.log.last_index, server.id))
+    return "\n".join(sorted(texts))
+
+
+# ---- texts
+
+
+@pytest.mark.parametrize("node", [PlainRaft, Silent, Resigns])
+def test_a_node_is_not_explained_by_the_built_in_raft(node):
+    invented = (
+        r".*(it knows that \d|it knows this|No majority has answered|no-op|lease|heartbeat round"
+        r"|answers no read|nothing new|refused: unknown|: unknown|\binf\b|is about to append).*"
+    )
+    assert re.findall(invented, all_texts(eventful(node))) == []
+
+
+def test_what_a_node_does_not_report_is_unknown():
+    texts = all_texts(eventful(Silent))
+    assert "S1 does not report its matchIndex and nextIndex for S2." in texts
+    waiting = why_no_leader(Cluster(size=3, node=Silent).view)
+    assert "S1, S2 and S3 do not report an election timer" in waiting
+    assert "S1 has not committed entry 3, and does not report why. Raft requires" in texts
+    assert not re.search("timeouts? .*over|timer runs out|No running server can become", texts)
+
+
+def test_a_known_election_timeout_is_told():
+    assert "election timeout is over: it becomes a candidate" in all_texts(eventful(PlainRaft))
+
+
+def test_a_split_vote_without_timers_is_explained():
+    cluster = Cluster(size=2, node=NoTimers)
+    cluster.time_out("S1")
+    cluster.time_out("S2")
+    cluster.run_for(100)
+    assert "but S1 and S2 do not report an election timer" in why_no_leader(cluster.view)
+    assert "refuses S1 its vote: it does not report why." in all_texts(cluster)
+
+
+@pytest.mark.parametrize(
+    "reply", [RequestVoteReply(1, "S2", False), AppendEntriesReply(1, "S2", False, 0, 0)]
+)
+def test_a_refusal_without_a_reason_has_none(reply):
+    sent = next(it for it in eventful(PlainRaft).trace if isinstance(it, ev.MessageSent))
+    refusal = replace(sent, source="S2", message=reply)
+    assert why_refused(refusal) == "S2 does not report why it refused."
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "node, told",
+    [
+        (CommitsBeyondLog, "but its log ends at"),
+        (LowersCommit, "lowers its commitIndex from 2 to 0"),
+        (TermGoesBack, "goes back to term 0"),
+        (ForgetsVote, "forgets that it has voted for S1"),
+        (Resigns, "steps down, and does not report why"),
+        (NoTimers, "S1 leads term 1"),
+    ],
+)
+@pytest.mark.parametrize("mixed", [False, True])
+def test_a_faulty_node_is_shown_as_it_is(node, told, mixed, tmp_path):
+    cluster = eventful(node, mixed)
+    assert told in all_texts(cluster)
+    for view in (Sessions, KvTable, ChecksPanel):
+        view().view_state(frame_of(cluster))
+    with Lab(cluster, playing=False) as lab:
+        for at_ms in range(0, int(cluster.now_ms), 150):
+            lab.show(cluster, at_ms, playing=False)
+            lab.snapshot()
+    to_html(cluster, tmp_path / "run.html")
+    for name in TABLES:
+        getattr(cluster.recording, name)
+
+
+def test_the_read_modes_say_that_a_node_reads_through_its_log():
+    usual = CommandBar().view_state(frame_of(eventful(PlainRaft)))["reads"][0]
+    assert usual["about"].startswith("A server with another Raft puts this read into its log")
+
+
+# ---- checks
+
+
+def skipped(cluster: Cluster) -> list[str]:
+    rows = ChecksPanel().view_state(frame_of(cluster))["invariants"]
+    return [row["name"] for row in rows if row["state"] == "skipped"]
+
+
+def test_a_check_without_its_input_is_not_checked():
+    assert skipped(Cluster(size=3)) == []
+    assert skipped(eventful(PlainRaft)) == ["The servers' private state"]
+    assert skipped(eventful(Silent)) == ["Monotonic Match", "The servers' private state"]
+    assert "not checked: Monotonic Match" in invariants_text(
+        frame_of(eventful(Silent)).check_report
+    )
+
+
+@pytest.mark.slow
+def test_hunt_and_swarm_name_what_was_not_checked():
+    said: list[str] = []
+    assert hunt(node=Silent, seeds=1, cores=1, on_progress=said.append) is None
+    assert f"; not checked: Monotonic Match, {STATE_INVARIANTS[0].name}" in said[-1]
+    table = swarm(node=PlainRaft, seeds=1, cores=1, on_progress=said.append).table()
+    assert re.findall("(.*?) +not checked", table) == [it.name for it in STATE_INVARIANTS]
+
+
+def test_old_entries_that_wait_for_a_command_are_not_overdue():
+    cluster = Cluster(size=3, node=PlainRaft, logs=dict.fromkeys(("S1", "S2", "S3"), "1"), term=1)
+    cluster.run_for(11_000)
+    cluster.submit("C1", "SET x 1", through=cluster.view.leader)
+    cluster.run_until(lambda view: view.latest_leader.log.last_index > 1)
+    assert overdue(cluster.view, 0.0, cluster.config, cluster.trace.view_at) is None
+
+
+# ---- printed lines, and who runs what
+
+
+def test_printed_lines_are_in_the_event_list_and_in_a_table(tmp_path):
+    cluster, feed = eventful(Talkative, mixed=True), EventFeed()
+    frame = frame_of(cluster)
+    feed.show(frame)
+    state = feed.view_state(frame)
+    line = [it["text"] for it in state["lines"] if it["kind"] == "printed"][-1]
+    assert "printed" in state["kinds"]
+    assert line.startswith("S1 prints: <b>I lead</b>  xxx")
+    assert len(line) <= 120
+
+    cluster.recording.save(tmp_path / "run.parquet")
+    first = Recording.load(tmp_path / "run.parquet").printed.iloc[0]
+    assert (first["server"], first["text"]) == ("S1", f"<b>I lead</b>\x1b {'x' * 500}")
+
+
+def test_a_printed_line_is_text_in_a_picture():
+    cluster, feed = Cluster(size=1, node=Talkative), EventFeed()
+    cluster.run_for(400)
+    feed.show(frame_of(cluster))
+    assert "<b>I lead</b>" in "".join(fromstring(feed.static_svg(cluster.view)).itertext())
+
+
+def test_the_lab_shows_which_raft_each_server_runs():
+    cluster = eventful(Silent, mixed=True)
+    assert [it["node"] for it in ring_state(cluster.view)["servers"]] == ["Silent", "Silent", ""]
+    assert lab_svg(cluster.view, "").count(">Silent<") == 2
+    assert re.search("S2 runs .*Silent", " ".join(run_facts(cluster)))
+
+
+# ---- the lab
+
+
+@pytest.mark.slow
+def test_a_cluster_with_nodes_can_be_rewound_undone_and_copied_as_code():
+    cluster = eventful(PlainRaft, mixed=True).fork()
+    with Lab(cluster, playing=False) as lab:
+        lab.show(cluster, 500, playing=False)
+        lab.undo()
+        assert lab.notice == ""
+        assert lab.cluster is not cluster
+        assert lab.cluster.view.servers["S1"].node == "PlainRaft"
+    names: dict[str, object] = {"PlainRaft": PlainRaft}
+    exec(adapt_run(cluster).as_code(500), names)
+    assert names["cluster"].view.servers == cluster.trace.view_at(500).servers
+
+
+@pytest.mark.slow
+def test_a_loaded_recording_plays_without_its_node(tmp_path):
+    eventful(Silent).recording.save(tmp_path / "run.parquet")
+    run = Recording.load(tmp_path / "run.parquet")
+    with Lab(run, playing=False) as lab:
+        lab.show(run, 500, playing=False)
+        assert lab.notice == ""
+    assert skipped(run) == skipped(eventful(Silent))
+    to_html(run, tmp_path / "run.html")
+    assert "node=…" in (tmp_path / "run.html").read_text(encoding="utf-8")

@@ -233,8 +233,8 @@ def skipped(cluster: Cluster) -> list[str]:
 
 def test_a_check_without_its_input_is_not_checked():
     assert skipped(Cluster(size=3)) == []
-    assert skipped(eventful(PlainRaft)) == ["The servers' private state"]
-    assert skipped(eventful(Silent)) == ["Monotonic Match", "The servers' private state"]
+    assert skipped(eventful(PlainRaft)) == ["Private state"]
+    assert skipped(eventful(Silent)) == ["Monotonic Match", "Private state"]
     assert "not checked: Monotonic Match" in invariants_text(
         frame_of(eventful(Silent)).check_report
     )

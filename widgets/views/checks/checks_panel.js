@@ -132,7 +132,9 @@ function updateInvariant(node, { name, about, state, at_ms = 0 }) {
   });
   const [sign, text] = node.children;
   setAttributes(sign, { text: SIGNS[state] });
-  setAttributes(text, { text: state === "ahead" || state === "skipped" ? label : name });
+  // a narrow column cuts off the end
+  const shown = state === "skipped" ? `Not checked: ${name}` : name;
+  setAttributes(text, { text: state === "ahead" ? label : shown });
 }
 
 export default defineView("checks", (root, send) => new ChecksPanel(root, send));

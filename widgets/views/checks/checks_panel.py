@@ -29,7 +29,7 @@ from widgets.views.checks.state import (
 MAX_SHOWN = 3
 
 PRIVATE_STATE: InvariantState = {
-    "name": "The servers' private state",
+    "name": "Private state",
     "about": "The state invariants read variables of the built-in Raft, which no node reports.",
     "state": "skipped",
 }

@@ -13,6 +13,7 @@ from raftcore.course.predictions.answers import Answer, Number
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import crash_some, leader_of, led_cluster
 from raftcore.course.recipes import RECIPES, by_hand
+from raftcore.course.tutorial_raft import Tutorial
 
 __all__ = [
     "CHALLENGES",
@@ -27,6 +28,7 @@ __all__ = [
     "Number",
     "Prediction",
     "Report",
+    "Tutorial",
     "by_hand",
     "check_criterion",
     "cluster_with_leader",

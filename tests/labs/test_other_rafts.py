@@ -8,7 +8,7 @@ import pytest
 from helpers.notebooks import code_cells, names_after
 from helpers.paths import ROOT
 
-from raftcore.course.tutorial_raft import Tutorial
+from raftcore.course import Tutorial
 from raftcore.fuzz import hunt
 from raftcore.nodes import Etcd
 

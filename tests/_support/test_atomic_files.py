@@ -5,6 +5,7 @@ import os
 import stat
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 
@@ -146,9 +147,15 @@ def test_killed_save_leaves_a_temporary_file(tmp_path: Path):
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 def test_interrupted_save_leaves_no_temporary_file(tmp_path: Path):
     path = tmp_path / "run.json"
-    for line in range(1, lines_of(lambda: save(path)) + 1):
+
+    def interrupted_save(line: int) -> None:
         with suppress(KeyboardInterrupt), at_line(line, interrupt):
             save(path)
+
+    for line in range(1, lines_of(lambda: save(path)) + 1):
+        # After an interrupt at the end of an `except`, its thread handles that exception for ever.
+        with ThreadPoolExecutor(1) as thread:
+            thread.submit(interrupted_save, line).result()
         assert list(tmp_path.iterdir()) in ([], [path]), f"interrupted at line {line}"
         path.unlink(missing_ok=True)
 

@@ -113,6 +113,7 @@ def test_decorated_function_keeps_its_signature() -> None:
         "checks",
         "logs",
         "term",
+        "node",
     ]
     assert hunt.__doc__
     assert hunt.__name__ == "hunt"

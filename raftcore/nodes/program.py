@@ -11,6 +11,7 @@ import select
 import shlex
 import signal
 import subprocess
+import sys
 import weakref
 from collections.abc import Sequence
 from contextlib import suppress
@@ -88,20 +89,32 @@ class ProgramProcess:
             raise RuleError(f"{title} can't be started: programs need Linux or macOS, or WSL")
         if len(self._running) % COLLECT_EVERY == COLLECT_EVERY - 1:
             gc.collect()  # a cluster refers to itself
-        pipe = subprocess.PIPE
+        pipe, (watched, held) = subprocess.PIPE, os.pipe()
         try:
             # in a session of its own, so that an interrupt of the kernel does not end it
             process = subprocess.Popen(  # noqa: S603  the user has asked for it
-                command, 0, stdin=pipe, stdout=pipe, stderr=pipe, cwd=folder, start_new_session=True
+                command,
+                0,
+                stdin=pipe,
+                stdout=pipe,
+                stderr=pipe,
+                cwd=folder,
+                start_new_session=True,
+                pass_fds=[watched],
             )
         except (OSError, ValueError) as error:
+            os.close(held)
             raise RuleError(
                 f"{title} can't be started in {folder} ({error}); build it first, and give its "
                 'path, such as "./raft"'
             ) from None
+        else:
+            _kill_when_pipe_closes(process.pid, watched)
+        finally:
+            os.close(watched)
         assert process.stdin and process.stdout and process.stderr  # noqa: PT018
         self._process = process
-        self._end = weakref.finalize(self, _end_process, process)
+        self._end = weakref.finalize(self, _end_process, process, held)
         self._running.add(self)
         pipes = process.stdin.fileno(), process.stdout.fileno(), process.stderr.fileno()
         self._input, self._output, self._errors = pipes
@@ -202,9 +215,23 @@ class ProgramProcess:
         self._end()
 
 
-def _end_process(process: "subprocess.Popen[bytes]") -> None:
+def _kill_when_pipe_closes(group: int, watched: int) -> None:
+    """Let Linux kill a program when this process ends, which closes the pipe's other end.
+
+    A hunt kills its workers, and a program in an endless loop never sees the end of its input.
+    """
+    if sys.platform == "linux":
+        import fcntl  # noqa: PLC0415  Windows has no such module
+
+        fcntl.fcntl(watched, fcntl.F_SETOWN, -group)
+        fcntl.fcntl(watched, fcntl.F_SETSIG, signal.SIGKILL)
+        fcntl.fcntl(watched, fcntl.F_SETFL, os.O_ASYNC)
+
+
+def _end_process(process: "subprocess.Popen[bytes]", held: int) -> None:
     with suppress(ProcessLookupError, PermissionError):  # macOS refuses for an ended process
         os.killpg(process.pid, signal.SIGKILL)
+    os.close(held)
     with process:  # closes the pipes, and waits
         pass
 

@@ -135,9 +135,11 @@ def test_closing_ends_what_a_program_has_started():
 
 @pytest.mark.slow
 def test_programs_end_when_python_is_killed():
+    # on Linux also one that does not notice the end of its input
+    program = script("exec sleep 20" if sys.platform == "linux" else "cat")
     code = (
         "import os; from raftcore import Cluster; from raftcore.nodes import Program\n"
-        f"cluster = Cluster(size=1, node={script('cat')!r})\n"
+        f"cluster = Cluster(size=1, node={program!r})\n"
         "print(cluster.trace[0].text, flush=True); os.kill(os.getpid(), 9)"
     )
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=False)

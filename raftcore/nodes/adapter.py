@@ -226,6 +226,7 @@ class NodeAdapter(RaftNode):
         if me.role is LEADER is not state.role and me.current_term == state.current_term:
             me.note_commit(state.commit_index)  # it has committed before it stepped down
         me.note_role(state)
+        applies = output.apply
         for record in output.save:
             if isinstance(record, protocol.SaveEntries):
                 me.save_entries(record.first_index, record.entries)
@@ -235,6 +236,7 @@ class NodeAdapter(RaftNode):
                 is_offered = (
                     type(given) is protocol.OnSnapshot and given.snapshot == record.snapshot
                 )
+                applies = me.note_applied_before(record.snapshot, applies)
                 me.save_snapshot(record, is_offered)
         me.check_log_end(state)
         if me.role is LEADER:
@@ -242,7 +244,7 @@ class NodeAdapter(RaftNode):
         self._reported_commit = state.commit_index
         if not self._waits_for_own_disk():
             me.note_commit(state.commit_index)
-        for applied in output.apply:
+        for applied in applies:
             me.note_applied(applied.index, entry_of_node(applied.entry))
         me.note_timers(output.timers)
         source = given.source if type(given) is protocol.OnMessage else None
@@ -251,6 +253,8 @@ class NodeAdapter(RaftNode):
 
     def _send(self, target: ServerId, given: protocol.Message, request: lab.Rpc | None) -> None:
         me = self.state
+        if not isinstance(given, protocol.PreVote) and given.term < me.current_term:
+            request = None  # a late reply must not tell a deposed leader that it still leads
         sender, message = message_of_node(given, request, me.configuration)
         if sender != me.id or target == me.id or target not in me.configuration.voters:
             raise node_error(

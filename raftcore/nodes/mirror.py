@@ -225,6 +225,17 @@ class Mirror(NodeState):
             return
         raise node_error(f"{self.title} {problem}", WRONG_APPLY)
 
+    def note_applied_before(
+        self, snapshot: protocol.Snapshot, applies: list[protocol.Apply]
+    ) -> list[protocol.Apply]:
+        """Take over what it has applied before it saved this snapshot, and return the rest."""
+        for done, it in enumerate(applies):
+            is_next = it.index == self.last_applied + 1 <= snapshot.last_included_index
+            if not is_next or self.log.after(it.index - 1, 1) != (entry_of_node(it.entry),):
+                return applies[done:]
+            self.last_applied = it.index
+        return []
+
     # ---- time
 
     def own_ms(self, now_ms: float) -> float:

@@ -108,19 +108,22 @@ def message_of_node(
                 it.round,
             )
         case node.AppendEntriesReply():
-            asked = (
-                request if type(request) is lab.AppendEntries and request.term == it.term else it
-            )
+            index, heard = it.prev_log_index, it.round
+            if type(request) is lab.AppendEntries:
+                if request.term == it.term:  # what the node has set may be of an earlier request
+                    index, heard = index or request.prev_log_index, heard or request.round
+                elif request.term < it.term and not it.success:
+                    index = heard = 0
             return it.follower_id, lab.AppendEntriesReply(
                 it.term,
                 it.follower_id,
                 it.success,
                 it.match_index,
-                asked.prev_log_index,
+                index,
                 it.conflict_term,
                 it.conflict_index,
                 None,
-                asked.round,
+                heard,
             )
         case node.RequestVote():
             return it.candidate_id, lab.RequestVote(

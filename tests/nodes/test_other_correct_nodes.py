@@ -1,0 +1,110 @@
+"""Correct nodes may reply and apply at other moments than PlainRaft does."""
+
+from helpers.plain_raft import PlainRaft
+from msgspec.structs import replace
+
+from raftcore import Cluster, Config
+from raftcore.nodes import AppendEntriesReply, InstallSnapshot
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary import messages as lab
+
+
+class Echoes(PlainRaft):
+    """Copies the fields of each request into its reply."""
+
+    def answer_append_entries(self, request):
+        reply = super().answer_append_entries(request)
+        return replace(reply, prev_log_index=request.prev_log_index, round=request.round)
+
+
+class RepliesLate(Echoes):
+    """Sends each reply to AppendEntries when the next request arrives."""
+
+    waiting = None
+
+    def send(self, target, message):
+        if type(message) is not AppendEntriesReply:
+            super().send(target, message)
+            return
+        if self.waiting:
+            super().send(*self.waiting)
+        self.waiting = target, message
+
+
+def led_by_s1(node) -> Cluster:
+    """S1 is the built-in Raft, and has begun a round for a read."""
+    cluster = Cluster(size=2, node={"S2": node}, config=Config(check_quorum=False))
+    cluster.time_out("S1")
+    cluster.client("C1").set("x", "1")
+    cluster.client("C1").get("x")
+    return cluster
+
+
+def replies(cluster: Cluster, since_ms: float = 0) -> list[lab.AppendEntriesReply]:
+    sent = [it for it in cluster.trace if type(it) is ev.MessageSent and it.at_ms > since_ms]
+    return [it.message for it in sent if type(it.message) is lab.AppendEntriesReply]
+
+
+def depose_s1_unnoticed(cluster: Cluster) -> float:
+    cluster.set_link("S2", "S1", up=False)
+    cluster.time_out("S2")
+    deposed_ms = cluster.now_ms
+    cluster.run_for(100)
+    return deposed_ms
+
+
+def test_the_refusal_of_an_earlier_term_confirms_no_round_even_if_the_node_copies_it():
+    cluster = led_by_s1(Echoes)
+    depose_s1_unnoticed(cluster)
+    assert {it.round for it in replies(cluster) if it.term == 2} == {0}
+
+
+def test_a_late_reply_of_an_earlier_term_confirms_no_new_round():
+    class CopiesNothing(RepliesLate):
+        answer_append_entries = PlainRaft.answer_append_entries
+
+    cluster = led_by_s1(CopiesNothing)
+    deposed_ms = depose_s1_unnoticed(cluster)
+    assert {it.round for it in replies(cluster, deposed_ms) if it.term == 1} == {0}
+
+
+def test_a_late_reply_keeps_the_fields_of_its_own_request():
+    cluster = led_by_s1(RepliesLate)
+    since_ms = cluster.now_ms
+    cluster.client("C1").get("x")
+    cluster.run_for(200)
+    first, *_, last = replies(cluster, since_ms)
+    asked = next(
+        it.message
+        for it in cluster.trace
+        if type(it) is ev.MessageSent
+        and type(it.message) is lab.AppendEntries
+        and it.at_ms > since_ms
+    )
+    assert first.round < asked.round <= last.round
+
+
+def test_a_node_may_apply_entries_in_the_step_in_which_it_then_saves_a_snapshot():
+    class AppliesLate(PlainRaft):
+        def commit_to(self, index):
+            self.commit_index = max(self.commit_index, index)
+
+        def on_timer(self, name):
+            pass  # it stays a follower
+
+        def on_message(self, source, message):
+            if type(message) is InstallSnapshot:
+                super().commit_to(0)
+            super().on_message(source, message)
+
+    cluster = Cluster(size=3, node={"S3": AppliesLate}, config=Config(snapshot_every=5))
+    cluster.time_out("S1")
+    cluster.client("C1").set("x", "1")
+    cluster.run_for(100)
+    cluster.set_link("S1", "S3", up=False)
+    for number in range(20):
+        cluster.client("C1").set("x", str(number))
+    cluster.heal()
+    cluster.run_for(500)
+    assert cluster.view.servers["S3"].kv_store
+    assert cluster.violations == ()

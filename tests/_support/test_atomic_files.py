@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from helpers.interrupt_at_line import at_line, lines_of
 
 from raftcore._support.atomic_files import save_atomically
 
@@ -147,6 +147,9 @@ def test_killed_save_leaves_a_temporary_file(tmp_path: Path):
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 def test_interrupted_save_leaves_no_temporary_file(tmp_path: Path):
     path = tmp_path / "run.json"
+
+    def interrupt() -> None:
+        raise KeyboardInterrupt
 
     def interrupted_save(line: int) -> None:
         with suppress(KeyboardInterrupt), at_line(line, interrupt):

@@ -169,11 +169,11 @@ class Tutorial(Node):
         index = request.prev_log_index
         if not self.has(index, request.prev_log_term):
             return False
-        for entry in request.entries:
-            index += 1
-            if not self.has(index, entry.term):
-                self.write(index, [entry])
-        self.learn_commit(request.leader_commit, index)
+        for known, entry in enumerate(request.entries):
+            if not self.has(index + known + 1, entry.term):
+                self.write(index + known + 1, request.entries[known:])
+                break
+        self.learn_commit(request.leader_commit, index + len(request.entries))
         return True
 
     def follow(self, leader: ServerId) -> None:

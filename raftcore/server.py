@@ -39,6 +39,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import DiskFullError, RuleError
 from raftcore.vocabulary.events import (
     Applied,
+    EntriesAppended,
     Event,
     MembershipChangeEnded,
     ReadServed,
@@ -123,6 +124,10 @@ class Server:
         self._offered_index: Index = 0  # of the latest snapshot, which another Raft may ignore
         if recovered.snapshot:
             self._install(recovered.snapshot)
+        self.unreported_indexes: list[Index] = []
+        """Where the step that filled the disk wrote entries. It had no events, but the disk may
+        have a part of it.
+        """
         self.alive = True
         self._is_started = False
         self.paused = False
@@ -293,6 +298,9 @@ class Server:
                 else:
                     self._wal.append(record)
         except DiskFullError as error:
+            self.unreported_indexes = [
+                event.first_index for event in ready.events if isinstance(event, EntriesAppended)
+            ]
             self._halt(str(error))
 
     def _halt(self, reason: str) -> None:

@@ -439,6 +439,8 @@ def restarted_event(now_ms: float, old: Server, new: Server) -> Restarted:
             (count for count, (one, other) in enumerate(pairs) if one != other),
             min(before.last_index - base, len(state.log.entries)),
         )
+    if old.unreported_indexes:  # the trace does not have these entries yet
+        kept_index = max(base, min(kept_index, min(old.unreported_indexes) - 1))
     rest = state.log.after(kept_index, state.log.last_index)
     return Restarted(now_ms, new.id, state.current_term, state.voted_for, kept_index, rest, base)
 

@@ -1,0 +1,100 @@
+"""Correct Rafts that differ from PlainRaft in what the paper leaves open."""
+
+from msgspec.structs import replace
+
+from helpers.plain_raft import PlainRaft
+from raftcore.nodes import AppendEntries, AppendEntriesReply, ClientCommand, Entry, Saved, State
+
+
+class NoOpRaft(PlainRaft):
+    """Begins each term with a no-op (§8)."""
+
+    def start_leading(self) -> None:
+        super().start_leading()
+        self.on_command(None)
+
+
+class BatchingRaft(PlainRaft):
+    """Collects commands before it sends them. It has one timer, and reports no progress."""
+
+    TICK_MS = 10
+
+    def on_start(self, saved: Saved) -> None:
+        self.deadlines_ms: dict[str, float] = {}
+        super().on_start(saved)
+        super().set_timer("tick", self.random.uniform(0, self.TICK_MS))
+
+    def report(self) -> State:
+        return replace(super().report(), next_index=None, match_index=None)
+
+    def set_timer(self, name: str, after_ms: float) -> None:
+        self.deadlines_ms[name] = self.now_ms + after_ms
+
+    def stop_timer(self, name: str) -> None:
+        self.deadlines_ms.pop(name, None)
+
+    def on_timer(self, name: str) -> None:
+        if name != "tick":  # the action TimeOut
+            return
+        super().set_timer("tick", self.TICK_MS)
+        for due in [it for it, at_ms in self.deadlines_ms.items() if at_ms <= self.now_ms]:
+            self.stop_timer(due)
+            super().on_timer(due)
+
+    def on_command(self, command: ClientCommand | None) -> None:
+        self.replace_from(self.last_index + 1, [Entry(self.current_term, command)])
+        self.advance_commit_index()
+        due_ms = min(self.deadlines_ms["heartbeat"], self.now_ms + self.TICK_MS)
+        self.deadlines_ms["heartbeat"] = due_ms
+
+
+class PipeliningRaft(PlainRaft):
+    """Sends a few entries at a time, and the next ones before it has a reply (thesis 10.2.2)."""
+
+    MAX_ENTRIES = 8
+
+    def replicate(self, peer: str) -> None:
+        before = self.next_index[peer] - 1
+        if before < self.base:
+            super().replicate(peer)
+            return
+        term, commit = self.current_term, self.commit_index
+        entries = self.log[before - self.base :][: self.MAX_ENTRIES]
+        self.send(peer, AppendEntries(term, self.id, before, self.term_at(before), entries, commit))
+        self.next_index[peer] += len(entries)
+
+    def handle_append_entries_reply(self, reply: AppendEntriesReply) -> None:
+        peer = reply.follower_id
+        if reply.success:
+            self.note_match(peer, reply.match_index)
+            if self.base < self.next_index[peer] <= self.last_index:
+                self.replicate(peer)
+        elif self.match_index[peer] < reply.prev_log_index < self.next_index[peer]:
+            self.next_index[peer] = self.match_index[peer] + 1
+            self.replicate(peer)
+
+
+class BacktrackingRaft(PlainRaft):
+    """Skips a whole term of conflicting entries with each refusal (end of §5.3)."""
+
+    def answer_append_entries(self, request: AppendEntries) -> AppendEntriesReply:
+        reply, index = super().answer_append_entries(request), request.prev_log_index
+        if reply.success or request.term < self.current_term:
+            return reply
+        if index > self.last_index:
+            return replace(reply, conflict_index=self.last_index + 1)
+        term = self.term_at(index)
+        while index > self.base + 1 and self.term_at(index - 1) == term:
+            index -= 1
+        return replace(reply, conflict_term=term, conflict_index=index)
+
+    def handle_append_entries_reply(self, reply: AppendEntriesReply) -> None:
+        peer = reply.follower_id
+        if reply.success:
+            self.note_match(peer, reply.match_index)
+        elif self.match_index[peer] < reply.prev_log_index == self.next_index[peer] - 1:
+            self.next_index[peer] = max(reply.conflict_index, self.match_index[peer] + 1)
+            self.replicate(peer)
+
+
+CORRECT_NODES = (PlainRaft, NoOpRaft, BatchingRaft, PipeliningRaft, BacktrackingRaft)

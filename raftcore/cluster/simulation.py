@@ -164,8 +164,8 @@ class Simulation:
             self.run_to(self.world.now_ms)
 
     def step(self) -> bool:
-        """Execute the next thing that leaves an event, or without a trace the next thing; False
-        when nothing is left to happen.
+        """Execute the next thing that leaves an event, or without a trace the next thing, but no
+        more than SLICE things; False when nothing is left to happen.
         """
         with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
             return self._step()
@@ -272,13 +272,14 @@ class Simulation:
 
     def _step(self) -> bool:
         before = len(self._trace) if self._trace is not None else 0
-        while True:
+        for _ in range(SLICE):  # the timers of a node may run out for ever without any event
             next_ms = self._next_ms
             if next_ms == math.inf:
                 return False
             self._advance_time(next_ms, 1)
             if self._trace is None or len(self._trace) > before:
-                return True
+                break
+        return True
 
     @property
     def _next_ms(self) -> float:

@@ -256,13 +256,17 @@ def _verdict(result: RunResult, wanted: str | None) -> str:
 
 
 def minimize(
-    seed: int, failure: Failure, rules: Rulebook, on_progress: Callable[[str], object] = silent
+    seed: int,
+    failure: Failure,
+    rules: Rulebook,
+    on_progress: Callable[[str], object] = silent,
+    max_replays: float = inf,
 ) -> Counterexample:
     """Shrink a failure to a Counterexample.
 
     A rule that does not return or causes an endless run takes its whole budget in each replay, so
     only one shorter scenario is tried. A nondeterministic rule fails differently in each replay, so
-    its scenario stays as it is.
+    its scenario stays as it is. max_replays: as for `shrink`.
     """
     actions = len(failure.full_scenario.actions)
     if failure.is_timeout:
@@ -270,7 +274,7 @@ def minimize(
     elif not _fails_again(failure, rules):
         return _nondeterministic(seed, failure, rules, _nondeterministic_rule(failure, rules))
     else:
-        short = shrink(failure, rules, on_progress)
+        short = shrink(failure, rules, on_progress, max_replays)
         # replays may have failed in the same way by chance
         rule = _nondeterministic_rule(short, rules)
         if rule or not _fails_again(short, rules):

@@ -107,7 +107,7 @@ def run_seed(
     try:
         run = RandomRun(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
         with run.cluster:
-            result = _run_and_check(run.cluster, run.run, wanted)
+            result = run_and_check(run.cluster, run.run, wanted)
             if result.failure is None and CONVERGENCE in result.properties:
                 check_message_storm(run.cluster, Rulebook.of(rules).custom_code())
     except RuleError as error:
@@ -157,7 +157,7 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
         suppress(RuleError, ServerNotFound),
         Cluster.from_scenario(start, rules, checks=checks) as cluster,
     ):
-        return _run_and_check(cluster, repeat, wanted, check_end=wanted in FINAL_PROPERTIES).failure
+        return run_and_check(cluster, repeat, wanted, check_end=wanted in FINAL_PROPERTIES).failure
     return None
 
 
@@ -172,12 +172,17 @@ def run_past_refusals(cluster: Cluster, scenario: Scenario, until_ms: float) -> 
     cluster.run_to(until_ms)
 
 
-def _run_and_check(
+def run_and_check(
     cluster: Cluster,
     run: Callable[[Callable[[], object]], None],
     wanted: str | None,
     check_end: bool = True,
 ) -> RunResult:
+    """Call `run` with a function that says when to stop, and check the cluster.
+
+    check_end: whether it is then healed, and checked for liveness and linearizability.
+    """
+
     def first_violation() -> Violation | None:
         return next(
             (it for it in cluster.violations if _counts(it.property, wanted, cluster)), None

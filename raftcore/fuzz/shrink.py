@@ -50,15 +50,23 @@ DELAY_STEPS = 8
 """Constant delays that are tried between the shortest and the longest delay of messages."""
 
 
-def shrink(failure: Failure, rules: AnyRules, on_progress: Callable[[str], object]) -> Failure:
+def shrink(
+    failure: Failure,
+    rules: AnyRules,
+    on_progress: Callable[[str], object],
+    max_replays: float = inf,
+) -> Failure:
     """Return the same failure with at most as many actions, of which no single one
     can be left out.
+
+    max_replays: after so many, an attempt ends with what it has. There are at most two attempts.
     """
-    explicit = _run_passes(Shrinker(failure, rules, on_progress), explicit_timeouts=True)
+    shrinker = partial(Shrinker, failure, rules, on_progress, max_replays)
+    explicit = _run_passes(shrinker(), explicit_timeouts=True)
     if len(explicit.scenario.actions) <= len(failure.full_scenario.actions):
         return explicit
     # the explicit timeouts outnumber the actions
-    return _run_passes(Shrinker(failure, rules, on_progress), explicit_timeouts=False)
+    return _run_passes(shrinker(), explicit_timeouts=False)
 
 
 def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
@@ -94,9 +102,14 @@ class Shrinker:
     """Holds the simplest failure so far, and replays candidates that may replace it."""
 
     def __init__(
-        self, failure: Failure, rules: AnyRules, on_progress: Callable[[str], object]
+        self,
+        failure: Failure,
+        rules: AnyRules,
+        on_progress: Callable[[str], object],
+        max_replays: float = inf,
     ) -> None:
         self.failure = failure
+        self._replays_left = max_replays
         self._until_ms = failure.faults_end_ms
         # with fewer actions the violation may come a little later
         if failure.violation.property not in FINAL_PROPERTIES:
@@ -111,9 +124,12 @@ class Shrinker:
 
         Returns whether it does.
         """
+        if self._replays_left <= 0:
+            return False
         encoded = msgpack.encode(scenario)
         if encoded in self._refused:  # each pass tries again what an earlier one tried
             return False
+        self._replays_left -= 1
         failure = self.failure
         shorter = replay(scenario, self._rules, failure.violation.property, self._until_ms)
         if (

@@ -1,14 +1,14 @@
 """What `grade` returns: the points as data, and the run that shows what is wrong."""
 
 from collections.abc import Callable
-from functools import cache, cached_property
+from functools import cached_property
 from html import escape
-from importlib.metadata import entry_points
 from pathlib import Path
 from typing import Any
 
 from msgspec import Struct
 
+from raftcore.cluster.viewers import viewer
 from raftcore.fuzz import Counterexample
 from raftcore.vocabulary.errors import ControlError
 
@@ -169,17 +169,3 @@ class Report:
 
     def _repr_html_(self) -> str:
         return self.grade._repr_html_()
-
-
-@cache
-def viewer(name: str) -> Callable[..., Any]:
-    """A viewer of runs that an installed package offers (entry point group raftcore.viewers).
-
-    Raises ControlError.
-    """
-    for found in entry_points(group="raftcore.viewers", name=name):
-        show: Callable[..., Any] = found.load()
-        return show
-    raise ControlError(
-        f"no installed package shows runs as {name!r}; install the lab again: make setup"
-    )

@@ -17,12 +17,13 @@ from threading import main_thread
 import msgspec
 from msgspec import Struct
 
+from raftcore.cluster.viewers import viewer
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import grade, no_points
 from raftcore.course.grading.recorded_calls import recorded_calls
-from raftcore.course.grading.report import Grade, viewer
+from raftcore.course.grading.report import Grade
 from raftcore.course.grading.submissions.definitions import NotFound, find_function
 from raftcore.course.grading.submissions.isolation import PROCESSOR_S, isolate, limit_resources
 from raftcore.course.grading.submissions.scratch_folder import SCRATCH, remove_folder, work_in

@@ -28,11 +28,12 @@ solution.TIMEOUT_S = 0.5
 recorded_calls.RECORDED_RUNS = 2, 2
 grade.__globals__["run_clusters"].__globals__["RANDOM_RUNS"] = 2
 """
-QUICK_GRADE = f"""{LITTLE_WORK}
+QUICK_GRADE = f"""
 import sys
-from raftcore.course.grading import report
+from raftcore.cluster import viewers
 from widgets import to_html
-report.viewer = lambda name: to_html  # the installed project offers it too
+viewers.viewer = lambda name: to_html  # the installed project offers it too
+{LITTLE_WORK}
 from raftcore.__main__ import main
 sys.exit(main())
 """

@@ -1,0 +1,139 @@
+"""The command `python -m raftcore test`, which tests a whole Raft of anyone."""
+
+import argparse
+import pkgutil
+import re
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from xml.etree import ElementTree
+
+from raftcore._support.atomic_files import save_atomically
+from raftcore.cluster.viewers import viewer
+from raftcore.conformance.scenarios import SCENARIOS
+from raftcore.conformance.suite import PARTS, RANDOM, RUNS, Result, check_node
+from raftcore.custom_rules.python_node import NodeType, is_node_type
+from raftcore.fuzz.command_line import Terminal
+from raftcore.nodes import Program
+from raftcore.vocabulary.errors import ConfigError, RaftLabError
+
+NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
+"""A sentence may quote whatever a program wrote."""
+
+
+def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+    """Describe the command."""
+    command = commands.add_parser("test", help="test your own Raft, a Python class or a program")
+    command.set_defaults(run=run)
+    node, add = command.add_mutually_exclusive_group(required=True), command.add_argument
+    node.add_argument("--node", metavar="MODULE:CLASS", help="a Node; also FILE.py:CLASS")
+    node.add_argument("--program", metavar="COMMAND", help="a program, such as ./raft")
+    add("--pre-vote", action="store_true", help="the program knows PreVote")
+    parts = f"parts or scenarios (all: {', '.join(PARTS)})"
+    add("--only", nargs="+", default=PARTS, metavar="NAME", help=parts)
+    add("--seed", type=int, default=1, help="of each scenario and of the first random run (1)")
+    add("--runs", type=int, default=RUNS, metavar="N", help=f"number of random runs ({RUNS})")
+    add("--cores", type=int, metavar="N", help="worker processes (all cores)")
+    pages = "where the pages that replay failures go (raft-failures)"
+    add("--pages", type=Path, default="raft-failures", metavar="FOLDER", help=pages)
+    add("--junit", type=Path, metavar="FILE", help="write the results as JUnit XML")
+
+
+def run(wanted: argparse.Namespace) -> int:
+    """Run the command. Returns 0 where everything passed, and otherwise 1."""
+    if wanted.node is not None and wanted.pre_vote:
+        raise ConfigError("--pre-vote is for a program; in a class, set has_pre_vote = True")
+    node = (
+        Program(wanted.program, has_pre_vote=wanted.pre_vote)
+        if wanted.node is None
+        else load_node(wanted.node)
+    )
+    screen = Terminal()
+    results = check_node(
+        node, wanted.only, wanted.seed, wanted.runs, cores=wanted.cores, on_progress=screen.progress
+    )
+    for line in _table(results):
+        screen.print_line(line)
+    if wanted.junit:
+        wanted.junit.parent.mkdir(parents=True, exist_ok=True)
+        save_atomically(wanted.junit, lambda file: file.write_bytes(junit_xml(results)))
+    for result in results:
+        if result.was_run and not result.passed and not result.like:
+            screen.print_line(f"\n{result.title}: {result.sentence}")
+            for line in _details(result, wanted.pages):
+                screen.print_line(f"  {line}")
+    passed = sum(it.passed for it in results)
+    screen.print_line(f"\n{passed} of {len(results)} passed")
+    return 0 if passed == len(results) else 1
+
+
+def load_node(name: str) -> NodeType:
+    """The node `module:Class` or `file.py:Class`. Raises ConfigError."""
+    module, _, attribute = name.rpartition(":")
+    if not module or not attribute:
+        raise ConfigError(f"--node {name} must be module:Class or file.py:Class")
+    file = Path(module).resolve() if module.endswith(".py") else None
+    if file:
+        if not file.is_file():
+            raise ConfigError(f"--node {name}: there is no file {file}")
+        module = file.stem
+        sys.path.insert(0, str(file.parent))  # as for a script, which may import its neighbours
+    try:
+        node: NodeType = pkgutil.resolve_name(f"{module}:{attribute}")
+    except RaftLabError:
+        raise
+    except Exception as error:  # noqa: BLE001  the module is the user's
+        taken = getattr(sys.modules.get(module), "__file__", None)
+        where = f" (in {taken})" if taken else ""
+        raise ConfigError(
+            f"--node {name} can't be imported: {type(error).__name__}: {error}{where}"
+        ) from None
+    if not is_node_type(node):
+        raise ConfigError(f"--node {name} must be a subclass of raftcore.nodes.Node, or a Program")
+    return node
+
+
+def _table(results: Sequence[Result]) -> Iterator[str]:
+    """A line for each part, and for each named scenario that was run."""
+    for part in dict.fromkeys(it.part for it in results):
+        own = [it for it in results if it.part == part]
+        not_run = [it for it in own if not it.was_run]
+        rest = f"; {len(not_run)} {not_run[0].sentence}" if not_run else ""
+        yield f"{part}: {sum(it.passed for it in own)} of {len(own)} passed{rest}"
+        for it in own:
+            if it.was_run and part != RANDOM:
+                like = f" (like {it.like})" if it.like else ""
+                verdict = "ok" if it.passed else "FAILED"
+                yield f"  {verdict:7}{it.name:25}{SCENARIOS[it.name].description}{like}"
+
+
+def _details(result: Result, folder: Path) -> Iterator[str]:
+    """Save the page of a failure, and say how to see it again."""
+    if found := result.found:
+        page = folder / f"{result.title}.html"
+        folder.mkdir(parents=True, exist_ok=True)
+        with result.cluster() as cluster:
+            viewer("html")(cluster, page)
+        actions = len(found.scenario.actions)
+        shrunk = f", shrunk from {found.actions}" if actions < found.actions else ""
+        yield f"watch it: {page} (actions: {actions}{shrunk})"
+    runs = " --runs 1" if result.part == RANDOM else ""
+    yield f"repeat it: --only {result.name} --seed {result.seed}{runs}"
+
+
+def junit_xml(results: Sequence[Result]) -> bytes:
+    """One test suite for each part. It has no times, so the same results give the same bytes."""
+    root = ElementTree.Element("testsuites")
+    for part in dict.fromkeys(it.part for it in results):
+        own = [it for it in results if it.part == part]
+        suite = ElementTree.SubElement(root, "testsuite", name=part, tests=str(len(own)))
+        for it in own:
+            case = ElementTree.SubElement(suite, "testcase", classname=part, name=it.title)
+            if not it.passed:
+                kind, message = "failure" if it.was_run else "skipped", it.sentence
+                ElementTree.SubElement(case, kind, message=NOT_IN_XML.sub("?", message))
+        suite.set("failures", str(len(suite.findall("*/failure"))))
+        suite.set("skipped", str(len(suite.findall("*/skipped"))))
+    ElementTree.indent(root)
+    text: bytes = ElementTree.tostring(root, "utf-8", xml_declaration=True)
+    return text

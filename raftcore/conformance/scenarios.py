@@ -1,0 +1,442 @@
+"""The named scenarios, in the order in which a Raft is usually written.
+
+A part needs nothing of a later one: elections have no commands, nothing restarts or starts with a
+log before persistence, and the store offers snapshots only in the last part.
+"""
+
+from collections.abc import Callable, Mapping
+from itertools import permutations
+from typing import NamedTuple
+
+from raftcore.conformance.script import Script
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B
+
+ELECTIONS, REPLICATION = "elections", "replication"
+PERSISTENCE, SNAPSHOTS = "persistence", "snapshots"
+
+Play = Callable[[Script], None]
+
+
+class NamedScenario(NamedTuple):
+    """One test of a node. size, logs: of its cluster."""
+
+    part: str
+    name: str
+    description: str
+    size: int
+    logs: Mapping[ServerId, str]
+    play: Play
+
+
+SCENARIOS: dict[str, NamedScenario] = {}
+"""By name. Each has a `part` and a `description`."""
+
+
+def scenario(
+    part: str, size: int, logs: Mapping[ServerId, str] | None = None
+) -> Callable[[Play], Play]:
+    """Add a function to SCENARIOS, with its name and its docstring."""
+
+    def add(play: Play) -> Play:
+        name = play.__name__.replace("_", "-")
+        SCENARIOS[name] = NamedScenario(part, name, play.__doc__ or "", size, logs or {}, play)
+        return play
+
+    return add
+
+
+# ---- elections
+
+
+@scenario(ELECTIONS, 3)
+def first_election(script: Script) -> None:
+    """A leader is elected, and stays."""
+    script.expect_leader_stays(2_000)
+
+
+@scenario(ELECTIONS, 3)
+def idle_messages(script: Script) -> None:
+    """An idle cluster sends at most four times the messages that heartbeats need."""
+    script.leader()
+    before = script.cluster.totals.messages
+    script.run(2_000)
+    script.expect_messages(4 * _heartbeats(script, 2_000), before, "in 2,000 ms without commands")
+
+
+@scenario(ELECTIONS, 3)
+def lost_leader(script: Script) -> None:
+    """A leader that is cut off is replaced, and follows when it is back."""
+    for _ in range(3):
+        old = script.leader()
+        script.cluster.isolate(old)
+        script.leader(script.others(old))
+        script.cluster.heal()
+    script.expect_leader_stays(1_000)
+
+
+@scenario(ELECTIONS, 5)
+def no_majority(script: Script) -> None:
+    """Two of five elect nobody, even if each vote arrives twice."""
+    script.cluster.partition(["S1", "S2"], ["S3", "S4"])
+    for link in permutations(["S1", "S2"]):
+        script.cluster.set_link(*link, duplication=1)
+    script.run(2_000)
+    script.cluster.partition(*([it] for it in script.servers))
+    script.run(600)  # all become candidates, and must try again
+    script.cluster.heal()
+    script.leader()
+
+
+@scenario(ELECTIONS, 5)
+def unheard_leader(script: Script) -> None:
+    """The heartbeats of an earlier term prevent no election."""
+    old = script.leader()
+    script.cluster.isolate(old)
+    new = script.leader(script.others(old))
+    script.cluster.isolate(new)
+    for server in script.others(old, new):
+        script.cluster.set_link(old, server, up=True)
+    script.expect_any_leader(script.others(old, new))
+
+
+@scenario(ELECTIONS, 7)
+def many_elections(script: Script) -> None:
+    """Each of ten changing majorities elects a leader."""
+    for _ in range(10):
+        majority = sorted(script.random.sample(script.servers, 5))
+        script.cluster.partition(majority)
+        script.leader(majority)
+    script.cluster.heal()
+    script.leader()
+
+
+@scenario(ELECTIONS, 5)
+def unreliable_elections(script: Script) -> None:
+    """Votes are lost and repeated, and arrive terms later."""
+    for longest_delay_ms in (400, 150):
+        script.make_unreliable(longest_delay_ms)
+        for _ in range(6):
+            script.run(1_000, lambda view: view.leader)
+            leader = script.cluster.view.latest_leader
+            script.cluster.partition([leader.id] if leader else script.servers)
+            script.run(300)
+    script.cluster.heal()
+    script.leader()
+
+
+@scenario(ELECTIONS, 3)
+def same_replay(script: Script) -> None:
+    """A replay of two elections repeats each step."""
+    old = script.leader()
+    script.cluster.isolate(old)
+    script.leader(script.others(old))
+    script.expect_same_replay()
+
+
+def _heartbeats(script: Script, duration_ms: float) -> float:
+    """How many heartbeats and replies this time needs."""
+    return 2 * (len(script.servers) - 1) * duration_ms / script.cluster.config.heartbeat_ms
+
+
+# ---- replication
+
+
+@scenario(REPLICATION, 3)
+def agreement(script: Script) -> None:
+    """All servers apply the commands of one client, and then of five at once."""
+    script.commit(3)
+    script.commit(3, clients=5)
+
+
+@scenario(REPLICATION, 1)
+def single_server(script: Script) -> None:
+    """One server is its own majority."""
+    script.commit(3)
+
+
+@scenario(REPLICATION, 3)
+def messages_for_commands(script: Script) -> None:
+    """Beside heartbeats, a command takes at most ten messages for each follower."""
+    script.commit()
+    before, start_ms = script.cluster.totals.messages, script.cluster.now_ms
+    script.commit(20)
+    heartbeats = _heartbeats(script, script.cluster.now_ms - start_ms)
+    script.expect_messages(2 * heartbeats + 20 * 10 * 2, before, "for 20 commands")
+
+
+@scenario(REPLICATION, 3)
+def bytes_for_commands(script: Script) -> None:
+    """A large command is sent at most six times to each follower."""
+    script.commit()
+    for _ in range(20):
+        script.submit(padding=5_000)
+        script.expect_applied()
+    script.expect_bytes(20 * 5_000 * 6 * 2, "for 20 commands of 5,000 bytes")
+
+
+@scenario(REPLICATION, 3)
+def lagging_follower(script: Script) -> None:
+    """A follower that has missed commands does not become leader, and catches up."""
+    script.commit()
+    for _ in range(3):
+        leader = script.leader()
+        lagging = script.random.choice(script.others(leader))
+        script.cluster.isolate(lagging)
+        script.commit(3, script.others(lagging))
+        script.run(600)
+        script.cluster.partition([leader, lagging])
+        script.commit(1, [leader, lagging])
+        script.recover()
+
+
+@scenario(REPLICATION, 4)
+def leader_without_majority(script: Script) -> None:
+    """Half of the servers commit nothing."""
+    script.commit(clients=3)
+    leader = script.leader()
+    script.cluster.partition([leader, script.others(leader)[0]])
+    script.submit(3, leader)
+    script.run(1_500)
+    script.recover()
+
+
+@scenario(REPLICATION, 5)
+def divergent_logs(script: Script) -> None:
+    """Two leaders in turn append 25 entries in a minority, and lose them."""
+    script.commit(clients=25)
+    for _ in range(2):
+        leader = script.leader()
+        minority = [leader, script.others(leader)[0]]
+        majority = script.others(*minority)
+        script.cluster.partition(minority)
+        script.submit(25, leader)
+        script.commit(1, majority)
+        # this election makes a leader whose nextIndex is far beyond the common entries
+        joined = script.others(script.leader(majority))
+        script.cluster.partition(joined)
+        script.commit(1, joined)
+        script.recover()
+
+
+@scenario(REPLICATION, 5)
+def late_replies(script: Script) -> None:
+    """A leader is elected again, and gets replies about entries that it has lost meanwhile."""
+    cluster, clients = script.cluster, [f"C{number}" for number in range(1, 9)]
+    script.commit(clients=len(clients))
+    old = script.leader()
+    follower = script.others(old)[0]
+    cluster.partition([old, follower, *clients])
+    script.submit(len(clients), old)
+    for _ in range(20):
+        script.run(5)
+        view = cluster.view
+        for number, sent in sorted(view.messages.items()):
+            if (sent.source, sent.target) == (follower, old) and number not in view.held_ms:
+                cluster.hold_message(number)
+    new = script.leader(script.others(old, follower))
+    cluster.submit("C9", "SET x 1", new)
+    cluster.partition(clients)  # their retries would make the new log as long as the old one
+    script.run(1_000)
+    cluster.partition([*clients, new])
+    cluster.set_clock_rate(old, 3)  # it is likely to win, and nothing depends on that
+    script.run(2_000, lambda view: view.leader == old)
+    cluster.set_clock_rate(old, 1)
+    for number in sorted(cluster.view.held_ms):
+        cluster.release_message(number)
+    script.run(100)
+    script.recover()
+
+
+@scenario(REPLICATION, 5)
+def unreliable_agreement(script: Script) -> None:
+    """Five clients work while messages are lost, repeated and reordered."""
+    script.commit(clients=5)
+    script.make_unreliable()
+    for _ in range(12):
+        script.submit(5)
+        script.run(150)
+    script.recover()
+
+
+@scenario(REPLICATION, 5)
+def unreliable_partitions(script: Script) -> None:
+    """Leaders are cut off in the middle of their work, and messages arrive terms later."""
+    script.commit(clients=3)
+    script.make_unreliable(120)
+    for _ in range(12):
+        leader = _busy_leader(script)
+        script.cluster.partition([leader, script.random.choice(script.others(leader))])
+        script.run(script.random.choice([100, 400, 600]))
+    script.recover()
+
+
+def _busy_leader(script: Script) -> ServerId:
+    """A leader that has just got commands, or without one any server."""
+    script.run(1_000, lambda view: view.leader)
+    leader = script.cluster.leader or script.random.choice(script.servers)
+    script.submit(3, leader)
+    script.run(script.random.choice([15, 30, 60, 120]))
+    return leader
+
+
+# ---- persistence
+
+
+@scenario(PERSISTENCE, 3)
+def restarts(script: Script) -> None:
+    """Commands survive a restart of all servers, of the leader, and of its followers."""
+    script.commit(2)
+    script.reboot(*script.servers)
+    script.commit(2)
+    script.reboot(script.leader())
+    script.commit(2)
+    script.reboot(*script.others(script.leader()))
+    script.commit(2)
+
+
+@scenario(PERSISTENCE, 5)
+def crashes_after_votes(script: Script) -> None:
+    """Servers restart right after they have voted, while other candidates still ask."""
+
+    def voters(view: ClusterView) -> list[ServerId]:
+        return [
+            it.id
+            for it in view.servers.values()
+            if it.voted_for not in (None, it.id) and (it.id, it.current_term) not in restarted
+        ]
+
+    restarted: set[tuple[ServerId, int]] = set()
+    script.make_unreliable(150)
+    for _ in range(20):
+        if not script.run(300, voters):
+            script.reboot(*(it.id for it in script.cluster.view.leaders))
+        for voter in voters(script.cluster.view):
+            restarted.add((voter, script.cluster.view.servers[voter].current_term))
+            script.run(5)
+            script.reboot(voter)
+    script.recover()
+
+
+@scenario(PERSISTENCE, 7, FIGURE_7)
+def figure_7(script: Script) -> None:
+    """The servers start with the logs of Figure 7, and end with the same one."""
+    script.commit(2)
+
+
+@scenario(PERSISTENCE, 5, FIGURE_8_B)
+def figure_8(script: Script) -> None:
+    """An entry of an earlier term is on a majority, and may still be overwritten."""
+    script.cluster.crash("S5")
+    leader = script.leader(script.others("S5"))
+    script.run(500)
+    script.cluster.crash(leader)
+    script.cluster.restart("S5")
+    script.commit(1, script.others(leader))
+    script.recover()
+
+
+@scenario(PERSISTENCE, 5)
+def crashing_leaders(script: Script) -> None:
+    """One leader after another crashes with entries that only some followers have."""
+    script.commit(clients=3)
+    script.make_unreliable()
+    down: list[ServerId] = []
+    for _ in range(10):
+        if (leader := _busy_leader(script)) not in down:
+            script.cluster.crash(leader)
+            down.append(leader)
+        if len(down) > 1:
+            script.cluster.restart(down.pop(0))
+    script.recover()
+
+
+@scenario(PERSISTENCE, 5)
+def churn(script: Script) -> None:
+    """Clients work while servers crash, restart and are cut off."""
+    script.commit(clients=3)
+    _churn(script)
+
+
+@scenario(PERSISTENCE, 5)
+def unreliable_churn(script: Script) -> None:
+    """The same, while messages are lost, repeated and reordered."""
+    script.commit(clients=3)
+    script.make_unreliable()
+    _churn(script)
+
+
+def _churn(script: Script) -> None:
+    cluster, random = script.cluster, script.random
+    for _ in range(15):
+        script.submit(3)
+        down = [it.id for it in cluster.view.servers.values() if not it.alive]
+        if len(down) > random.randrange(2):
+            cluster.restart(random.choice(down))
+        else:
+            cluster.crash(random.choice(script.others(*down)))
+        cluster.partition(random.sample(script.servers, random.choice([3, 4, 5, 5])))
+        script.run(random.choice([50, 200, 500]))
+    script.recover()
+
+
+# ---- snapshots
+
+
+@scenario(SNAPSHOTS, 3)
+def compaction(script: Script) -> None:
+    """Logs stay short."""
+    script.commit(8, clients=4)
+    script.expect_compacted()
+
+
+@scenario(SNAPSHOTS, 3)
+def restart_from_snapshot(script: Script) -> None:
+    """All servers restart with a snapshot and the entries after it."""
+    for _ in range(3):
+        script.commit(3, clients=4)
+        script.reboot(*script.servers)
+    script.commit()
+    script.expect_compacted()
+
+
+@scenario(SNAPSHOTS, 3)
+def install_snapshot(script: Script) -> None:
+    """A follower, and then a former leader, needs entries that the others have dropped."""
+    script.commit(clients=4)
+    for is_leader in (False, True):
+        leader = script.leader()
+        lagging = leader if is_leader else script.others(leader)[0]
+        script.cluster.isolate(lagging)
+        script.commit(6, script.others(lagging), clients=4)
+        script.expect_compacted(script.others(lagging))
+        script.recover()
+
+
+@scenario(SNAPSHOTS, 3)
+def unreliable_install(script: Script) -> None:
+    """Snapshots arrive late and twice, and their receiver crashes."""
+    script.commit(clients=4)
+    for _ in range(3):
+        lagging = script.random.choice(script.servers)
+        script.cluster.crash(lagging)
+        script.commit(4, script.others(lagging), clients=4)
+        script.make_unreliable(150)
+        script.cluster.restart(lagging)
+        for _ in range(2):
+            for _ in range(3):
+                script.submit(4)
+                script.run(script.random.choice([50, 200, 400]))
+            script.reboot(lagging)
+        script.recover()
+    script.expect_compacted()
+
+
+@scenario(SNAPSHOTS, 5)
+def snapshot_churn(script: Script) -> None:
+    """Servers compact their logs while they crash and are cut off, on an unreliable network."""
+    script.commit(clients=3)
+    script.make_unreliable()
+    _churn(script)
+    script.expect_compacted()

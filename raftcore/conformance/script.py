@@ -1,0 +1,239 @@
+"""What named scenarios are written with: faults, commands and expectations.
+
+An expectation is only what every correct Raft does, within a time that bad luck does not reach. So
+none says who wins an election, or at which index a command is.
+"""
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from itertools import permutations
+from random import Random
+
+from msgspec import msgpack
+
+from raftcore.cluster.cluster import Cluster, repeat_run
+from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.nodes.errors import node_error
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.commands import Append, Get
+from raftcore.vocabulary.events import MessageSent
+
+NO_LEADER, DEPOSED = "No leader", "Leader does not stay"
+NO_ANSWER, NOT_APPLIED, NOT_COMPACTED = "No answer", "Not applied", "Log is not compacted"
+TOO_MANY_MESSAGES, TOO_MANY_BYTES = "Too many messages", "Too many bytes"
+
+EXPECTATIONS = frozenset(
+    {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED}
+    | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NONDETERMINISTIC}
+)
+"""The names of failures that only their scenario can recognise, so that they can't be shrunk."""
+
+LIMIT_MS = 20_000
+"""Enough for 60 split votes, or to go back through 300 entries with one for each heartbeat."""
+
+SLICE_MS = 5
+"""Shorter than the delay of a message, so that a scenario can act before the next one arrives."""
+
+MAX_MESSAGES = 50_000
+"""In one scenario. Messages that multiply would otherwise fill the memory."""
+
+Group = Sequence[ServerId]
+
+
+class Script:
+    """One run of a named scenario. The first violation or unmet expectation raises RuleError."""
+
+    def __init__(self, cluster: Cluster, rules: Rulebook) -> None:
+        self.cluster, self.servers, self._rules = cluster, cluster.server_ids, rules
+        self.random = Random(f"named scenario {cluster.scenario.seed}")
+        self._submitted: list[SubmittedCommand] = []
+
+    def others(self, *servers: ServerId) -> list[ServerId]:
+        """All servers but these."""
+        return [it for it in self.servers if it not in servers]
+
+    # ---- time
+
+    def run(self, duration_ms: float, until: Callable[[ClusterView], object] | None = None) -> bool:
+        """Let this time pass. Returns True as soon as the condition holds."""
+        cluster = self.cluster
+        end_ms = cluster.now_ms + duration_ms
+        while not (until and until(cluster.view)):
+            if cluster.now_ms >= end_ms:
+                return False
+            cluster.run_for(SLICE_MS)
+            for violation in cluster.violations:
+                raise node_error(violation.sentence, violation.property)
+            self.expect_messages(MAX_MESSAGES, 0, "in this scenario")
+        return True
+
+    def _wait(self, name: str, why_not: Callable[[ClusterView], str]) -> None:
+        if not self.run(LIMIT_MS, lambda view: not why_not(view)):
+            raise node_error(f"after {LIMIT_MS:,} ms, {why_not(self.cluster.view)}", name)
+
+    # ---- faults
+
+    def make_unreliable(self, longest_delay_ms: float = 40) -> None:
+        """Let all links between servers lose, repeat and reorder messages, until the next heal."""
+        delay_ms = 10, longest_delay_ms
+        for link in permutations(self.servers, 2):
+            self.cluster.set_link(
+                *link, delay_ms=delay_ms, loss=0.1, duplication=0.1, reordering=0.2
+            )
+
+    def reboot(self, *servers: ServerId) -> None:
+        """Crash these servers together, and restart them."""
+        for server in servers:
+            self.cluster.crash(server)
+        for server in servers:
+            self.cluster.restart(server)
+
+    def recover(self) -> None:
+        """End all faults, and expect all servers to apply a new command."""
+        self.cluster.heal()
+        for server in self.cluster.view.servers.values():
+            if not server.alive:
+                self.cluster.restart(server.id)
+        self.commit()
+
+    # ---- elections
+
+    def leader(self, among: Group = ()) -> ServerId:
+        """Expect these servers, or all, to follow one of them, and return it."""
+        group = among or self.servers
+        self._wait(NO_LEADER, partial(_why_no_leader, group))
+        return _latest_leader(group, self.cluster.view)
+
+    def expect_any_leader(self, among: Group) -> None:
+        """Expect one of these servers to win an election, even if it does not stay."""
+        sentence = f"none of {', '.join(among)} has become leader, although they are a majority"
+        self._wait(NO_LEADER, lambda view: "" if _latest_leader(among, view) else sentence)
+
+    def expect_leader_stays(self, duration_ms: float) -> None:
+        """Expect a leader of all servers, and then no other term."""
+        leader = self.leader()
+        term = self.cluster.view.servers[leader].current_term
+        if self.run(duration_ms, lambda view: self.cluster.totals.term > term or not view.leader):
+            raise node_error(
+                f"the servers stopped following {leader}, the leader of term {term}, although no "
+                "message was lost; its heartbeats must keep them from starting elections (§5.2)",
+                DEPOSED,
+            )
+
+    # ---- commands
+
+    def submit(self, clients: int = 1, through: ServerId | None = None, padding: int = 0) -> None:
+        """Give so many clients one command each. Every fifth is a read, unless it is padded."""
+        for client in range(1, clients + 1):
+            number = len(self._submitted) + 1
+            key = f"k{number % 3}"
+            is_read = number % 5 == 0 and not padding
+            command = Get(key) if is_read else Append(key, f"{number};{'.' * padding}")
+            self._submitted.append(self.cluster.submit(f"C{client}", command, through))
+
+    def commit(self, rounds: int = 1, among: Group = (), clients: int = 1) -> None:
+        """Submit commands, and expect these servers, or all, to apply them."""
+        self.leader(among)
+        for _ in range(rounds):
+            self.submit(clients)
+            self._expect_answers()
+        self.expect_applied(among)
+
+    def _expect_answers(self) -> None:
+        def why_not(view: ClusterView) -> str:
+            if all(it.answer for it in self._submitted):
+                return ""
+            leader = view.latest_leader
+            return "a client still has no answer, although a majority is connected: " + (
+                f"the log of the leader {leader.id} ends at index {leader.log.last_index}, and it "
+                f"has committed up to {leader.commit_index} and applied up to {leader.last_applied}"
+                if leader
+                else "no server leads"
+            )
+
+        self._wait(NO_ANSWER, why_not)
+
+    def expect_applied(self, among: Group = ()) -> None:
+        """Expect an answer to each command, and these servers, or all, to apply them."""
+        self._expect_answers()
+        index = max(it.answer.index for it in self._submitted if it.answer)
+        self._wait(NOT_APPLIED, partial(_why_not_applied, among or self.servers, index))
+
+    # ---- limits
+
+    def expect_messages(self, limit: float, before: int, when: str) -> None:
+        """Expect at most so many messages between servers, apart from the first `before`."""
+        if (sent := self.cluster.totals.messages - before) > limit:
+            raise node_error(
+                f"the servers sent {sent:,} messages {when}, and the limit is {limit:,.0f}",
+                TOO_MANY_MESSAGES,
+            )
+
+    def expect_bytes(self, limit: int, when: str) -> None:
+        """Expect all messages between servers to have at most this size, as MessagePack."""
+        sent = sum(
+            len(msgpack.encode(it.message))
+            for it in self.cluster.trace
+            if type(it) is MessageSent and it.source in self.servers and it.target in self.servers
+        )
+        if sent > limit:
+            raise node_error(
+                f"the servers sent {sent:,} bytes {when}, and the limit is {limit:,}; a follower "
+                "needs only the entries from its nextIndex on (§5.3)",
+                TOO_MANY_BYTES,
+            )
+
+    def expect_compacted(self, among: Group = ()) -> None:
+        """Expect these servers, or all, to have dropped most entries that they have applied."""
+        self._wait(NOT_COMPACTED, partial(_why_not_compacted, among or self.servers))
+
+    def expect_same_replay(self) -> None:
+        """Expect each node to give the same outputs when the run so far is repeated."""
+        repeat = partial(repeat_run, self.cluster.scenario, self.cluster.now_ms)
+        if sentence := nondeterministic_node(self._rules, repeat):
+            raise node_error(sentence, NONDETERMINISTIC)
+
+
+def _latest_leader(group: Group, view: ClusterView) -> ServerId:
+    """The leader of the highest term among these servers, or ""."""
+    leaders = [(it.current_term, it.id) for it in view.leaders if it.id in group]
+    return max(leaders, default=(0, ""))[1]
+
+
+def _why_no_leader(group: Group, view: ClusterView) -> str:
+    if not (name := _latest_leader(group, view)):
+        term = max(view.servers[it].current_term for it in group)
+        return (
+            f"there is no leader among {', '.join(group)}, although no message between them is "
+            f"lost; their latest term is {term}"
+        )
+    leader = view.servers[name]
+    followers = view.followers_of(leader)
+    for server in group:
+        if server not in followers:
+            return f"{server} does not report {name} as the leader of term {leader.current_term}"
+    return ""
+
+
+def _why_not_applied(group: Group, index: int, view: ClusterView) -> str:
+    for server in map(view.servers.__getitem__, group):
+        if server.last_applied < index:
+            return (
+                f"{server.id} has not caught up: index {index} is committed, but its log ends at "
+                f"{server.log.last_index}, and it has applied up to {server.last_applied}"
+            )
+    return ""
+
+
+def _why_not_compacted(group: Group, view: ClusterView) -> str:
+    every = view.config.snapshot_every
+    for server in map(view.servers.__getitem__, group):
+        if (kept := server.last_applied - server.log.base_index) > 2 * every:
+            return (
+                f"{server.id} still has {kept} applied entries in its log, although the store "
+                f"offers a snapshot after every {every} (§7)"
+            )
+    return ""

@@ -29,10 +29,11 @@ AS_ROOT := $(shell test "$$(id -u)" != 0 || echo --allow-root)
 # Without a screen no browser can open; Jupyter prints the address.
 SCREEN  := $(shell test "$$(uname)" != Linux || test -n "$$DISPLAY$$WAYLAND_DISPLAY$$BROWSER" || echo --no-browser)
 
-.PHONY: help setup lab test test-all check course-check conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab etcd test test-all check course-check conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
+	@echo 'make etcd     build the node Etcd, which needs the Debian packages golang-go and golang-etcd-server-dev'
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome'
 	@echo 'make check    check format, lint, types, and imports between packages'
@@ -95,6 +96,10 @@ lab: $(READY)
 	@$(JUPYTERLAB) --ip=127.0.0.1 --port=$(PORT) $(AS_ROOT) $(SCREEN) \
 	    --log-level=WARN --LabApp.default_url=/lab/tree/labs/00_tour.ipynb
 
+etcd: $(READY)
+	@$(HERE)/python -c 'import sys; sys.tracebacklimit = 0; from raftcore.nodes import Etcd; Etcd.build()'
+	@echo 'Etcd is built: Cluster(node=Etcd)'
+
 # If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait for ever.
 PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0
 
@@ -145,10 +150,10 @@ SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarc
 wheel-check: build/wheels/.ready
 	@for python in $(PYTHONS); do for system in $(SYSTEMS); do \
 	    echo "Python $$python on $$system"; \
-	    build/wheels/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: \
+	    build/wheels/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: --no-binary pysyncobj \
 	        --python build/wheels/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
 	done; done
-	@echo 'Every dependency of the lab has wheels for all of these.'
+	@echo 'Every dependency of the lab has wheels for all of these, except pysyncobj, which is pure Python.'
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -m raftcore swarm --seeds $(RUNS)

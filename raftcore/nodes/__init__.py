@@ -5,6 +5,7 @@
 docs/nodes.md specifies both.
 """
 
+from raftcore.nodes.etcd import Etcd
 from raftcore.nodes.node import Node
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import (
@@ -23,6 +24,7 @@ from raftcore.nodes.protocol import (
     Snapshot,
     State,
 )
+from raftcore.nodes.pysyncobj import PySyncObj
 from raftcore.vocabulary.basic_types import Role
 
 __all__ = [
@@ -30,6 +32,7 @@ __all__ = [
     "AppendEntriesReply",
     "ClientCommand",
     "Entry",
+    "Etcd",
     "InstallSnapshot",
     "InstallSnapshotReply",
     "Message",
@@ -37,6 +40,7 @@ __all__ = [
     "PreVote",
     "PreVoteReply",
     "Program",
+    "PySyncObj",
     "RequestVote",
     "RequestVoteReply",
     "Role",

@@ -100,6 +100,8 @@ def _table(results: Sequence[Result]) -> Iterator[str]:
         not_run = [it for it in own if not it.was_run]
         rest = f"; {len(not_run)} {not_run[0].sentence}" if not_run else ""
         yield f"{part}: {sum(it.passed for it in own)} of {len(own)} passed{rest}"
+        if part == RANDOM and (failed := [it for it in own if it.was_run and not it.passed]):
+            yield f"  FAILED with the seeds {', '.join(str(it.seed) for it in failed)}"
         for it in own:
             if it.was_run and part != RANDOM:
                 like = f" (like {it.like})" if it.like else ""

@@ -234,6 +234,10 @@ class NeverSendsSnapshot(PlainRaft):
         self.next_index[peer] = max(self.next_index[peer], self.base + 1)
         super().replicate(peer)
 
+    def handle_append_entries_reply(self, reply):
+        if reply.success or reply.prev_log_index > self.base:
+            super().handle_append_entries_reply(reply)
+
 
 class InstallsOldSnapshot(PlainRaft):
     def answer_install_snapshot(self, request):

@@ -1,0 +1,97 @@
+"""`python -m raftcore test`: its output, its files and its exit codes."""
+
+import os
+import shlex
+import sys
+from functools import partial
+from pathlib import Path
+
+import psutil
+import pytest
+from helpers.paths import ROOT
+
+from raftcore.__main__ import main
+from raftcore.conformance import command_line
+from raftcore.nodes import Program
+
+
+@pytest.fixture
+def command(tmp_path, monkeypatch, capsys):
+    """Runs the command in an empty folder, and returns its exit code and all that it printed."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "path", [*sys.path])
+    monkeypatch.setenv("PYTHONPATH", os.pathsep.join(map(str, (ROOT, ROOT / "tests"))))
+
+    def run(*words):
+        return main(["test", "--cores", "1", *words]), "".join(capsys.readouterr())
+
+    return run
+
+
+def test_a_correct_node_in_a_file_passes_and_leaves_no_page(command):
+    Path("own_raft.py").write_text("from helpers.plain_raft import PlainRaft as Mine\n")
+    code, output = command("--node", "own_raft.py:Mine", "--only", "first-election")
+    assert code == 0
+    assert "\n1 of 1 passed\n" in output
+    assert not Path("raft-failures").exists()
+
+
+@pytest.mark.slow
+def test_a_failure_is_explained_once_and_saved_as_a_page_and_as_junit(command):
+    node, only = "helpers.node_mistakes:DoesNotSaveVote", ("first-election", "agreement", "random")
+    code, output = command("--node", node, "--only", *only, "--runs", "2", "--junit", "out/j.xml")
+    assert code == 1
+    assert output.count("its disk has no such vote") == 1
+    assert "(like first-election)" in output
+    assert "FAILED with the seeds 1, 2" in output
+    assert "repeat it: --only first-election --seed 1" in output
+    assert [it.name for it in Path("raft-failures").iterdir()] == ["first-election.html"]
+    junit = Path("out/j.xml").read_text(encoding="utf-8")
+    assert junit.count("<failure message=") == 4
+    assert '<testsuite name="random" tests="2" failures="2" skipped="0">' in junit
+
+
+@pytest.mark.slow
+def test_a_program_is_tested_and_no_process_stays(command):
+    words = sys.executable, "-m", "helpers.node_program", "helpers.plain_raft:PlainRaft"
+    before = psutil.Process().children()
+    code, _ = command("--program", shlex.join(words), "--only", "agreement")
+    assert code == 0
+    assert set(psutil.Process().children()) <= set(before)
+
+
+@pytest.mark.slow
+def test_after_a_program_has_hung_the_rest_is_not_run(command, monkeypatch):
+    state = '"role":"follower","current_term":0,"voted_for":null,"leader_id":null'
+    Path("raft.sh").write_text(
+        f"""read line
+echo '{{"state":{{{state},"commit_index":0,"last_log_index":0}},\
+"timers":[{{"name":"election","after_ms":1}}]}}'
+sleep 60
+"""
+    )
+    monkeypatch.setattr(command_line, "Program", partial(Program, timeout_s=1))
+    code, output = command("--program", "sh raft.sh", "--junit", "j.xml")
+    assert code == 1
+    assert "wrote nothing in 1 s" in output
+    assert "random: 0 of 30 passed; 30 not run, since first-election" in output
+    assert 'name="random" tests="30" failures="0" skipped="30"' in Path("j.xml").read_text("utf-8")
+
+
+@pytest.mark.parametrize(
+    ("words", "sentence"),
+    [
+        ("--node raft", "must be module:Class or file.py:Class"),
+        ("--node missing.py:Raft", "there is no file"),
+        ("--node missing:Raft", "No module named 'missing'"),
+        ("--node helpers.plain_raft:Raft", "has no attribute 'Raft'"),
+        ("--node pathlib:Path", "must be a subclass of raftcore.nodes.Node"),
+        ("--node helpers.plain_raft:PlainRaft --pre-vote", "set has_pre_vote = True"),
+        ("--node helpers.plain_raft:PlainRaft --cores 0", "1 or more"),
+        ("--program ./missing", "can't be started"),
+    ],
+)
+def test_bad_input_gets_a_sentence_and_the_exit_code_2(command, words, sentence):
+    code, output = command(*words.split())
+    assert code == 2
+    assert sentence in output

@@ -1,0 +1,79 @@
+"""The scenarios accept each correct Raft, and name the effect of each typical mistake."""
+
+import re
+
+import pytest
+from helpers import node_mistakes as mistakes
+from helpers.node_variants import CORRECT_NODES
+
+from raftcore.conformance import PARTS, check_node
+from raftcore.fuzz import silent
+
+CAUGHT = [
+    (mistakes.ClearsVoteForLeader, "many-elections", "forgot its vote .* can vote twice"),
+    (mistakes.VotesTwice, "no-majority", "a vote for S. and then for S. in term"),
+    (mistakes.CountsRepeatedVotes, "no-majority", "became leader .* not a majority"),
+    (mistakes.CountsStaleVotes, "unreliable-elections", "became leader .* not a majority"),
+    (mistakes.HalfIsMajority, "leader-without-majority", "became leader .* not a majority"),
+    (mistakes.IgnoresLogsInVotes, "lagging-follower", "the leader of term .* lacks .* committed"),
+    (mistakes.VotesForLongerLog, "divergent-logs", "the leader of term .* lacks .* committed"),
+    (mistakes.FixedTimeout, "first-election", "no leader among .* latest term is 133"),
+    (mistakes.GlobalRandom, "same-replay", "in a replay, .* must be deterministic"),
+    (mistakes.NoHeartbeats, "first-election", "stopped following .* its heartbeats"),
+    (mistakes.HeartbeatKeepsTimer, "first-election", "stopped following .* its heartbeats"),
+    (mistakes.StaleHeartbeatResetsTimer, "unheard-leader", "none of .* has become leader"),
+    (mistakes.FollowsStaleLeader, "unheard-leader", "none of .* has become leader"),
+    (mistakes.CandidateWithoutTimer, "no-majority", "there is no leader"),
+    (mistakes.DeposedLeaderWithoutTimer, "lagging-follower", "there is no leader"),
+    (mistakes.AnswersEachReply, "idle-messages", "messages in 2,000 ms without commands"),
+    (mistakes.LowersCommitIndex, "unreliable-install", "committed index 105 after index 108"),
+    (mistakes.SuccessMeansWholeLog, "agreement", "committed index 1, but .* only S. has it"),
+    (mistakes.AppliesFromZero, "agreement", "applied index 0; expected index 1"),
+    (mistakes.AlwaysTruncates, "unreliable-agreement", "committed .* only .* have it on disk"),
+    (mistakes.NeverTruncates, "divergent-logs", "committed .* where S. had committed"),
+    (mistakes.IgnoresPrevLogTerm, "divergent-logs", "committed .* where S. had committed"),
+    (mistakes.TrustsStaleReplies, "late-replies", "raised IndexError.*line"),
+    (mistakes.LateReplyLowersMatch, "unreliable-agreement", "had matchIndex .* and lowered it"),
+    (mistakes.NeverGoesBack, "lagging-follower", "a client still has no answer"),
+    (mistakes.SendsWholeLog, "bytes-for-commands", "bytes for 20 commands .* from its nextIndex"),
+    (mistakes.CommitsEarlierTerms, "figure-8", "leader of term 4, committed .* is of term 1"),
+    (mistakes.DoesNotSaveVote, "first-election", "its disk has no such vote"),
+    (mistakes.DoesNotLoadVote, "restarts", "forgot its vote"),
+    (mistakes.DoesNotSaveTerm, "lagging-follower", "is in term 6, but has saved term 3"),
+    (mistakes.FollowerDoesNotSaveLog, "agreement", "its saved log ends at index 0"),
+    (mistakes.NeverSendsSnapshot, "install-snapshot", "has not caught up"),
+    (mistakes.InstallsOldSnapshot, "unreliable-install", "applied .* has committed only up to"),
+    (mistakes.SnapshotDropsWholeLog, "compaction", "the leader of term 1, deleted entries"),
+    (mistakes.RestartsBeforeSnapshot, "restart-from-snapshot", "raised IndexError.*line"),
+]
+
+
+def results_of(node, only, **options):
+    return check_node(node, only, shrink=False, cores=1, on_progress=silent, **options)
+
+
+@pytest.mark.parametrize(("node", "name", "effect"), CAUGHT, ids=[it[0].__name__ for it in CAUGHT])
+def test_a_mistake_is_caught_with_a_sentence_about_its_effect(node, name, effect):
+    [result] = results_of(node, name)
+    assert re.search(effect, result.sentence), result
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("node", CORRECT_NODES)
+def test_a_correct_raft_passes(node):
+    results = results_of(node, PARTS, seed=2 + CORRECT_NODES.index(node), runs=2)
+    assert [it for it in results if not it.passed] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("node", "passed", "failed"),
+    [
+        (mistakes.OnlyElections, ["elections"], "replication"),
+        (mistakes.WithoutRestarts, ["replication"], "persistence"),
+        (mistakes.WithoutSnapshots, ["persistence", "random"], "snapshots"),
+    ],
+)
+def test_an_unfinished_raft_passes_its_part_and_nothing_of_the_next(node, passed, failed):
+    results = results_of(node, [*passed, failed], runs=3)
+    assert [it for it in results if it.passed != (it.part in passed)] == []

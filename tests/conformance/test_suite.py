@@ -1,0 +1,87 @@
+"""What check_node returns, and what it does about nodes that are very wrong."""
+
+import pytest
+from helpers import node_mistakes as mistakes
+from helpers.plain_raft import PlainRaft
+
+from raftcore.conformance import check_node, script, suite
+from raftcore.fuzz import runner, shrink, silent
+from raftcore.vocabulary.errors import ConfigError
+
+
+def results_of(node, only, cores=1, **options):
+    return check_node(node, only, cores=cores, on_progress=silent, **options)
+
+
+@pytest.mark.slow
+def test_a_violation_is_shrunk_and_its_cluster_shows_it():
+    [result] = results_of(mistakes.CountsRepeatedVotes, "unreliable-elections")
+    assert len(result.found.scenario.actions) < result.found.actions
+    assert result.sentence in map(str, result.cluster().violations)
+
+
+def test_shrinking_ends_after_its_replays(monkeypatch):
+    replays = []
+    monkeypatch.setattr(suite, "MAX_REPLAYS", 3)
+    monkeypatch.setattr(shrink, "replay", lambda *it: replays.append(it) or runner.replay(*it))
+    results_of(mistakes.AlwaysTruncates, "unreliable-agreement")
+    assert 3 <= len(replays) <= 6
+
+
+def test_an_unmet_expectation_is_cut_at_its_moment():
+    [result] = results_of(mistakes.NoHeartbeats, "first-election")
+    cluster = result.cluster()
+    assert result.sentence.endswith(f"at {cluster.now_ms:,.1f} ms")
+    assert cluster.totals.term == 2
+
+
+def test_a_scenario_that_passed_has_a_cluster_too():
+    [result] = results_of(PlainRaft, "agreement")
+    assert result.passed
+    assert result.cluster().totals.commit_index > 18
+
+
+def test_a_failure_that_a_replay_may_not_show_is_called_nondeterministic():
+    class Both(mistakes.GlobalRandom, mistakes.NoHeartbeats):
+        pass
+
+    [result] = results_of(Both, "first-election")
+    assert "must be deterministic" in result.sentence
+
+
+def test_a_node_that_does_not_start_with_a_log_fails_only_that_scenario():
+    first, second = results_of(mistakes.WithoutRestarts, ["first-election", "figure-7"])
+    assert first.passed
+    assert "start with what it has saved" in second.sentence
+
+
+def test_messages_without_end_stop_a_scenario(monkeypatch):
+    monkeypatch.setattr(script, "MAX_MESSAGES", 300)
+    [result] = results_of(mistakes.AnswersEachReply, "first-election", shrink=False)
+    assert "messages in this scenario, and the limit is 300" in result.sentence
+
+
+@pytest.mark.slow
+def test_the_results_are_the_same_on_two_cores():
+    def sentences(cores):
+        only = ["first-election", "no-majority", "random"]
+        results = results_of(mistakes.VotesTwice, only, cores, runs=2)
+        return [(repr(it), it.like, it.found and it.found.scenario) for it in results]
+
+    assert sentences(1) == sentences(2)
+
+
+@pytest.mark.parametrize(
+    ("options", "sentence"),
+    [
+        ({"node": int}, "must be a subclass of Node"),
+        ({"only": "election"}, "'election' is no part and no scenario; the parts are elections"),
+        ({"only": []}, "is no part"),
+        ({"seed": "1"}, "must be a whole number"),
+        ({"runs": -1}, "0 or more"),
+        ({"only": "random", "runs": 0}, "nothing to test"),
+    ],
+)
+def test_bad_arguments_are_named(options, sentence):
+    with pytest.raises(ConfigError, match=sentence):
+        check_node(**{"node": PlainRaft} | options)

@@ -6,7 +6,7 @@ import re
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from xml.etree import ElementTree
+from xml.etree import ElementTree as ET
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore.cluster.viewers import viewer
@@ -125,17 +125,17 @@ def _details(result: Result, folder: Path) -> Iterator[str]:
 
 def junit_xml(results: Sequence[Result]) -> bytes:
     """One test suite for each part. It has no times, so the same results give the same bytes."""
-    root = ElementTree.Element("testsuites")
+    root = ET.Element("testsuites")
     for part in dict.fromkeys(it.part for it in results):
         own = [it for it in results if it.part == part]
-        suite = ElementTree.SubElement(root, "testsuite", name=part, tests=str(len(own)))
+        suite = ET.SubElement(root, "testsuite", name=part, tests=str(len(own)))
         for it in own:
-            case = ElementTree.SubElement(suite, "testcase", classname=part, name=it.title)
+            case = ET.SubElement(suite, "testcase", classname=part, name=it.title)
             if not it.passed:
                 kind, message = "failure" if it.was_run else "skipped", it.sentence
-                ElementTree.SubElement(case, kind, message=NOT_IN_XML.sub("?", message))
+                ET.SubElement(case, kind, message=NOT_IN_XML.sub("?", message))
         suite.set("failures", str(len(suite.findall("*/failure"))))
         suite.set("skipped", str(len(suite.findall("*/skipped"))))
-    ElementTree.indent(root)
-    text: bytes = ElementTree.tostring(root, "utf-8", xml_declaration=True)
+    ET.indent(root)
+    text: bytes = ET.tostring(root, "utf-8", xml_declaration=True)
     return text

@@ -80,8 +80,8 @@ def lost_leader(script: Script) -> None:
 def no_majority(script: Script) -> None:
     """Two of five elect nobody, even if each vote arrives twice."""
     script.cluster.partition(["S1", "S2"], ["S3", "S4"])
-    for link in permutations(["S1", "S2"]):
-        script.cluster.set_link(*link, duplication=1)
+    for source, target in permutations(["S1", "S2"], 2):
+        script.cluster.set_link(source, target, duplication=1)
     script.run(2_000)
     script.cluster.partition(*([it] for it in script.servers))
     script.run(600)  # all become candidates, and must try again

@@ -38,7 +38,7 @@ RUNS = 30
 """Random runs, unless another number is given."""
 
 MAX_SHRUNK, MAX_REPLAYS = 4, 150
-"""So many kinds of failures are shrunk, with so many replays each. Others are cut at their moment."""
+"""So many kinds of failures are shrunk, with so many replays each. Others are only cut."""
 
 CONFIG = Config(snapshot_every=0, client_limit_ms=600_000, session_timeout_ms=6_000_000)
 """No client gives up, so each command must get an answer."""
@@ -49,7 +49,7 @@ SNAPSHOT_EVERY = 8
 class Result(Struct, frozen=True):
     """The result of a named scenario, or of a random run, whose name is "random".
 
-    sentence: why it has not passed, or "". was_run: False after the node has hung in an earlier one.
+    sentence: why it has not passed, or "". was_run: False if the node hung in an earlier one.
     found: the failure, with the actions that repeat it; None if the run can't be shown.
     like: the title of the first result that has violated the same property, if that is another one.
     """

@@ -79,7 +79,7 @@ sleep 60
 
 
 @pytest.mark.parametrize(
-    ("words", "sentence"),
+    "words, sentence",
     [
         ("--node raft", "must be module:Class or file.py:Class"),
         ("--node missing.py:Raft", "there is no file"),

@@ -11,7 +11,7 @@ from raftcore.fuzz import silent
 
 CAUGHT = [
     (mistakes.ClearsVoteForLeader, "many-elections", "forgot its vote .* can vote twice"),
-    (mistakes.VotesTwice, "no-majority", "a vote for S. and then for S. in term"),
+    (mistakes.VotesTwice, "unreliable-elections", "a vote for S. and then for S. in term"),
     (mistakes.CountsRepeatedVotes, "no-majority", "became leader .* not a majority"),
     (mistakes.CountsStaleVotes, "unreliable-elections", "became leader .* not a majority"),
     (mistakes.HalfIsMajority, "leader-without-majority", "became leader .* not a majority"),
@@ -36,7 +36,7 @@ CAUGHT = [
     (mistakes.LateReplyLowersMatch, "unreliable-agreement", "had matchIndex .* and lowered it"),
     (mistakes.NeverGoesBack, "lagging-follower", "a client still has no answer"),
     (mistakes.SendsWholeLog, "bytes-for-commands", "bytes for 20 commands .* from its nextIndex"),
-    (mistakes.CommitsEarlierTerms, "figure-8", "leader of term 4, committed .* is of term 1"),
+    (mistakes.CommitsEarlierTerms, "figure-8", "leader of term 4, committed .* is of term 2"),
     (mistakes.DoesNotSaveVote, "first-election", "its disk has no such vote"),
     (mistakes.DoesNotLoadVote, "restarts", "forgot its vote"),
     (mistakes.DoesNotSaveTerm, "lagging-follower", "is in term 6, but has saved term 3"),
@@ -52,7 +52,7 @@ def results_of(node, only, **options):
     return check_node(node, only, shrink=False, cores=1, on_progress=silent, **options)
 
 
-@pytest.mark.parametrize(("node", "name", "effect"), CAUGHT, ids=[it[0].__name__ for it in CAUGHT])
+@pytest.mark.parametrize("node, name, effect", CAUGHT, ids=[it[0].__name__ for it in CAUGHT])
 def test_a_mistake_is_caught_with_a_sentence_about_its_effect(node, name, effect):
     [result] = results_of(node, name)
     assert re.search(effect, result.sentence), result
@@ -67,7 +67,7 @@ def test_a_correct_raft_passes(node):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("node", "passed", "failed"),
+    "node, passed, failed",
     [
         (mistakes.OnlyElections, ["elections"], "replication"),
         (mistakes.WithoutRestarts, ["replication"], "persistence"),

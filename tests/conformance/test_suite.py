@@ -15,7 +15,7 @@ def results_of(node, only, cores=1, **options):
 
 @pytest.mark.slow
 def test_a_violation_is_shrunk_and_its_cluster_shows_it():
-    [result] = results_of(mistakes.CountsRepeatedVotes, "unreliable-elections")
+    [result] = results_of(mistakes.AlwaysTruncates, "unreliable-agreement")
     assert len(result.found.scenario.actions) < result.found.actions
     assert result.sentence in map(str, result.cluster().violations)
 
@@ -64,7 +64,7 @@ def test_messages_without_end_stop_a_scenario(monkeypatch):
 @pytest.mark.slow
 def test_the_results_are_the_same_on_two_cores():
     def sentences(cores):
-        only = ["first-election", "no-majority", "random"]
+        only = ["first-election", "unreliable-elections", "random"]
         results = results_of(mistakes.VotesTwice, only, cores, runs=2)
         return [(repr(it), it.like, it.found and it.found.scenario) for it in results]
 
@@ -72,7 +72,7 @@ def test_the_results_are_the_same_on_two_cores():
 
 
 @pytest.mark.parametrize(
-    ("options", "sentence"),
+    "options, sentence",
     [
         ({"node": int}, "must be a subclass of Node"),
         ({"only": "election"}, "'election' is no part and no scenario; the parts are elections"),

@@ -17,8 +17,8 @@ from threading import main_thread
 import msgspec
 from msgspec import Struct
 
-from raftcore.cluster.viewers import viewer
 from raftcore._support.stopwatch import Stopwatch
+from raftcore.cluster.viewers import viewer
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import grade, no_points

@@ -135,7 +135,7 @@ def check_node(
             show("shrinking the failures")
             with closing(map_seeds(work, list(failures), min(count, len(failures)))) as shrunk:
                 for place, found in shrunk:
-                    results[place] = _with_failure(results[place], replace(found, rules=rules))
+                    results[place] = _with_failure(results[place], found)
         show(f"{sum(it.passed for it in results)} of {len(results)} passed")
     return results
 
@@ -230,6 +230,9 @@ def _results(jobs: Sequence[_Job], outcomes: Sequence[Outcome], rules: Rulebook)
 
 
 def _with_failure(result: Result, found: Counterexample) -> Result:
+    """The failure gets the node of this process, since a worker knows only a copy of it."""
+    scenario = replace(found.scenario, rules=result.rules.names())
+    found = replace(found, scenario=scenario, rules=result.rules)
     return replace(result, sentence=str(found.violation), found=found)
 
 

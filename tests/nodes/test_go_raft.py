@@ -1,0 +1,41 @@
+"""A Raft that was written in Go from the guide alone passes the tests, and plays in the lab."""
+
+import os
+import shutil
+
+import pytest
+from helpers.go_raft import build_go_raft
+
+from raftcore import Cluster
+from raftcore.conformance import check_node
+from raftcore.nodes import Program
+from widgets import to_html
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def program(tmp_path_factory: pytest.TempPathFactory) -> Program:
+    if not shutil.which("go"):
+        (pytest.fail if os.environ.get("CI") else pytest.skip)("Go is not installed")
+    return build_go_raft(tmp_path_factory.mktemp("go"))
+
+
+def test_it_passes_every_scenario(program: Program):
+    results = check_node(program, runs=5, cores=1, on_progress=lambda _: None)
+    assert len(results) > 30
+    assert [(it.name, it.sentence) for it in results if not it.passed] == []
+
+
+def test_its_run_can_be_forked_and_exported(program: Program, tmp_path):
+    with Cluster(size=3, node=program) as cluster:
+        cluster.client("C1").set("x", "1")
+        leader, moment_ms = cluster.leader, cluster.now_ms
+        cluster.run_for(10)
+        cluster.crash(leader)
+        cluster.run_for(1_000)
+        with cluster.fork(at_ms=moment_ms) as fork:
+            fork.run_for(1_000)
+            assert fork.leader == leader != cluster.leader
+    to_html(cluster, tmp_path / "run.html")
+    assert (tmp_path / "run.html").stat().st_size

@@ -6,10 +6,12 @@ from random import Random
 
 import pytest
 from helpers.monitors import monitor_without_fast_path, state_of
+from helpers.plain_raft import PlainRaft
 from helpers.random_events import EVENT_TYPES, RandomEvents, type_of
 from helpers.recorded_runs import run_of
 from helpers.trace_builder import TraceBuilder, no_op, put
 
+from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.monitor import Monitor
 from raftcore.vocabulary import events as ev
@@ -115,7 +117,9 @@ def test_correct_events_are_not_passed_to_all_invariants() -> None:
 # ---- compared with all invariants
 
 SERVERS = [f"S{number}" for number in range(1, 10)]
-RUNS = 20
+RUNS = 21
+"""Random runs of the built-in Raft, and last a run of another one."""
+
 FAST_TYPES = (ev.EntriesAppended, ev.Synced, ev.Committed, ev.Applied, AppendEntriesReply)
 
 
@@ -129,9 +133,20 @@ def compare(
     assert state_of(fast) == state_of(full)
 
 
+class ForgetsVote(PlainRaft):
+    def follow(self, leader: str) -> None:
+        print("following", leader)
+        self.voted_for = None
+        super().follow(leader)
+
+
 @cache
 def events_of(seed: int) -> Sequence[ev.Event]:
-    return tuple(run_of(seed).trace)
+    if seed != RUNS - 1:
+        return tuple(run_of(seed).trace)
+    cluster = Cluster(size=3, node=ForgetsVote)
+    cluster.client("C1").set("x", "1")
+    return tuple(cluster.trace)
 
 
 @cache

@@ -35,6 +35,7 @@ from raftcore.recording import Recording
 from raftcore.study.run_tables import write_parquet
 from raftcore.vocabulary.actions import Crash
 from widgets import Lab, to_html
+from widgets.play.branch import Branch
 from widgets.play.player import Player, _players
 from widgets.play.player_commands import handle_command
 
@@ -106,7 +107,7 @@ def test_an_action_for_later_is_scheduled_in_the_run_and_its_forks_or_in_neither
 def test_interrupts_of_cells_beside_a_lab_that_plays_change_no_run():
     chance = Random(3)
     cluster = Cluster(3, 4)
-    with timer() as alarm, Lab(cluster) as lab:
+    with Lab(cluster) as lab, timer() as alarm:  # after a failure, nothing interrupts the closing
         lab.speed = 10
         cells: list[Callable[[], object]] = [
             lambda: cluster.run_for(200),
@@ -132,6 +133,20 @@ def test_interrupts_of_cells_beside_a_lab_that_plays_change_no_run():
         wait_until(lambda: cluster.now_ms > began_ms)
     assert is_repeatable(cluster)
     assert len(cluster.recording.events) == len(cluster.trace)
+
+
+@pytest.mark.slow
+def test_a_lab_that_was_interrupted_while_it_read_new_events_reads_each_once(run: Cluster):
+    def read(branch: Branch) -> object:
+        report = branch.checker.report_at(len(run.trace), paused=False)
+        return report, branch.checker._history.first(99), branch.notable_events._found
+
+    expected = read(Branch(1, run))
+    for line in moments(lambda: read(Branch(1, run)), 30):
+        branch = Branch(1, run)
+        with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
+            read(branch)
+        assert read(branch) == expected, f"interrupted at line {line}"
 
 
 @pytest.mark.slow

@@ -9,6 +9,7 @@ from typing import Literal, TypeAlias, get_args
 
 from msgspec import Struct
 
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
@@ -85,6 +86,15 @@ class NotableEvents:
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
         """Read the events up to this position. violations: all that are known."""
+        with Uninterrupted():  # else some events would be read twice
+            self._read_up_to(end)
+        found = (
+            NotableEvent(it.detected_at_position, it.violation.at_ms, "violation")
+            for it in violations
+        )
+        self._found["violation"] = sorted(found, key=_position)
+
+    def _read_up_to(self, end: int) -> None:
         for position, event in enumerate(self._trace[self._position : end], self._position):
             if type(event) is events.MessageSent:  # nearly half of all events
                 if type(event.message) is ClientReply:
@@ -96,11 +106,6 @@ class NotableEvents:
             ):
                 self._found[kind].append(NotableEvent(position, event.at_ms, kind))
         self._position = max(self._position, end)
-        found = (
-            NotableEvent(it.detected_at_position, it.violation.at_ms, "violation")
-            for it in violations
-        )
-        self._found["violation"] = sorted(found, key=_position)
 
     def _kind_of(self, event: Event) -> NotableKind | None:
         match event:

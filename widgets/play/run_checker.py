@@ -8,6 +8,7 @@ from math import inf
 from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.linearizability import KEY_VALUE, Result, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
@@ -198,9 +199,10 @@ class RunChecker:
     def _catch_up(self) -> bool:
         """Read the new events; whether invariants are checked in this run."""
         events = self.run.trace[self._position :]
-        self._history.absorb(events)
-        self._liveness.absorb(events)
-        self._position += len(events)
+        with Uninterrupted():  # else some events would be read twice
+            self._history.absorb(events)
+            self._liveness.absorb(events)
+            self._position += len(events)
         results = self._adapter.invariant_results()
         if results is None:
             return False

@@ -168,7 +168,7 @@ class Simulation:
         more than SLICE things; False when nothing is left to happen.
         """
         with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-            return self._step()
+            return self._step(LONGEST_MS)
 
     def step_to(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
         """Step once, or until there is an event of these kinds, but no more than SLICE times; False
@@ -182,7 +182,7 @@ class Simulation:
         assert trace is not None  # the view has been read
         for _ in range(SLICE if kinds else 1):
             before = len(trace)
-            if self._next_ms > until_ms or not self._step():
+            if not self._step(min(until_ms, LONGEST_MS)):
                 return False
             if not kinds.isdisjoint(map(type, trace[before:])):
                 break
@@ -270,11 +270,11 @@ class Simulation:
                 )
             self._advance_time(next_ms, 1)
 
-    def _step(self) -> bool:
+    def _step(self, until_ms: float) -> bool:
         before = len(self._trace) if self._trace is not None else 0
         for _ in range(SLICE):  # the timers of a node may run out for ever without any event
             next_ms = self._next_ms
-            if next_ms == math.inf:
+            if next_ms > until_ms:
                 return False
             self._advance_time(next_ms, 1)
             if self._trace is None or len(self._trace) > before:

@@ -56,7 +56,10 @@ class Program:
         timeout_s: float = 10.0,
         has_pre_vote: bool = False,
     ) -> None:
-        given: object = shlex.split(command) if isinstance(command, str) else command
+        try:
+            given: object = shlex.split(command) if isinstance(command, str) else command
+        except ValueError:  # a quote is not closed
+            given = None
         words = list(given) if isinstance(given, list | tuple) else [given]
         if not words or not all(isinstance(word, str | Path) for word in words):
             raise ConfigError(

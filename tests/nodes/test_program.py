@@ -105,7 +105,7 @@ def test_a_program_that_does_not_start_ends_those_that_did(tmp_path):
     assert running([int((tmp_path / "id").read_text())]) == []
 
 
-@pytest.mark.parametrize("command", [[], "", None, [1], 5])
+@pytest.mark.parametrize("command", [[], "", "./bob's-raft", None, [1], 5])
 def test_what_is_no_command_is_refused(command):
     with pytest.raises(ConfigError, match="is not a command"):
         Program(command)

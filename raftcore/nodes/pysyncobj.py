@@ -242,8 +242,11 @@ def _write(message: Message) -> dict[str, Any] | None:
                 "prevLogIdx": index + 1 if prev_term or not index else None,
                 "prevLogTerm": prev_term,
             }
-        case AppendEntriesReply(success=success) if success or message.conflict_index:
-            index = message.match_index + 2 if success else message.conflict_index + 1
-            outcome = {"success": success, "reset": not success}
-            return {"type": "next_node_idx", "next_node_idx": index, **outcome}
+        case AppendEntriesReply(success=success):
+            # another Raft may refuse without a hint; with neither index, it refuses an earlier term
+            refused = message.conflict_index or message.prev_log_index
+            if success or refused:
+                index = message.match_index + 2 if success else refused + 1
+                outcome = {"success": success, "reset": not success}
+                return {"type": "next_node_idx", "next_node_idx": index, **outcome}
     return None

@@ -8,6 +8,7 @@ import threading
 from importlib import import_module
 
 import pytest
+from helpers.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, Cluster, Config, Role, RuleError
 from raftcore.nodes import PySyncObj
@@ -39,6 +40,14 @@ def test_it_repairs_logs_together_with_the_built_in_raft(leader):
     assert cluster.leader == leader
     assert {server.commit_index for server in cluster.view.servers.values()} == {4}
     assert cluster.violations == ()
+
+
+def test_it_repairs_the_log_of_a_node_that_refuses_without_a_hint():
+    logs = {"S1": "1 3 3", "S2": "1 2"}
+    cluster = Cluster(size=2, node={"S1": PySyncObj, "S2": PlainRaft}, logs=logs)
+    cluster.time_out("S1")
+    cluster.run_for(1_000)
+    assert cluster.view.servers["S2"].commit_index == 4
 
 
 def test_a_leader_that_is_cut_off_is_a_follower_before_it_is_a_candidate():

@@ -1,10 +1,10 @@
 """The command `python -m raftcore test`, which tests a whole Raft of anyone."""
 
 import argparse
-import pkgutil
 import re
 import sys
 from collections.abc import Iterator, Sequence
+from importlib import import_module
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
@@ -77,12 +77,14 @@ def load_node(name: str) -> NodeType:
         if not file.is_file():
             raise ConfigError(f"--node {name}: there is no file {file}")
         module = file.stem
+        if "." in module:
+            raise ConfigError(f"--node {name}: rename the file, since a module's name has no dot")
         sys.path.insert(0, str(file.parent))  # as for a script, which may import its neighbours
     try:
-        node: NodeType = pkgutil.resolve_name(f"{module}:{attribute}")
+        node: NodeType = getattr(import_module(module), attribute)
     except RaftLabError:
         raise
-    except Exception as error:  # noqa: BLE001  the module is the user's
+    except (Exception, SystemExit) as error:  # noqa: BLE001  sys.exit(0) must not look like a pass
         taken = getattr(sys.modules.get(module), "__file__", None)
         where = f" (in {taken})" if taken else ""
         raise ConfigError(

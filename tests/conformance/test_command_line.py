@@ -29,8 +29,8 @@ def command(tmp_path, monkeypatch, capsys):
 
 
 def test_a_correct_node_in_a_file_passes_and_leaves_no_page(command):
-    Path("own_raft.py").write_text("from helpers.plain_raft import PlainRaft as Mine\n")
-    code, output = command("--node", "own_raft.py:Mine", "--only", "first-election")
+    Path("own-raft.py").write_text("from helpers.plain_raft import PlainRaft as Mine\n")
+    code, output = command("--node", "own-raft.py:Mine", "--only", "first-election")
     assert code == 0
     assert "\n1 of 1 passed\n" in output
     assert not Path("raft-failures").exists()
@@ -93,5 +93,15 @@ sleep 60
 )
 def test_bad_input_gets_a_sentence_and_the_exit_code_2(command, words, sentence):
     code, output = command(*words.split())
+    assert code == 2
+    assert sentence in output
+
+
+@pytest.mark.parametrize(
+    "file, sentence", [("exits.py", "can't be imported: SystemExit"), ("raft.v2.py", "has no dot")]
+)
+def test_a_file_that_can_not_be_imported_is_bad_input(command, file, sentence):
+    Path(file).write_text("raise SystemExit(0)\n")
+    code, output = command("--node", f"{file}:Raft")
     assert code == 2
     assert sentence in output

@@ -11,6 +11,7 @@ from random import Random
 
 from msgspec import msgpack
 
+from raftcore.checks.liveness.convergence import uncommitted_on_majority
 from raftcore.cluster.cluster import Cluster, repeat_run
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
@@ -72,7 +73,9 @@ class Script:
 
     def _wait(self, name: str, why_not: Callable[[ClusterView], str]) -> None:
         if not self.run(LIMIT_MS, lambda view: not why_not(view)):
-            raise node_error(f"after {LIMIT_MS:,} ms, {why_not(self.cluster.view)}", name)
+            view = self.cluster.view
+            more = uncommitted_on_majority(view) if name == NO_ANSWER else ""
+            raise node_error(f"after {LIMIT_MS:,} ms, {why_not(view)}{more}", name)
 
     # ---- faults
 

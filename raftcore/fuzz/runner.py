@@ -17,6 +17,7 @@ from raftcore.checks.liveness.convergence import (
     CONVERGENCE,
     NotConverged,
     convergence_limit_ms,
+    uncommitted_on_majority,
 )
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
@@ -297,7 +298,8 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
             if not_live.property == CONVERGENCE
             else ""
         )
-        return Violation(not_live.property, cluster.now_ms, f"{after}{not_live.sentence}", (), ())
+        sentence = f"{after}{not_live.sentence}{uncommitted_on_majority(cluster.view)}"
+        return Violation(not_live.property, cluster.now_ms, sentence, (), ())
     if not _counts(LINEARIZABILITY, wanted, cluster):
         return None
     result = check(history(cluster), KEY_VALUE, MAX_CHECK_STEPS)

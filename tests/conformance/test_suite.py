@@ -35,6 +35,12 @@ def test_an_unmet_expectation_is_cut_at_its_moment():
     assert cluster.totals.term == 2
 
 
+@pytest.mark.slow
+def test_a_random_run_says_that_the_leader_does_not_commit_what_a_majority_has():
+    [result] = results_of(mistakes.RepliesWithoutMatchIndex, "random", runs=1, shrink=False)
+    assert "although a majority has it: its matchIndex for" in result.sentence
+
+
 def test_a_scenario_that_passed_has_a_cluster_too():
     [result] = results_of(PlainRaft, "agreement")
     assert result.passed

@@ -143,6 +143,11 @@ class SuccessMeansWholeLog(PlainRaft):
         super().handle_append_entries_reply(replace(reply, match_index=self.last_index))
 
 
+class RepliesWithoutMatchIndex(PlainRaft):
+    def answer_append_entries(self, request):
+        return replace(super().answer_append_entries(request), match_index=0)
+
+
 class AppliesFromZero(PlainRaft):
     def apply(self, index, entry):
         super().apply(index - 1, entry)

@@ -14,6 +14,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event
+from raftcore.vocabulary.quorum import is_quorum
 
 CONVERGENCE, ANSWERED = "Convergence", "Answered"
 
@@ -177,6 +178,34 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
                 ),
             )
     return unfinished_change(leader)
+
+
+def uncommitted_on_majority(view: ClusterView) -> str:
+    """A clause to add to a sentence if the leader has committed nothing in its term, although a
+    majority has its first entry (§5.3); otherwise "".
+    """
+    leader = view.latest_leader
+    if not leader:
+        return ""
+    term, log = leader.current_term, leader.log
+    own = (it for it in range(log.base_index, log.last_index + 1) if log.term_at(it) == term)
+    if (index := next(own, 0)) <= leader.commit_index:
+        return ""
+    holders = [
+        it.id
+        for it in view.servers.values()
+        if it.log.base_index <= index <= it.log.last_index and it.log.term_at(index) == term
+    ]
+    if not is_quorum(leader.configuration, holders):
+        return ""
+    clause = f"; {leader.id} has not committed its own entry {index}, although a majority has it"
+    for name in holders:
+        if (known := leader.progress.get(name)) and known.match_index < index:
+            return (
+                f"{clause}: its matchIndex for {name} is {known.match_index}, and the match_index "
+                "of a successful reply must raise it"
+            )
+    return clause
 
 
 def unfinished_change(leader: ServerView) -> NotConverged | None:

@@ -204,7 +204,7 @@ def test_server_whose_disk_lied_catches_up_under_the_same_leader(compacts: bool)
     ]
     assert refusals
     assert all(
-        f"{leader} retries from an earlier index" in why_refused(refusal) for refusal in refusals
+        f"{leader} must retry from an earlier index" in why_refused(refusal) for refusal in refusals
     )
     assert "Monotonic Match" not in {violation.property for violation in cluster.violations}
 

@@ -50,20 +50,21 @@ _VOTES_BRIEFLY = {
         "refused after {activity} within the shortest election timeout (thesis 4.2.3)"
     ),
 }
+# These say what Raft requires of the leader, since another Raft may not do it.
 _APPENDS = {
     Reason.UNKNOWN: _UNKNOWN,
     Reason.STALE_TERM: (
-        "{server} is in a later term than {leader}, which steps down when it learns that. §5.1"
+        "{server} is in a later term than {leader}, which must step down when it learns that. §5.1"
     ),
     Reason.LOG_GAP: (
         "{server}'s log ends before index {prev}, which the new entries must follow; "
-        "{leader} retries from an earlier index. "
+        "{leader} must retry from an earlier index. "
         "§5.3"
     ),
     Reason.LOG_CONFLICT: (
         "{server}'s entry at index {prev}, which the new entries must follow, "
         "has another term than {leader}'s; {leader} "
-        "retries from an earlier index. §5.3"
+        "must retry from an earlier index. §5.3"
     ),
 }
 _DROPS = {

@@ -258,9 +258,10 @@ def elected_without_majority(
         missing := missing_majority(server.configuration, server.votes)
     ):
         return None
-    sentence = (
-        f"{event.server} became leader of term {event.term} with the votes of "
-        f"{join_with_and(server.votes)}, {missing}"
+    sentence = f"{event.server} became leader of term {event.term} " + (
+        f"with the votes of {join_with_and(server.votes)}, {missing}"
+        if server.votes
+        else "without having collected a vote as a candidate"
     )
     return invariant.violation(
         position, event, sentence, (event.server,), server.configured_at, *server.votes.values()

@@ -85,12 +85,12 @@ def sent(message: Message, number: int = 1, source: str = "S2", target: str = "S
             sent(AppendEntriesReply(4, "S2", False, 0, 7, reason=Reason.LOG_GAP)),
             (
                 "S2's log ends before index 7, which the new entries must follow; "
-                "S1 retries from an earlier index. §5.3"
+                "S1 must retry from an earlier index. §5.3"
             ),
         ),
         (
             sent(InstallSnapshotReply(4, "S2", 0, 0, False, reason=Reason.STALE_TERM)),
-            "S2 is in a later term than S1, which steps down when it learns that. §5.1",
+            "S2 is in a later term than S1, which must step down when it learns that. §5.1",
         ),
         (
             sent(InstallSnapshotReply(4, "S2", 7, 0, False, reason=Reason.LOG_GAP)),

@@ -276,6 +276,7 @@ interface TimingState {
   loss: number;
   election_timeout_ms: number[];
   heartbeat_ms: number;
+  has_fixed_timeouts: boolean;
   text: string;
   alarming: boolean;
 }

@@ -201,6 +201,7 @@ export function aboutControl(name, { pre_vote }) {
 
 /** Why a control is not offered. */
 export const REFUSALS = {
+  builtInOnly: "only the built-in Raft can do this, and this cluster has another one",
   noLeaderForChange: "there is no leader now, and only a leader can do this",
   otherChange: "another change of membership is in progress",
   noRoom: "the cluster has as many servers as it can",

@@ -8,6 +8,7 @@ const TIMING = {
   election_timeout_ms: [150, 300],
   heartbeat_ms: 50,
   text: "",
+  has_fixed_timeouts: false,
   alarming: false,
 };
 const turned = (name, value) => DIAL_FIELDS[name].change(value, TIMING);

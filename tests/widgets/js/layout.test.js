@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { noteWordings } from "../../../widgets/text/ring.js";
 import { apart, distanceTo, overlap } from "../../../widgets/views/ring/geometry.js";
-import { buttonBoxes, ringLayout } from "../../../widgets/views/ring/layout.js";
+import { buttonBoxes, clientBoxes, ringLayout } from "../../../widgets/views/ring/layout.js";
 import { placeNotes } from "../../../widgets/views/ring/notes.js";
 import { termLabel } from "../../../widgets/views/ring/servers.js";
 
@@ -92,6 +92,15 @@ test("each of five servers has room for its votes", () => {
     const [note] = placeNotes(whole(5, 274, 224), [{ id, wordings: noteWordings(candidate(id)) }]);
     assert.match(note.lines.join(" "), /^2 of 3 votes/);
   }
+});
+
+test("where there is room, no client covers the name of a node", () => {
+  const ring = whole(3, 240, 230);
+  const notes = names(3).map((id) => ({ id, wordings: [["MyRaft"]] }));
+  const boxes = placeNotes(ring, notes).flatMap(({ box }) => box ?? []);
+  assert.equal(boxes.length, 3);
+  for (const box of boxes)
+    for (const client of clientBoxes(ring)) assert.equal(overlap(box, client), 0);
 });
 
 test("notes cover neither servers nor each other", () => {

@@ -75,3 +75,19 @@ test("the help of Time out speaks of a majority only with pre-vote", () => {
   assert.match(aboutControl("time_out", { pre_vote: true }), /majority/);
   assert.doesNotMatch(aboutControl("time_out", { pre_vote: false }), /majority/);
 });
+
+test("a cluster with another Raft is offered no transfer and no change of members", () => {
+  const controls = [...MAIN, ...SECTIONS.flatMap((section) => section.controls)];
+  const names = (node) => {
+    const servers = [running("S1", { role: "leader", node }), running("S2")];
+    /** @type {any} */
+    const state = { servers, sides: [], membership: {}, can_add_server: true };
+    return controls
+      .filter((one) => isOffered(one, [state.servers[1]], state))
+      .map(({ name }) => name);
+  };
+  assert.deepEqual(
+    names("").filter((name) => !names("Etcd").includes(name)),
+    ["transfer", "learner", "remove", "add_server", "create_server"],
+  );
+});

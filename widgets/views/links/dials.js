@@ -13,6 +13,8 @@ import { DIALS } from "../../text/links.js";
  * }} Dial
  */
 
+const TIMEOUTS = ["timeout", "spread", "heartbeat"];
+
 /** @param {number[]} range */
 const width = ([least, most]) => most - least;
 
@@ -95,6 +97,7 @@ export function makeDials(send) {
       const value = dial.read(timing);
       setAttributes(input, { max: Math.max(dial.max, value) });
       input.value = String(value);
+      input.disabled = timing.has_fixed_timeouts && TIMEOUTS.includes(name);
       show(value);
     };
     return { node: html("label", { title: about }, label, input, output), input, reset };

@@ -3,7 +3,6 @@ whole cluster.
 """
 
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.config import Config
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.text.timing import timing_requirement_text
@@ -19,8 +18,8 @@ class LinksPanel(View):
     _css = read_assets("views/links/links_panel.css")
 
     def inputs(self, frame: Frame) -> object:
-        leader = frame.view.latest_leader
-        return tuple(frame.view.servers), leader and leader.id, frame.view.links, frame.view.config
+        view, leader = frame.view, frame.view.latest_leader
+        return tuple(view.servers), leader and leader.id, view.links, view.config, view.has_nodes
 
     def view_state(self, frame: Frame) -> LinksState:
         leader = frame.view.latest_leader
@@ -28,20 +27,22 @@ class LinksPanel(View):
             "servers": list(frame.view.servers),
             "leader": leader.id if leader else None,
             "links": links(frame.view),
-            "timing": timing_state(frame.view.config),
+            "timing": timing_state(frame.view),
         }
 
     def static_svg(self, view: ClusterView) -> str:
         return ""  # the ring shows the links
 
 
-def timing_state(config: Config) -> TimingState:
+def timing_state(view: ClusterView) -> TimingState:
+    config = view.config
     text, alarming = timing_requirement_text(config)
     return {
         "delay_ms": list(config.delay_ms),
         "loss": config.loss,
         "election_timeout_ms": list(config.election_timeout_ms),
         "heartbeat_ms": config.heartbeat_ms,
+        "has_fixed_timeouts": view.has_nodes,
         "text": text,
         "alarming": alarming,
     }

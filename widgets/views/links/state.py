@@ -13,6 +13,7 @@ class TimingState(TypedDict):
     loss: float
     election_timeout_ms: list[float]
     heartbeat_ms: float
+    has_fixed_timeouts: bool
     text: str
     alarming: bool
 

@@ -193,6 +193,15 @@ function clientPosition(ring, id) {
   return box ? middleOf(box) : { x: ring.width / 2, y: ring.height / 2 };
 }
 
+/** Where the clients of all servers stand. @param {Layout} ring @returns {Box[]} */
+export function clientBoxes(ring) {
+  return [...ring.clients.values()].map(({ x, y }) => ({
+    left: x - CLIENT.width / 2,
+    top: y - CLIENT.height / 2,
+    ...CLIENT,
+  }));
+}
+
 /** @param {Box} box @returns {Point} */
 export function middleOf({ left, top, width, height }) {
   return { x: left + width / 2, y: top + height / 2 };

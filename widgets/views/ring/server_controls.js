@@ -46,6 +46,11 @@ function leadersOf(state) {
   );
 }
 
+/** @param {RingState} state */
+function refusesForNodes(state) {
+  return state.servers.some((server) => server.node) ? REFUSALS.builtInOnly : "";
+}
+
 /** @typedef {(server: ServerState, state: RingState) => string} Refuses */
 
 /**
@@ -141,20 +146,21 @@ export const MAIN = [
     name: "transfer",
     type: "TransferLeadership",
     key: "l",
-    refuses: refusesTransfer,
+    refuses: (selected, state) => refusesForNodes(state) || refusesTransfer(selected, state),
     commands: ([target]) => [{ type: "TransferLeadership", target: target.id }],
   },
 ];
 
 /** @param {RingState} state */
 function refusesChange(state) {
+  if (refusesForNodes(state)) return refusesForNodes(state);
   if (!leadersOf(state).length) return REFUSALS.noLeaderForChange;
   return state.membership.changing ? REFUSALS.otherChange : "";
 }
 
 /** @param {RingState} state */
 function refusesServer(state) {
-  return state.can_add_server ? "" : REFUSALS.noRoom;
+  return refusesForNodes(state) || (state.can_add_server ? "" : REFUSALS.noRoom);
 }
 
 /**

@@ -24,6 +24,15 @@ def join_with_and(names: Iterable[str]) -> str:
     return f"{', '.join(most)} and {last}" if most else last
 
 
+def counted(count: int, thing: str) -> str:
+    """A number of things.
+
+    >>> counted(1, "key"), counted(2_000, "key")
+    ('1 key', '2,000 keys')
+    """
+    return f"{count:,} {thing}{'' if count == 1 else 's'}"
+
+
 def shorten(text: str | None) -> str:
     """A value, cut to MAX_LENGTH characters; "nothing" for None."""
     if text is None:

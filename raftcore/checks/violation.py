@@ -24,6 +24,10 @@ class Violation(Struct, frozen=True):
     evidence: tuple[int, ...]
     section: str = ""
 
+    def headline(self) -> str:
+        """What has happened, in a few words."""
+        return f"{self.property} is violated"
+
     def __str__(self) -> str:
         return (
             f"{self.property}{f' ({self.section})' if self.section else ''}, "
@@ -36,6 +40,9 @@ class RuleFailure(Violation, frozen=True):
 
     property: its short name, as in RuleError.finding.
     """
+
+    def headline(self) -> str:
+        return self.property
 
     def __str__(self) -> str:
         return f"{self.sentence}, at {self.at_ms:,.1f} ms"

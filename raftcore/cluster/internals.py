@@ -32,3 +32,8 @@ def begin_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -> 
     without: the places in `given_actions` of those that it does not repeat.
     """
     return cluster._begin_fork(at_ms, without)
+
+
+def ending_error(cluster: Cluster) -> str:
+    """The error that has interrupted a step, and so ended the run; "" if none has."""
+    return cluster._simulation.step_guard.cause

@@ -40,13 +40,14 @@ class StepGuard:
     Raises IncompleteStepError after an interrupted step.
 
     explain: returns the exception to raise for one that interrupts a step.
+    cause: the error that has interrupted a step; "" if none has.
     """
 
     def __init__(self, clock: Clock, explain: Callable[[BaseException], BaseException]) -> None:
         self._clock = clock
         self._explain = explain
         self._is_running = self._is_closed = False
-        self._cause = "a step is still running, and a rule can't act on its own run"
+        self.cause = ""
 
     def close(self) -> None:
         """Refuse all further steps."""
@@ -69,15 +70,16 @@ class StepGuard:
             self._is_running = False
             return
         cause = self._explain(error)
-        self._cause = f"{type(cause).__name__}: {cause}" if str(cause) else type(cause).__name__
+        self.cause = f"{type(cause).__name__}: {cause}" if str(cause) else type(cause).__name__
         if cause is not error:
             raise cause from None
 
     def _message(self) -> str:
         now_ms = self._clock.now_ms
+        cause = self.cause or "a step is still running, and a rule can't act on its own run"
         before_ms = max(ceil(now_ms) - 1, 0)
         return (
-            f"this run was interrupted half-way through a step at {now_ms:,g} ms ({self._cause}), "
+            f"this run was interrupted half-way through a step at {now_ms:,g} ms ({cause}), "
             "and can't continue. You can still look "
             f"at it, and fork(at_ms={before_ms}) makes a run that continues from the moment before"
         )

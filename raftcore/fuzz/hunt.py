@@ -10,6 +10,7 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.checks.format import counted
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
@@ -108,7 +109,7 @@ class Counterexample(Struct, frozen=True):
 
     def __str__(self) -> str:
         return (
-            f"seed {self.seed}: {self.violation}\n{len(self.scenario.actions)} actions, "
+            f"seed {self.seed}: {self.violation}\n{counted(len(self.scenario.actions), 'action')}, "
             f"shrunk from {self.actions}"
         )
 
@@ -224,13 +225,13 @@ def _shortest(
             show(f"seed {seed}: {_verdict(result, wanted)}{note}")
         elif signature in (None, failure.signature):
             show(
-                f"seed {seed}: {failure.violation.property} is violated; "
-                f"shrinking {len(failure.scenario.actions)} actions"
+                f"seed {seed}: {failure.violation.headline()}; "
+                f"shrinking {counted(len(failure.scenario.actions), 'action')}"
             )
             found = minimize(seed, failure, book, show)
             show(
-                f"seed {seed}: {found.violation.property} is violated after "
-                f"{len(found.scenario.actions)} actions"
+                f"seed {seed}: {found.violation.headline()} after "
+                f"{counted(len(found.scenario.actions), 'action')}"
             )
             best = min(best or found, found, key=lambda it: len(it.scenario.actions))
             signature, shrunk, enough = (

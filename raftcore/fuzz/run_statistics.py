@@ -1,6 +1,7 @@
 """Counts the results of many random runs: failures, exercised properties and situations."""
 
 from raftcore.checks.coverage import SITUATIONS
+from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import lacking_reports
@@ -56,7 +57,7 @@ class RunStatistics:
 
         `wanted`: the only property that was checked, or None for all.
         """
-        runs = f"{self.runs:,} run{'' if self.runs == 1 else 's'}"
+        runs = counted(self.runs, "run")
         unknown = f", {self.undecided:,} undecided" if self.undecided else ""
         skipped = self.not_checked
         if wanted in skipped:

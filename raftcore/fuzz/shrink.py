@@ -15,6 +15,7 @@ from typing import TypeAlias
 from msgspec import UNSET, msgpack
 from msgspec.structs import replace
 
+from raftcore.checks.format import counted
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.cluster.cluster import AnyRules
 from raftcore.custom_rules.rulebook import Rulebook
@@ -140,7 +141,7 @@ class Shrinker:
             self._refused.add(encoded)
             return False
         if len(shorter.scenario.actions) < len(failure.scenario.actions):
-            self._on_progress(f"shrinking: {len(shorter.scenario.actions)} actions")
+            self._on_progress(f"shrinking: {counted(len(shorter.scenario.actions), 'action')}")
         self.failure = shorter
         return True
 

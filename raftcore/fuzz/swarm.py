@@ -9,6 +9,7 @@ from functools import partial
 from msgspec import Struct
 
 from raftcore._support.stopwatch import Stopwatch
+from raftcore.checks.format import counted
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules
 from raftcore.custom_rules.errors import hide_wrapper_frames
@@ -52,7 +53,7 @@ class SwarmResult(Struct, frozen=True):
             for seed, failure in self.failed
             if isinstance(failure.violation, RuleFailure)
         ]
-        runs = f"{self.runs:,} run{'' if self.runs == 1 else 's'}"
+        runs = counted(self.runs, "run")
         return (
             f"{runs} in {self.seconds:,.0f} s: "
             f"{verdict or 'no violation'}{of_rules[-1] if of_rules else ''}"

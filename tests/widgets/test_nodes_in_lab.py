@@ -21,7 +21,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntriesReply, RequestVoteReply
 from widgets import Lab, to_html
-from widgets.page.html_export import invariants_text, run_facts
+from widgets.page.html_export import invariants_text, page_html, run_facts
 from widgets.play.frame import Frame
 from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import RunChecker
@@ -32,6 +32,7 @@ from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.event_feed.event_feed import EventFeed
 from widgets.views.lab_svg import lab_svg
+from widgets.views.links.links_panel import LinksPanel
 from widgets.views.log.log_grid import log_state
 from widgets.views.ring.ring import ring_state
 from widgets.views.sessions.sessions import Sessions
@@ -94,6 +95,18 @@ class Resigns(PlainRaft):
     def on_command(self, command):
         self.stop_timer("heartbeat")
         self.follow(None)
+
+
+class SkipsTheElection(PlainRaft):
+    def on_timer(self, name):
+        super().on_timer(name)
+        if self.role is Role.CANDIDATE:
+            self.start_leading()
+
+
+class HasTypo(PlainRaft):
+    def on_command(self, command):
+        raise ValueError("<typo>")
 
 
 class NoTimers(PlainRaft):
@@ -221,6 +234,28 @@ def test_a_faulty_node_is_shown_as_it_is(node, told, mixed, tmp_path):
 def test_the_read_modes_say_that_a_node_reads_through_its_log():
     usual = CommandBar().view_state(frame_of(eventful(PlainRaft)))["reads"][0]
     assert usual["about"].startswith("A server with another Raft puts this read into its log")
+
+
+def test_a_leader_that_never_was_a_candidate_is_not_said_to_have_votes():
+    cluster = Cluster(size=3, node=SkipsTheElection)
+    cluster.time_out("S1")
+    cluster.run_for(5)
+    assert cluster.violations[0].sentence == (
+        "S1 became leader of term 1 without having collected a vote as a candidate"
+    )
+
+
+def test_the_lab_and_the_page_show_the_error_that_has_ended_a_run():
+    cluster = eventful(HasTypo)
+    with Lab(cluster, playing=False) as lab:
+        assert "HasTypo raised ValueError: <typo>" in lab.notice
+    assert re.search("An error ends the run.*ValueError: &lt;typo&gt;", page_html(cluster))
+    assert "An error ends the run" not in page_html(Cluster(size=3, node=HasTypo))
+
+
+def test_the_timeouts_of_a_cluster_with_a_node_are_shown_as_fixed():
+    assert LinksPanel().view_state(frame_of(eventful(PlainRaft)))["timing"]["has_fixed_timeouts"]
+    assert not LinksPanel().view_state(frame_of(Cluster(size=3)))["timing"]["has_fixed_timeouts"]
 
 
 # ---- checks

@@ -16,9 +16,9 @@ from pathlib import Path
 from msgspec.structs import asdict
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.vacuity import exercised
-from raftcore.checks.violation import Violation
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
@@ -30,8 +30,8 @@ from widgets.page.narration import narrations_of
 from widgets.page.patches import rounded
 from widgets.page.replay_data import ReplayData, build_replay_data, microseconds
 from widgets.play.notable_events import NotableEvents
+from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import CheckReport, RunChecker
-from widgets.text.format import counted
 from widgets.timeline.drawing import browser_data, draw
 from widgets.timeline.series import STEP_MS, series_of
 from widgets.timeline_view import Timeline
@@ -68,7 +68,8 @@ POLICY = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inli
 def to_html(run: Run, path: str | Path) -> None:
     """Write one HTML page in which the run plays, without a kernel, a server or a network.
 
-    The page opens at the beginning of the run, or shortly before its first violation.
+    The page opens at the beginning of the run, or shortly before its first violation or the error
+    that has ended it.
     An existing file is replaced, whole or not at all. Raises ConfigError for what is no run or no
     path, FileError for a damaged recording, and OSError.
     """
@@ -99,7 +100,10 @@ def page_html(run: Run) -> str:
         "overview": overview_of(run, notable, checked),
     }
     lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
-    start_ms = max(min((it.at_ms for it in broken), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0)
+    failures = [(it.at_ms, it.headline(), it.sentence) for it in broken]
+    if error := adapt_run(run).ending_error:
+        failures.append((run.now_ms, "An error ends the run", error))
+    start_ms = max(min((it[0] for it in failures), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0)
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
     replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments}
     return PAGE.format(
@@ -107,7 +111,7 @@ def page_html(run: Run) -> str:
         title=escape(title),
         style=style(),
         facts=escape(" · ".join(run_facts(run))),
-        broken="".join(map(violation_html, broken)),
+        broken="".join(failure_html(*it) for it in failures),
         invariants=escape(invariants_text(checked)),
         left_out=escape(left_out(replay_data) + coarse_steps(run)),
         again=escape(
@@ -152,16 +156,10 @@ def invariants_text(checked: CheckReport) -> str:
     )
 
 
-def violation_html(violation: Violation) -> str:
-    """A violation, with a button that goes to its moment."""
-    go = (
-        '<button type="button" class="replay-button" '
-        f'data-go="{violation.at_ms!r}">{violation.at_ms:,.0f} ms</button>'
-    )
-    return (
-        f'<p class="replay-violation">{go} <b>{escape(violation.property)} is violated.</b> '
-        f"{escape(violation.sentence)}</p>"
-    )
+def failure_html(at_ms: float, headline: str, sentence: str) -> str:
+    """A violation or an error, with a button that goes to its moment."""
+    go = f'<button type="button" class="replay-button" data-go="{at_ms!r}">{at_ms:,.0f} ms</button>'
+    return f'<p class="replay-violation">{go} <b>{escape(headline)}.</b> {escape(sentence)}</p>'
 
 
 def run_facts(run: Run) -> Iterator[str]:

@@ -41,6 +41,7 @@ from widgets.play.pacer import start_pacer
 from widgets.play.pane import FrameObserver, Pane, RunMoment
 from widgets.play.playhead import Playhead
 from widgets.play.questions import OpenQuestion
+from widgets.play.run_adapter import adapt_run
 from widgets.play.schedule import Schedule
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.text.error_text import error_text, log_unexpected
@@ -84,7 +85,7 @@ class Player:
         self._root: Run | None = run
         self._playhead: Playhead | None = Playhead(run)
         self.playing, self.speed = False, DEFAULT_SPEED
-        self.notice = self.confirmation = ""
+        self.notice, self.confirmation = adapt_run(run).ending_error, ""
         self.closed = self._resumes_when_shown = False
         self._started = 0  # the later `play` was called, the higher
         self.clipboard = ClipboardText()

@@ -14,7 +14,13 @@ from raftcore import Cluster
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.codegen import as_code, as_test
-from raftcore.cluster.internals import TakesActions, act_now, begin_fork, given_actions
+from raftcore.cluster.internals import (
+    TakesActions,
+    act_now,
+    begin_fork,
+    ending_error,
+    given_actions,
+)
 from raftcore.cluster.simulation import GivenAction
 from raftcore.modelcheck import ModelPath
 from raftcore.statemachine.command_text import parse_command
@@ -87,6 +93,11 @@ class RunAdapter:
     def end_ms(self) -> float:
         """The latest time that a lab shows."""
         return self.run.now_ms
+
+    @property
+    def ending_error(self) -> str:
+        """The error that has ended the run; "" if none has. A file does not keep it."""
+        return ending_error(self._source) if self._source else ""
 
     def read_new_events(self) -> None:
         """Show what has happened in a live cluster up to now."""

@@ -1,4 +1,4 @@
-"""Shortened text, amounts and ranges."""
+"""Shortened text and ranges."""
 
 LONGEST = 200
 
@@ -16,12 +16,3 @@ def span(bounds: tuple[float, float]) -> str:
     """A range of milliseconds: "10–20 ms", or "40 ms" when both ends are one."""
     low, high = bounds
     return f"{low:g} ms" if low == high else f"{low:g}–{high:g} ms"
-
-
-def counted(count: int, thing: str) -> str:
-    """A number of things.
-
-    >>> counted(1, "key"), counted(2_000, "key")
-    ('1 key', '2,000 keys')
-    """
-    return f"{count:,} {thing}{'' if count == 1 else 's'}"

@@ -11,11 +11,11 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.checks.format import counted
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import Action, CreateServer, SetLink, Submit
 from widgets.text.commands import command_text, done_text
-from widgets.text.format import counted
 from widgets.text.narration import clients, deliveries, elections, faults, replication
 from widgets.text.narration.moment import EventContext, Moment, Narration
 

@@ -3,6 +3,7 @@ progress.
 """
 
 from raftcore.checks.coverage import Situation
+from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.linearizability import Result, Verdict
@@ -14,7 +15,7 @@ from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.run_checker import LINEARIZABLE, CheckReport, UncheckedLeaseReads, ViolationReport
 from widgets.text.events import event_text
-from widgets.text.format import clip, counted
+from widgets.text.format import clip
 from widgets.text.tooltips import LINEARIZABILITY
 from widgets.views.base import View
 from widgets.views.checks.state import (

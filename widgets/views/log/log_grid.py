@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
+from raftcore.checks.format import counted
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
 from raftcore.vocabulary.basic_types import FollowerState, Index, ServerId
@@ -26,7 +27,6 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
 from widgets.text.commands import command_label, entry_text
-from widgets.text.format import counted
 from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
 from widgets.views.base import View
 from widgets.views.log.log_svg import log_svg

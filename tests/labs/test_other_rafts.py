@@ -11,6 +11,7 @@ from helpers.paths import ROOT
 from raftcore.course import Tutorial
 from raftcore.fuzz import hunt
 from raftcore.nodes import Etcd
+from raftcore.vocabulary.commands import Set
 
 LAB = "14_other_rafts.ipynb"
 
@@ -78,3 +79,23 @@ def test_a_hunt_without_choices_finds_the_forgotten_vote_first():
     found = hunt(node=Tutorial, cores=1)
     assert found
     assert found.violation.property == "Vote Once"
+
+
+def test_the_progress_of_the_first_hunt_names_the_mistake_and_its_one_action(answers):
+    said: list[str] = []
+    found = hunt(
+        node=Tutorial, faults=answers["FAULTS"], on_progress=said.append, **answers["QUICK"]
+    )
+    assert said[-1] == "seed 0: Entry is applied wrongly after 1 action"
+    assert "1 action, shrunk from" in str(found)
+
+
+def test_the_first_command_goes_straight_to_the_leader_and_waits_there_for_a_heartbeat():
+    cluster = names_after(cells_with("run_until_elected()\ncluster.c").split("lab =")[0])["cluster"]
+    leader, begun_ms = cluster.leader, cluster.now_ms
+    before = cluster.view.servers[leader].log.last_index
+    cluster.run_until(lambda view: view.servers[leader].log.last_index > before)
+    assert cluster.now_ms - begun_ms <= cluster.config.delay_ms[1]
+    assert cluster.view.servers[leader].log[before + 1].command == Set("x", "1")
+    cluster.run_for(5)
+    assert not any(getattr(it.message, "entries", ()) for it in cluster.view.messages.values())

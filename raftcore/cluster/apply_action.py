@@ -13,6 +13,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore.cluster.apply_message_action import MESSAGE_HANDLERS
+from raftcore.cluster.name_reuse import why_name_is_taken
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.world import SimWorld
 from raftcore.consensus.extensions.transfer import why_no_transfer
@@ -270,16 +271,19 @@ def apply_create_server(world: SimWorld, action: act.CreateServer) -> None:
     """Create a server with an empty disk that is in no configuration."""
     world.require_built_in("change its membership")
     name = action.server
-    if name in world.servers:
+    is_new = name not in world.servers
+    if not is_new and (why := why_name_is_taken(world, name)):
         raise ControlError(
-            f"{name} exists already; choose another name, for example S{len(world.servers) + 1}"
+            f"{name} exists already, and can't be replaced: {why}; "
+            f"choose another name, for example S{len(world.servers) + 1}"
         )
-    if len(world.servers) == MAX_SERVERS:
+    if is_new and len(world.servers) == MAX_SERVERS:
         raise ControlError(f"this cluster has {MAX_SERVERS} servers, which is the maximum")
     world.emit_action(action)
     if world.emit:
         world.emit(Created(world.now_ms, name))
-    world.server_ids.append(name)
+    if is_new:
+        world.server_ids.append(name)
     world.add_server(name)
 
 
@@ -291,6 +295,7 @@ def apply_change_membership(world: SimWorld, action: act.ChangeMembership) -> No
     leader = world.leader_for_change(action.configuration)
     _check_inbox(leader)
     world.emit_action(action)
+    world.note_voters(action.configuration)
     leader.receive(ProposeConfChange(action.configuration))
 
 

@@ -472,7 +472,8 @@ class Cluster(ActionMethods):
     def create_server(self, server: ServerId | None = None) -> ServerId:
         """Create a server with an empty disk, and return its name.
 
-        It becomes a member by a change of the membership.
+        It becomes a member by a change of the membership. It may replace a crashed server, once all
+        others know that this was removed, and none of its messages is on its way.
         """
         with self._lock:
             names = self._world.servers

@@ -364,6 +364,14 @@ class SimNetwork:
                 )
             )
 
+    def has_message_from(self, source: Address) -> bool:
+        """Whether a message of this sender is held or in flight."""
+        # without a trace, only the planned method of a link tells where a message comes from
+        links = self._directions.get(source, {}).values()
+        return any(flight.source == source for flight in self.held.values()) or any(
+            getattr(planned[2], "__self__", None) in links for planned in self.clock.queue
+        )
+
     # ---- actions on one message
 
     def find(self, number: int) -> MessageSent | None:

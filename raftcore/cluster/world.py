@@ -108,6 +108,9 @@ class SimWorld:
         self.custom_rules = rules.custom_code()
         """All custom rules since the start, by what errors call them."""
         self._initial_configuration = Configuration(voters=tuple(self.server_ids))
+        self.sole_voters: set[ServerId] = set()
+        """The servers that may have been the only voter of some configuration."""
+        self.note_voters(self._initial_configuration)
         self._healthy_disk = DiskState(config.sync_ms)
         self._seed = scenario.seed
         self._draws: dict[ServerId, Callable[[], float]] = {}
@@ -350,6 +353,11 @@ class SimWorld:
         ):
             for server in self.servers.values():
                 server.set_config(config)
+
+    def note_voters(self, configuration: Configuration) -> None:
+        """Take note of a configuration that servers may come to use."""
+        if len(configuration.voters) == 1:
+            self.sole_voters.update(configuration.voters)
 
     def emit_action(self, action: act.Action) -> None:
         """Emit the event that this action was taken."""

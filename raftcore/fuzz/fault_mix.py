@@ -14,6 +14,9 @@ from raftcore.vocabulary.validation import as_list
 RARE = ("messages", "timers", "timing", "initial_logs")
 """Kinds of faults that a quarter of the runs have."""
 
+RECOVERIES = ("rejoins", "lost_entries", "promotions", "long_snapshots")
+"""Kinds of faults that end a run. One run in 16 has one of them."""
+
 
 class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     """The weight of each kind of fault: 0 never, 1 as often as usual, 3 three times as often.
@@ -40,6 +43,14 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     - initial_logs: the run starts with logs that former leaders have left
     - partial_partitions: at the end, links are cut for good so that one quorum stays connected
 
+    Most runs whose mix has some of the following kinds end with one of them. Only the built-in Raft
+    has them. The last two need three servers, the others two.
+
+    - rejoins: a server is removed, and added again under its name with an empty disk
+    - lost_entries: a follower loses entries that it has acknowledged, and that all other voters have
+    - promotions: a learner does not hear that it has become a voter, and the leader goes away
+    - long_snapshots: a leader commits commands and takes snapshots while it sends an older one
+
     Raises ConfigError.
     """
 
@@ -63,6 +74,10 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     timers: int = 1
     initial_logs: int = 1
     partial_partitions: int = 1
+    rejoins: int = 1
+    lost_entries: int = 1
+    promotions: int = 1
+    long_snapshots: int = 1
 
     def __post_init__(self) -> None:
         for kind in self.__struct_fields__:
@@ -114,15 +129,15 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         """A random mix without some kinds, since a frequent fault can hide the effects of another
         (swarm testing, Groce et al. 2012).
 
-        rare: draws the RARE kinds, so that these do not change the random numbers of all other
-        runs.
+        rare: draws the RARE kinds and the RECOVERIES, so that these do not change the random
+        numbers of all other runs.
         """
         mix = {
             kind: random.choice([0, 0, 1, 3])
             for kind in cls.__struct_fields__
-            if kind not in (*RARE, "partial_partitions")
+            if kind not in (*RARE, *RECOVERIES, "partial_partitions")
         }
         has_rare = rare.choice([0, 0, 0, 1])
-        return cls(
-            **(mix | {"commands": 1} | {kind: has_rare * rare.choice([0, 1, 1]) for kind in RARE})
-        )
+        mix |= {"commands": 1} | {kind: has_rare * rare.choice([0, 1, 1]) for kind in RARE}
+        recovery = rare.choice(RECOVERIES) if rare.random() < 1 / 16 else None
+        return cls(**(mix | {kind: int(kind == recovery) for kind in RECOVERIES}))

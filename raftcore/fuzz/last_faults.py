@@ -35,14 +35,7 @@ class LastFaults(FaultInjector):
             if not followers:
                 return
             follower = self.random.choice(followers)
-            cluster.crash(follower)
-            self._write_and_compact(leader)
-            cluster.restart(follower)
-            cluster.run_until(
-                lambda view: _sends_snapshot(view, leader, follower),
-                self.election_wait_ms,
-                {ProgressChanged},
-            )
+            self._fall_behind_snapshot(leader, follower)
             cluster.run_for(cluster.config.heartbeat_ms + 6 * self.round_ms * self.random.random())
             cluster.crash(follower)
             cluster.restart(follower)
@@ -72,6 +65,18 @@ class LastFaults(FaultInjector):
         leader = self.latest_leader()
         self.cluster.run_for(6 * self.round_ms)
         return leader
+
+    def _fall_behind_snapshot(self, leader: ServerId, follower: ServerId) -> None:
+        """Run until the leader begins to send a snapshot. Raises ConditionNotReached."""
+        cluster = self.cluster
+        cluster.crash(follower)
+        self._write_and_compact(leader)
+        cluster.restart(follower)
+        cluster.run_until(
+            lambda view: _sends_snapshot(view, leader, follower),
+            self.election_wait_ms,
+            {ProgressChanged},
+        )
 
     def _write_and_compact(self, leader: ServerId) -> None:
         cluster = self.cluster

@@ -29,7 +29,9 @@ from raftcore.fuzz.availability import check_while_connected
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.liveness_after_heal import check_after_heal
+from raftcore.fuzz.lost_writes import LostWrites
 from raftcore.fuzz.message_storm import check_message_storm
+from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
@@ -182,11 +184,11 @@ def run_and_check(
 
     check_end: whether it is then healed, and checked for liveness and linearizability.
     """
+    lost_writes = LostWrites(cluster.trace)
 
     def first_violation() -> Violation | None:
-        return next(
-            (it for it in cluster.violations if _counts(it.property, wanted, cluster)), None
-        )
+        counted = (it for it in cluster.violations if _counts(it.property, wanted, cluster))
+        return next((it for it in counted if not lost_writes.excuses(it)), None)
 
     scenario, faults_end_ms = cluster.scenario, cluster.now_ms
     final = FinalChecks(cluster)
@@ -201,7 +203,7 @@ def run_and_check(
         if isinstance(error, RuleError) and _ends_the_search(error, cluster, wanted):
             raise
         found = first_violation() or violation_of_exception(cluster, error)
-    if found is None or wanted not in (None, found.property):
+    if found is None or wanted not in (None, found.property) or lost_writes.excuses(found):
         return _result(cluster, wanted, final, None)
     if found.property not in FINAL_PROPERTIES:
         scenario, faults_end_ms = cluster.scenario, cluster.now_ms
@@ -298,6 +300,8 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
             else ""
         )
         return Violation(not_live.property, cluster.now_ms, f"{after}{not_live.sentence}", (), ())
+    if wanted in (None, CONVERGENCE) and (repeated := find_repeated_snapshot(cluster)):
+        return repeated
     if not _counts(LINEARIZABILITY, wanted, cluster):
         return None
     result = check(history(cluster), KEY_VALUE, MAX_CHECK_STEPS)

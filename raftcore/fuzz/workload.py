@@ -13,10 +13,10 @@ from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.fault_injector import WRITERS, FaultInjector
-from raftcore.fuzz.fault_mix import FaultMix
+from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.initial_logs import random_logs
-from raftcore.fuzz.last_faults import LastFaults
 from raftcore.fuzz.partial_partition import keep_one_quorum_connected
+from raftcore.fuzz.recovery_faults import RecoveryFaults
 from raftcore.fuzz.split_brain_nemesis import SplitBrainNemesis
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
@@ -29,14 +29,14 @@ STEPS_PER_RUN = 60
 
 RandomAction = Callable[[], object]
 
-USE_EXTENSIONS = ("membership", "transfers", "snapshots", "reads", "split_brains")
+USE_EXTENSIONS = ("membership", "transfers", "snapshots", "reads", "split_brains", *RECOVERIES)
 """Kinds of faults for which servers need more than Figure 2.
 
 Split brains change the membership too.
 """
 
-BUILT_IN_ONLY = ("membership", "transfers", "split_brains", "timing")
-"""Kinds of faults that a cluster with another Raft refuses."""
+BUILT_IN_ONLY = ("membership", "transfers", "split_brains", "timing", *RECOVERIES)
+"""Kinds of faults that a cluster with another Raft refuses, or need not tolerate."""
 
 
 class RandomRun(FaultInjector):
@@ -94,13 +94,15 @@ class RandomRun(FaultInjector):
         all links but those of one quorum.
 
         Some runs end in the middle of a membership change or of sending a snapshot, if the mix has
-        these kinds.
+        these kinds. If it has RECOVERIES, most runs end with one of those instead.
         """
         self.run_faults(stop)
         if stop():
             return
         mix, scenario = self._mix, self.cluster.scenario
-        last = LastFaults(self.cluster, Random(f"random run {scenario.seed} last faults"))
+        last = RecoveryFaults(self.cluster, Random(f"random run {scenario.seed} last faults"))
+        if last.end_run(mix):
+            return
         is_interrupted = last.random.random() < 0.4
         if mix.partial_partitions and guarantees_leader(scenario.config):
             if mix.membership and is_interrupted:

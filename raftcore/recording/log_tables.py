@@ -42,7 +42,7 @@ _SIMPLE: Kinds = (
     ev.RoleChanged,
     ev.LeaderRecognized,
 )
-_RARE: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted)
+_RARE: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted, ev.Created)
 
 
 def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
@@ -86,6 +86,8 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
             log.append(at_ms, 1, list(map(_entry_fields, rare[position].entries)))
         elif kind is ev.Restarted:
             log.restart(at_ms, rare[position])
+        elif kind is ev.Created:
+            log.empty(at_ms)
         else:
             log.term, log.leader = int(rows.numbers("term")[position]), _peer(rows, position)
     return {"log": table.frame(servers), "removals": rows_to_frame(REMOVALS, table.removals)}
@@ -259,6 +261,13 @@ class _Log:
                 self.rows += self.table.add(self.number, at_ms, kept + offset + 1, [fields])
         self._remove(at_ms, "crash", before)
         self.commit_index = self.base = event.snapshot_index
+
+    def empty(self, at_ms: float) -> None:
+        """Record that a new server has this name now."""
+        self.term, self.leader = 0, None
+        self._remove(at_ms, "new disk", self.rows)
+        self.rows = []
+        self.commit_index = self.base = 0
 
     def _end_at(self, last_index: Index) -> None:
         """Truncate or extend the log to this length; entries in a snapshot have no row.

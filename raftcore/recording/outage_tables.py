@@ -188,6 +188,8 @@ class _Cluster:
                 server.configuration = event.configuration
             case ev.Crashed() | ev.Halted():
                 server.alive, server.paused, server.role = False, False, Role.FOLLOWER
+            case ev.Created():
+                self.servers[event.server] = _Server()
             case ev.Restarted():
                 server.alive, server.term = True, event.current_term
             case ev.Paused() | ev.Resumed():

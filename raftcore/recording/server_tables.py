@@ -104,6 +104,7 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
     changes.set(rows.where(ev.Resumed), paused=0)
     down = {"paused": 0, "role": ROLES.index(FOLLOWER.value)}
     changes.set(rows.where(ev.Crashed, ev.Halted), alive=0, commit_index=0, last_applied=0, **down)
+    changes.set(rows.where(ev.Created), alive=1, term=0, last_index=0)
     for position, event in rows.events(ev.Restarted):
         base = event.snapshot_index
         last_index = max(event.kept_index, base) + len(event.entries)

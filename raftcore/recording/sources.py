@@ -45,10 +45,8 @@ class InMemorySource:
     @property
     def server_ids(self) -> tuple[ServerId, ...]:
         """The initial servers and those that were created later."""
-        return (
-            *self.trace.server_ids,
-            *(event.server for event in self.trace if type(event) is Created),
-        )
+        created = (event.server for event in self.trace if type(event) is Created)
+        return tuple(dict.fromkeys((*self.trace.server_ids, *created)))
 
 
 class FileSource:
@@ -78,10 +76,8 @@ class FileSource:
     def server_ids(self) -> tuple[ServerId, ...]:
         """The initial servers and those that were created later."""
         with self.reading():
-            return (
-                *self._initial_ids,
-                *(event.server for _, event in EventRows(self._table).events(Created)),
-            )
+            created = (event.server for _, event in EventRows(self._table).events(Created))
+            return tuple(dict.fromkeys((*self._initial_ids, *created)))
 
     def reading(self) -> AbstractContextManager[None]:
         """Turn errors in the columns into a FileError with the file's name."""

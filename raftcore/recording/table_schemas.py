@@ -149,8 +149,8 @@ LOG: Columns = {
         ),
     ),
     "removed_by": category(
-        "the reason: conflict, crash or snapshot, as in run.removals",
-        ("conflict", "crash", "snapshot"),
+        "the reason: conflict, crash, snapshot or new disk, as in run.removals",
+        ("conflict", "crash", "snapshot", "new disk"),
     ),
 }
 
@@ -278,8 +278,9 @@ REMOVALS: Columns = {
     "removed_by": category(
         "conflict: the leader's log has others there (§5.3), crash: they were not synced, "
         "snapshot: a leader's snapshot replaced the log, "
-        "compaction: the server's own snapshot has them (§7)",
-        ("conflict", "crash", "snapshot", "compaction"),
+        "compaction: the server's own snapshot has them (§7), "
+        "new disk: a new server took the name",
+        ("conflict", "crash", "snapshot", "compaction", "new disk"),
     ),
     "term": Column(COUNT, "the term of the server"),
     "leader": Column(TEXT, "the leader that the server followed"),

@@ -119,7 +119,7 @@ def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
     yield from _names(table)
     # a leader appended each entry, which takes at least one byte of `rest`
     before_ms, most_entries = 0.0, table.column("rest").nbytes
-    created = 0
+    created: set[str] = set()
     for part in _parts(table):
         for field in table.schema:
             if not field.nullable and part.column(field.name).null_count:
@@ -130,8 +130,10 @@ def _problems(table: pa.Table, now_ms: float) -> Iterator[str]:
         yield from _numbers(part, most_entries)
         yield from _missing_values(part)
         yield from _what(part)
-        created += len(EventRows(part).where(ev.Created))
-        if created > _MOST_CREATED:
+        rows = EventRows(part)
+        names = rows.words("server")
+        created.update(names[code] for code in rows.codes("server")[rows.where(ev.Created)])
+        if len(created) > _MOST_CREATED:
             yield f"its events create more than {_MOST_CREATED} servers"
 
 

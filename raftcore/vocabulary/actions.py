@@ -185,7 +185,10 @@ class Submit(TimedAction, frozen=True, tag=True):
 
 
 class CreateServer(TimedAction, frozen=True, tag=True):
-    """Create a server with an empty disk. It joins the cluster through a ChangeMembership."""
+    """Create a server with an empty disk. It joins the cluster through a ChangeMembership.
+
+    It may replace a crashed server of this name, once all others know that this was removed.
+    """
 
     server: ServerId
 

@@ -300,7 +300,10 @@ class Printed(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class Created(ServerEvent, frozen=True, gc=False, tag=True):
-    """A new server exists. It has an empty disk and belongs to no configuration yet."""
+    """A new server exists. It has an empty disk and belongs to no configuration yet.
+
+    It replaces a removed server of the same name, if there is one.
+    """
 
 
 class Crashed(ServerEvent, frozen=True, gc=False, tag=True):

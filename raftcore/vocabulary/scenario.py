@@ -220,13 +220,8 @@ def _called(number: int, action: Action) -> str:
 
 
 def _create(servers: set[str], name: str, called: str) -> None:
-    if name in servers or len(servers) == MAX_SERVERS:
-        why = (
-            "it exists already"
-            if name in servers
-            else f"a cluster has at most {MAX_SERVERS} servers"
-        )
-        raise ConfigError(f"{called} can't create {name}: {why}")
+    if name not in servers and len(servers) == MAX_SERVERS:
+        raise ConfigError(f"{called} can't create {name}: a cluster has at most {MAX_SERVERS} servers")
     servers.add(name)
 
 

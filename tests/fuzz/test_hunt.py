@@ -302,6 +302,10 @@ def test_single_kind_of_fault() -> None:
         messages=0,
         timers=0,
         partial_partitions=0,
+        rejoins=0,
+        lost_entries=0,
+        promotions=0,
+        long_snapshots=0,
     )
 
 

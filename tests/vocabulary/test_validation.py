@@ -185,7 +185,6 @@ def test_refused_action_creates_no_server() -> None:
         ((act.Heal(1e13),), "can't act at 1"),
         ((act.Submit(0.0, "C1", Set("x", "v" * 2_000_000)),), "the value is 2,000,000 bytes long"),
         ((act.Submit(0.0, "Bob", Set("x", "1")),), "names 'Bob'"),
-        ((act.CreateServer(0.0, "S2"),), "can't create S2: it exists already"),
         (
             tuple(act.CreateServer(0.0, f"S{n}") for n in range(4, 11)),
             "can't create S10: a cluster has at most 9 servers",

@@ -12,6 +12,7 @@ from raftcore.vocabulary.events import (
     AnyEvent,
     Applied,
     Crashed,
+    Created,
     Event,
     Halted,
     Restarted,
@@ -21,7 +22,7 @@ from widgets.play.commands import AutopilotStrength
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 
-REPLACES_STORE = (Crashed, Halted, Restarted, SnapshotInstalled)
+REPLACES_STORE = (Crashed, Created, Halted, Restarted, SnapshotInstalled)
 
 
 class BranchInfo(Struct, frozen=True):

@@ -371,8 +371,17 @@ class TimelineSeries:
         self.servers[event.server].log_ends.add(event.at_ms, event.last_index)
 
     def _created(self, event: Created) -> None:
-        self.servers[event.server] = ServerSeries(event.at_ms, self.retention)
-        self.faults.add_server(event.server)
+        server = self.servers.get(event.server)
+        if server is None:
+            self.servers[event.server] = ServerSeries(event.at_ms, self.retention)
+            self.faults.add_server(event.server)
+            return
+        # the new server continues in the lane of the one that it replaces
+        server.set_state(event.at_ms, Role.FOLLOWER, 0, Condition.RUNNING)
+        server.commits.add(event.at_ms, 0)
+        server.log_ends.add(event.at_ms, 0)
+        for part in ("clock", "disk"):
+            self.faults.set_server_fault(event.at_ms, event.server, part, "")
 
     def _snapshot_installed(self, event: SnapshotInstalled) -> None:
         server = self.servers[event.server]

@@ -115,6 +115,11 @@ class VoteOnce(Invariant):
             )
         return None
 
+    @on(ev.Created)
+    def created(self, position: int, event: ev.Created) -> None:
+        """Forget the votes of a removed server of the same name."""
+        self.vote_of = {key: vote for key, vote in self.vote_of.items() if key[0] != event.server}
+
     @on(ev.VoteCleared)
     def cleared(self, position: int, event: ev.VoteCleared) -> Violation | None:
         _, granted_at = self.vote_of.get((event.server, event.term), ("", NO_POSITION))

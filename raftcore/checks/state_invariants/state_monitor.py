@@ -107,7 +107,7 @@ class StateMonitor:
             ev.LogTruncated: self._truncated,
             ev.RoleChanged: self._role_changed,
             ev.Restarted: self._restarted,
-            ev.Created: self._lease_event,
+            ev.Created: self._created,
             ev.ClockRateChanged: self._lease_event,
             ev.TimerSet: self._lease_event,
             ev.ConfigChanged: self._leases.absorb,
@@ -184,6 +184,13 @@ class StateMonitor:
     def _restarted(self, event: ev.Restarted) -> None:
         self._stepped[event.server] = None
         self._summaries.pop(event.server, None)
+
+    def _created(self, event: ev.Created) -> None:
+        """Forget a removed server of the same name."""
+        self._summaries.pop(event.server, None)
+        self._leaders.pop(event.server, None)
+        self._durable.pop(event.server, None)
+        self._lease_event(event)
 
     def _lease_event(self, event: ev.ClockRateChanged | ev.Created | ev.TimerSet) -> None:
         self._stepped[event.server] = None

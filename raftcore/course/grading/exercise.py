@@ -7,7 +7,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.custom_rules.difference_text import Effects
-from raftcore.fuzz import FaultMix
+from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.vocabulary.config import FIGURE_2, Config
 
 PLAIN = replace(FIGURE_2, client_sessions=True)
@@ -23,6 +23,7 @@ PLAIN_FAULTS = FaultMix(
     bit_flips=0,
     reads=0,
     partial_partitions=0,
+    **dict.fromkeys(RECOVERIES, 0),
 )
 """Faults that Raft tolerates as in Figure 2, without its extensions."""
 

@@ -17,7 +17,7 @@ from raftcore.custom_rules.comparison import RuleCall, differences
 from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.rulebook import RAFT
 from raftcore.custom_rules.state_copy import copy_state
-from raftcore.fuzz import FaultMix
+from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.config import Config
@@ -103,7 +103,7 @@ def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
 
 def recorded_faults(exercise: Exercise) -> FaultMix:
     """More faults than Raft tolerates without its extensions: recorded runs need not end well."""
-    return FaultMix(snapshots=exercise.faults.snapshots, disks=0, bit_flips=0, timing=0)
+    return FaultMix(snapshots=exercise.faults.snapshots, disks=0, bit_flips=0, timing=0, **dict.fromkeys(RECOVERIES, 0))
 
 
 def recorded_config(exercise: Exercise, seed: int) -> Config:

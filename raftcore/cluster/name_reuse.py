@@ -1,0 +1,43 @@
+"""When a new server with an empty disk may take the name of a removed one.
+
+Raft takes a name for a disk: a server keeps its votes and the entries that it has acknowledged
+(Figure 2). So a name is free only when no server can rely on these any more (thesis 4.4).
+"""
+
+from raftcore.cluster.world import SimWorld
+from raftcore.server import Server
+from raftcore.vocabulary.basic_types import ServerId
+
+
+def why_name_is_taken(world: SimWorld, name: ServerId) -> str:
+    """Why no new server may have the name of this one, as a clause; "" if one may."""
+    if world.servers[name].alive:
+        return "it is running"
+    # A new server goes through all former configurations while it receives the log.
+    if name in world.sole_voters:
+        return "it was the only voter once, so with a part of the log it could elect itself"
+    others = [server for server in world.servers.values() if server.id != name]
+    for server in others:
+        if why := _why_not_forgotten(server, name):
+            return why
+    states = [server.node.state for server in others]
+    if len({(state.current_term, state.log.configuration_index) for state in states}) > 1:
+        return "the other servers differ in their terms or configurations"
+    if world.network.has_message_from(name):
+        return "one of its messages is still on its way"
+    return ""
+
+
+def _why_not_forgotten(server: Server, name: ServerId) -> str:
+    me = server.node.state
+    if name in me.configuration.members:
+        return f"{server.id} has it in its configuration"
+    if not server.alive:
+        return f"{server.id} is down"
+    if me.log.configuration_index > min(me.commit_index, me.synced_index):
+        return f"{server.id} has not saved and committed its configuration yet"
+    if name in me.removed_peers:
+        return f"{server.id} still sends to it"
+    if server.inbox:
+        return f"{server.id} has yet to process messages, which may be from it"
+    return ""

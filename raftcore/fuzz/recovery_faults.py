@@ -1,0 +1,160 @@
+"""Faults after which one follower depends on its leader, or the cluster on one follower.
+
+They come at the end of a random run, for the reason that last_faults.py gives.
+"""
+
+from collections.abc import Callable
+from contextlib import suppress
+
+from raftcore.checks.liveness.convergence import CONVERGING, check_convergence
+from raftcore.fuzz.fault_mix import FaultMix
+from raftcore.fuzz.last_faults import SNAPSHOTS, LastFaults
+from raftcore.fuzz.liveness_after_heal import heal_all
+from raftcore.fuzz.lost_writes import may_lose_after
+from raftcore.trace.view import LEADERSHIP, ClusterView
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.errors import ConditionNotReached, ControlError
+from raftcore.vocabulary.events import Completed, ProgressChanged, Synced
+
+SHARE = 0.85
+"""Of the runs whose mix has these faults, so many end with one, and the rest with another fault."""
+
+HEARTBEATS_TO_FORGET = 12
+"""How long to wait until a removed server's name is free."""
+
+
+class RecoveryFaults(LastFaults):
+    """Each fault starts from a cluster that has converged, and whose running servers are voters."""
+
+    def end_run(self, mix: FaultMix) -> bool:
+        """Mostly apply one of the faults that the mix has, and return whether one was tried.
+
+        It is given up where the cluster does not reach the state that it needs.
+        """
+        kinds: dict[str, Callable[[ServerId, ServerId], None]] = {
+            "rejoins": self._rejoin_with_empty_disk,
+            "lost_entries": self._lose_acknowledged_entries,
+            "promotions": self._promote_unheard,
+            "long_snapshots": self._send_snapshot_under_load,
+        }
+        faults = [fault for kind, fault in kinds.items() for _ in range(getattr(mix, kind))]
+        if not faults or self.cluster.view.has_nodes or self.random.random() >= SHARE:
+            return False
+        with suppress(ConditionNotReached, ControlError):
+            leader = self._leader_of_all()
+            if followers := self._followers(leader):
+                self.random.choice(faults)(leader, self.random.choice(followers))
+        return True
+
+    def _rejoin_with_empty_disk(self, leader: ServerId, follower: ServerId) -> None:
+        """Remove a crashed server, and add a new one under its name (thesis 4.4)."""
+        cluster = self.cluster
+        down = [name for name, server in cluster.view.servers.items() if not server.alive]
+        name = down[0] if down else follower
+        if not down:
+            cluster.crash(name)
+        if name in cluster.view.configuration.members:
+            cluster.remove_server(name)
+        for _ in range(HEARTBEATS_TO_FORGET):
+            cluster.run_for(cluster.config.heartbeat_ms + self.round_ms * self.random.random())
+            with suppress(ControlError):
+                cluster.create_server(name)
+                break
+        else:
+            return
+        cluster.add_server(name)
+        if self.random.random() < 0.5:
+            self.write(leader, "x")
+        cluster.run_for(self.election_wait_ms)
+
+    def _lose_acknowledged_entries(self, leader: ServerId, follower: ServerId) -> None:
+        """Let a follower lose entries that it has acknowledged, and that all other voters have.
+
+        It crashes before it applies them, since with a snapshot it would lose its vote too.
+        """
+        cluster = self.cluster
+        kept_index = cluster.view.servers[follower].log.last_index
+
+        def is_acknowledged(view: ClusterView) -> bool:
+            progress = view.servers[leader].progress.get(follower)
+            is_known = progress is not None and progress.match_index > kept_index
+            return is_known and may_lose_after(view, follower, kept_index)
+
+        cluster.set_disk(follower, loses_writes=True)
+        for _ in range(self.random.choice([1, 1, 2])):
+            self.write(leader, "x")
+        cluster.run_until(is_acknowledged, self.election_wait_ms, {ProgressChanged, Synced})
+        cluster.crash(follower)
+        cluster.set_disk(follower, loses_writes=False)
+        cluster.restart(follower)
+
+    def _promote_unheard(self, leader: ServerId, follower: ServerId) -> None:
+        """Make a learner the third voter without its knowledge, and take the leader away.
+
+        The second voter then needs the vote of a server that believes to have none (thesis 4.1).
+        """
+        cluster = self.cluster
+        rest = [name for name in self._followers(leader) if name != follower]
+        if not rest:
+            return
+        voters = [leader, rest.pop(self.random.randrange(len(rest)))]
+        cluster.change_membership(voters, [follower, *rest])
+        self._converge()
+        cluster.set_link(leader, follower, up=False)
+        cluster.change_membership([*voters, follower], rest)
+        cluster.run_until(
+            lambda view: follower in view.servers[voters[1]].configuration.voters,
+            self.election_wait_ms,
+            LEADERSHIP,
+        )
+        cluster.run_for(self.random.choice([0, 4]) * self.round_ms)
+        self.random.choice([cluster.crash, cluster.isolate])(leader)
+
+    def _send_snapshot_under_load(self, leader: ServerId, follower: ServerId) -> None:
+        """Let a leader commit commands and take snapshots while it sends an older one (§7).
+
+        The follower pauses at first, so that a snapshot of one chunk takes long too.
+        """
+        cluster = self.cluster
+        if len(self._followers(leader)) < 2:  # the leader could not commit
+            return
+        self._fall_behind_snapshot(leader, follower)
+        cluster.pause(follower)
+        for _ in range(SNAPSHOTS):
+            self._write_at_once_and_compact(leader)
+            if cluster.view.servers[follower].paused:
+                cluster.resume(follower)
+
+    def _write_at_once_and_compact(self, leader: ServerId) -> None:
+        clients = {self.write(leader, key) for key in "xyz"}
+        with suppress(ConditionNotReached):
+            self.cluster.run_until(
+                lambda view: clients.isdisjoint(view.pending), self.election_wait_ms, {Completed}
+            )
+        with suppress(ControlError):  # the leader may just have taken one by itself
+            self.cluster.take_snapshot(leader)
+
+    def _leader_of_all(self) -> ServerId:
+        """Heal the cluster, let all running servers be voters, and return the leader once they have
+        converged.
+        """
+        cluster = self.cluster
+        heal_all(cluster)
+        self._converge()
+        running = {name for name, server in cluster.view.servers.items() if server.alive}
+        if not running <= set(cluster.view.configuration.voters):
+            cluster.change_membership(running)
+            self._converge()
+        return self.latest_leader()
+
+    def _followers(self, leader: ServerId) -> list[ServerId]:
+        return [name for name in self.others(leader) if self.cluster.view.servers[name].alive]
+
+    def _converge(self) -> None:
+        """Raises ConditionNotReached."""
+        self.cluster.run_until(_has_converged, 4 * self.election_wait_ms, CONVERGING)
+
+
+def _has_converged(view: ClusterView) -> bool:
+    """Whether all members have applied the log of the only leader."""
+    return len(view.leaders) == 1 and check_convergence(view) is None

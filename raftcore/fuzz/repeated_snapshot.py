@@ -1,0 +1,75 @@
+"""Checks that a follower that has installed a snapshot can continue with entries (§7).
+
+A leader that compacts them in the meantime must send another snapshot. Under load that repeats for
+ever, but a run that ends converges all the same. So the first repetition counts. A leader may give
+up on a follower that lacks more entries than could have been sent in place of the snapshot.
+"""
+
+from msgspec import Struct
+
+from raftcore.checks.liveness.convergence import CONVERGENCE, most_in_flight
+from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import Cluster
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import REPLICATE, SNAPSHOT, Index, ServerId
+from raftcore.vocabulary.config import Config
+
+
+
+class _Transfer(Struct):
+    """A snapshot on its way. index: its last one, or less if a later snapshot has replaced it.
+
+    compacted_at: the position of the leader's latest snapshot since the transfer began.
+    """
+
+    index: Index
+    compacted_at: int | None = None
+    is_installed: bool = False
+
+
+def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
+    """The first snapshot that a follower needs only because of a compaction during the one
+    before. Other Rafts are not checked.
+    """
+    if not cluster.view.largest_snapshot_bytes or cluster.view.has_nodes:
+        return None
+    latest: dict[ServerId, Index] = {}
+    transfers: dict[ServerId, dict[ServerId, _Transfer]] = {}  # by leader and follower
+    for position, event in enumerate(cluster.trace):
+        if type(event) is ev.ProgressChanged:
+            own = transfers.setdefault(event.server, {})
+            before = own.pop(event.follower, None)
+            if event.state is SNAPSHOT:
+                if before and before.is_installed and before.compacted_at:
+                    return _violation(event, (before.compacted_at, position))
+                own[event.follower] = _Transfer(latest.get(event.server, 0))
+            elif before and event.state is REPLICATE and not before.is_installed:
+                own[event.follower] = _Transfer(before.index, before.compacted_at, True)
+        elif type(event) is ev.SnapshotTaken:
+            latest[event.server] = event.last_included_index
+            transfers[event.server] = {
+                follower: _Transfer(it.index, position)
+                for follower, it in transfers.get(event.server, {}).items()
+                if not it.is_installed and _keeps_up(it, event, cluster.config)
+            }
+        elif type(event) is ev.SnapshotInstalled:
+            latest[event.server] = event.last_included_index
+        elif type(event) is ev.Restarted:
+            latest[event.server] = event.snapshot_index
+        elif type(event) is ev.RoleChanged or type(event) is ev.ConfigurationChanged:
+            transfers.pop(event.server, None)
+    return None
+
+
+def _keeps_up(transfer: _Transfer, taken: ev.SnapshotTaken, config: Config) -> bool:
+    chunks = taken.size_bytes // config.snapshot_chunk_bytes + 1
+    return taken.last_included_index - transfer.index <= chunks * most_in_flight(config)
+
+
+def _violation(event: ev.ProgressChanged, evidence: tuple[int, int]) -> Violation:
+    sentence = (
+        f"{event.follower} has installed a snapshot up to index {event.match_index} and needs "
+        f"another one at once, since {event.server} has compacted the next entries in the "
+        "meantime; under steady load it may never catch up"
+    )
+    return Violation(CONVERGENCE, event.at_ms, sentence, (event.server, event.follower), evidence)

@@ -164,6 +164,8 @@ FUZZ_CONFIGS: Mapping[str, FuzzConfig] = {
     "33": FuzzConfig(60, only_faults(commands=2, membership=2), 3, Config()),
     "34": FuzzConfig(30, only_faults(partial_partitions=1), 5, Config()),
     "35": FuzzConfig(5),
+    "36": FuzzConfig(20, only_faults(long_snapshots=1), 3, Config()),
+    "37": FuzzConfig(20, only_faults(lost_entries=1), 3, Config()),
     "38": FuzzConfig(20, only_faults(clocks=4, reads=1), 3, LEASES, "Deadlines In Bounds"),
     "39": FuzzConfig(20, only_faults(reads=1), 3, Config(), "Monotonic Rounds"),
     "40": FuzzConfig(150),

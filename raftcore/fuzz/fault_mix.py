@@ -47,7 +47,7 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     has them. The last two need three servers, the others two.
 
     - rejoins: a server is removed, and added again under its name with an empty disk
-    - lost_entries: a follower loses entries that it has acknowledged, and that all other voters have
+    - lost_entries: a follower loses entries that it has acknowledged, and that all others have
     - promotions: a learner does not hear that it has become a voter, and the leader goes away
     - long_snapshots: a leader commits commands and takes snapshots while it sends an older one
 

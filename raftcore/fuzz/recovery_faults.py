@@ -24,7 +24,7 @@ HEARTBEATS_TO_FORGET = 12
 
 
 class RecoveryFaults(LastFaults):
-    """Each fault starts from a cluster that has converged, and whose running servers are voters."""
+    """Each fault starts from a converged cluster whose running servers are voters."""
 
     def end_run(self, mix: FaultMix) -> bool:
         """Mostly apply one of the faults that the mix has, and return whether one was tried.

@@ -15,7 +15,6 @@ from raftcore.vocabulary.basic_types import REPLICATE, SNAPSHOT, Index, ServerId
 from raftcore.vocabulary.config import Config
 
 
-
 class _Transfer(Struct):
     """A snapshot on its way. index: its last one, or less if a later snapshot has replaced it.
 

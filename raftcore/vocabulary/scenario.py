@@ -221,7 +221,9 @@ def _called(number: int, action: Action) -> str:
 
 def _create(servers: set[str], name: str, called: str) -> None:
     if name not in servers and len(servers) == MAX_SERVERS:
-        raise ConfigError(f"{called} can't create {name}: a cluster has at most {MAX_SERVERS} servers")
+        raise ConfigError(
+            f"{called} can't create {name}: a cluster has at most {MAX_SERVERS} servers"
+        )
     servers.add(name)
 
 

@@ -103,7 +103,13 @@ def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
 
 def recorded_faults(exercise: Exercise) -> FaultMix:
     """More faults than Raft tolerates without its extensions: recorded runs need not end well."""
-    return FaultMix(snapshots=exercise.faults.snapshots, disks=0, bit_flips=0, timing=0, **dict.fromkeys(RECOVERIES, 0))
+    return FaultMix(
+        snapshots=exercise.faults.snapshots,
+        disks=0,
+        bit_flips=0,
+        timing=0,
+        **dict.fromkeys(RECOVERIES, 0),
+    )
 
 
 def recorded_config(exercise: Exercise, seed: int) -> Config:

@@ -5,7 +5,6 @@ from collections.abc import Callable
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS, FuzzConfig
 from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
 from raftcore.checks.liveness.convergence import (
     check_answered,
@@ -81,19 +80,11 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     def hunt(
         self, cores: int | None = None, on_progress: Callable[[str], object] | None = None
     ) -> Counterexample | None:
-        """Find the bug by random testing, with the faults that expose it soon (FUZZ_CONFIGS)."""
-        search = FUZZ_CONFIGS.get(self.number, FuzzConfig(1_000))
-        wanted = search.property or self.property
-        return hunt(
-            self.rules,
-            search.faults,
-            search.seeds,
-            wanted,
-            cores,
-            on_progress,
-            search.size,
-            search.config,
-        )
+        """Find the bug by random testing: `hunt(bug.rules)`, without any hint.
+
+        The first check that fails may be another than `property`, which the bug violates later.
+        """
+        return hunt(self.rules, cores=cores, on_progress=on_progress)
 
     def symptom(self, cluster: Cluster) -> str:
         """A sentence that says how the run violates the property; "" where it does not."""

@@ -41,6 +41,11 @@ class FaultInjector:
         """Any server."""
         return self.random.choice(self.cluster.server_ids)
 
+    def any_leader(self) -> ServerId:
+        """A leader, or any server where there is none."""
+        leaders = [server.id for server in self.cluster.view.leaders]
+        return self.random.choice(leaders or self.cluster.server_ids)
+
     def latest_leader(self) -> ServerId:
         """The leader of the highest term. There must be one."""
         return max(self.cluster.view.leaders, key=lambda leader: leader.current_term).id

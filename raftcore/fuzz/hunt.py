@@ -2,14 +2,16 @@
 few actions.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, suppress
 from functools import partial
+from itertools import count, islice
 from math import inf
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.format import counted
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
@@ -27,7 +29,9 @@ from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.progress_line import progress_callback, silent
+from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.fuzz.hunt_progress import hunt_progress
+from raftcore.fuzz.progress_line import silent
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES, RunStatistics
 from raftcore.fuzz.runner import (
     LINEARIZABILITY,
@@ -42,6 +46,7 @@ from raftcore.fuzz.shrink import replay_without_actions, shrink
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_seeds
 from raftcore.workers import count_cores
@@ -140,11 +145,13 @@ _ASSERTIONS = {
 }
 
 
-SHORT_ENOUGH = 12
+SHORT_ENOUGH = 15
 """A failure with at most so many actions is returned at once.
 
 Otherwise other runs may lead to a shorter one.
 """
+
+DEFAULT_RUNS = 1_000
 
 MAX_SHRUNK, EXTRA_RUNS = 4, 60
 """At most so many failures are shrunk.
@@ -157,95 +164,111 @@ For that, up to EXTRA_RUNS more runs are tried, and twice as many as the first f
 def hunt(
     rules: AnyRules = None,
     faults: FaultMix | str | Iterable[str] | None = None,
-    seeds: int | Iterable[int] = 1_000,
+    seeds: int | Iterable[int] | None = None,
     wanted: str | None = None,
     cores: int | None = None,
     on_progress: Callable[[str], object] | None = None,
     size: int | None = None,
     config: Config | None = None,
     node: AnyNode = None,
+    seconds: float | None = None,
 ) -> Counterexample | None:
     """Run random clusters until a check fails, and shrink the failure.
 
-    Returns None where no check fails.
-
-    Where the shrunk failure is still long, a few more runs with the same signature are shrunk, and
-    the shortest is returned.
+    Returns None where no check fails. Each run focuses on a part of Raft, mostly one with a custom
+    rule. Where the shrunk failure is still long, a few more failures are shrunk, and the shortest
+    is returned. The result does not depend on the number of cores.
 
     - rules: the rules to test; None for correct Raft
     - faults: a FaultMix, or the names of its kinds; None lets each seed draw its own
-    - seeds: how many, or which; they may have no end
+    - seeds: how many, or which; they may have no end. None for 1,000, or for no end if `seconds` is
+      given
     - wanted: the property to look for; None for any
     - cores: worker processes; None for all cores. Each has a copy of the rules. Rules that cannot
       be pickled are tested on one core
     - on_progress: called with each progress message; None shows them on the screen. The last one
-      names the properties that no run exercised
+      names the properties that no run exercised, and the situations that never occurred. A notebook
+      also shows a curve of the abstract states reached
     - size, config: of the clusters; None lets each seed draw its own. With config=FIGURE_2, or with
       another one without extensions, no seed draws membership changes, leadership transfers or
       snapshots. Without client sessions, correct servers violate Client Integrity and
       Linearizability too, so these are checked only if they are `wanted`
     - node: another Raft to test, as for Cluster
+    - seconds: wall-clock time after which no more runs are awaited. A failure is still shrunk. How
+      many runs there are then depends on the machine
 
     An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while
     another property is wanted, or if servers go on answering each other in an idle cluster.
     """
-    book, mix, numbers, count = (
-        Rulebook.of(rules, node),
-        FaultMix.of(faults),
-        check_seeds(seeds),
-        count_cores(cores),
-    )
+    book, mix, limit_s = Rulebook.of(rules, node), FaultMix.of(faults), _check_seconds(seconds)
+    if seeds is None:
+        seeds = DEFAULT_RUNS if seconds is None else count()
+    numbers, workers = check_seeds(seeds), count_cores(cores)
     _check_property(wanted)
     work = partial(
-        run_seed, rules=with_long_timeout(book), faults=mix, wanted=wanted, size=size, config=config
+        run_seed,
+        rules=with_long_timeout(book),
+        faults=mix,
+        wanted=wanted,
+        size=size,
+        config=config,
+        run_type=GuidedRun,
     )
-    note = single_core_note(work, count)
-    with progress_callback(on_progress) as show, closing(map_seeds(work, numbers, count)) as runs:
+    note, counts = single_core_note(work, workers), RunStatistics(bool(book.nodes))
+    with (
+        hunt_progress(counts, on_progress) as show,
+        closing(map_seeds(work, numbers, workers)) as runs,
+    ):
         try:
-            return _shortest(runs, book, wanted, note, show)
+            failures = _failures(runs, counts, limit_s, wanted, lambda text: show(text + note))
+            found = _shortest(failures, book, show)
         except RuleError as error:
             hide_wrapper_frames(error)
             raise
+        show(_outcome(found) if found else counts.summary(wanted) + note)
+        return found
+
+
+def _failures(
+    runs: Iterable[tuple[int, RunResult]],
+    counts: RunStatistics,
+    limit_s: float,
+    wanted: str | None,
+    show: Callable[[str], object],
+) -> Iterator[tuple[int, Failure]]:
+    """Count the runs and yield their failures, until time is up or EXTRA_RUNS are tried."""
+    watch, enough = Stopwatch(), inf
+    for seed, result in runs:
+        counts.add(seed, result)
+        if result.failure:
+            enough = min(enough, 3 * counts.runs + EXTRA_RUNS)
+            yield seed, result.failure
+        else:
+            show(f"seed {seed}: {_verdict(result, wanted)}")
+        if counts.runs >= enough or watch.seconds >= limit_s:
+            return
 
 
 def _shortest(
-    runs: Iterable[tuple[int, RunResult]],
-    book: Rulebook,
-    wanted: str | None,
-    note: str,
-    show: Callable[[str], object],
+    failures: Iterable[tuple[int, Failure]], book: Rulebook, show: Callable[[str], object]
 ) -> Counterexample | None:
+    """Shrink failures until one is SHORT_ENOUGH, and return the shortest."""
     best: Counterexample | None = None
-    signature, shrunk, enough = None, 0, inf
-    counts = RunStatistics(bool(book.nodes))
-    for tried, (seed, result) in enumerate(runs, 1):
-        failure = result.failure
-        counts.add(seed, result)
-        if failure is None:
-            show(f"seed {seed}: {_verdict(result, wanted)}{note}")
-        elif signature in (None, failure.signature):
-            show(
-                f"seed {seed}: {failure.violation.headline()}; "
-                f"shrinking {counted(len(failure.scenario.actions), 'action')}"
-            )
-            found = minimize(seed, failure, book, show)
-            show(
-                f"seed {seed}: {found.violation.headline()} after "
-                f"{counted(len(found.scenario.actions), 'action')}"
-            )
-            best = min(best or found, found, key=lambda it: len(it.scenario.actions))
-            signature, shrunk, enough = (
-                failure.signature,
-                shrunk + 1,
-                min(enough, 3 * tried + EXTRA_RUNS),
-            )
-        if best and (
-            len(best.scenario.actions) <= SHORT_ENOUGH or shrunk == MAX_SHRUNK or tried >= enough
-        ):
+    for seed, failure in islice(failures, MAX_SHRUNK):
+        show(
+            f"seed {seed}: {failure.violation.headline()}; "
+            f"shrinking {counted(len(failure.scenario.actions), 'action')}"
+        )
+        found = minimize(seed, failure, book, show)
+        best = min(best or found, found, key=lambda it: len(it.scenario.actions))
+        if len(best.scenario.actions) <= SHORT_ENOUGH:
             break
-    if best is None:
-        show(counts.summary(wanted) + note)
     return best
+
+
+def _outcome(found: Counterexample) -> str:
+    actions = counted(len(found.scenario.actions), "action")
+    return f"seed {found.seed}: {found.violation.headline()} after {actions}"
 
 
 def _verdict(result: RunResult, wanted: str | None) -> str:
@@ -339,3 +362,10 @@ def _check_property(wanted: str | None) -> None:
         raise ConfigError(
             f"unknown property {short_repr(wanted)}; choose from {', '.join(ALL_PROPERTIES)}"
         )
+
+
+def _check_seconds(seconds: float | None) -> float:
+    limit_s = inf if seconds is None else as_float(seconds)
+    if limit_s is None or not limit_s > 0:
+        raise ConfigError(f"seconds={short_repr(seconds)} must be a number above 0, or None")
+    return limit_s

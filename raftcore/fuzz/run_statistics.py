@@ -5,6 +5,7 @@ from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import lacking_reports
+from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
 
@@ -21,7 +22,9 @@ class RunStatistics:
 
     undecided: runs whose linearizability check ran out of steps. failed: the seeds that failed,
     with their failures. properties: in how many runs each was exercised. situations: in how many
-    runs each occurred. has_nodes: whether some servers run another Raft.
+    runs each occurred. has_nodes: whether some servers run another Raft. states: the abstract
+    states of all runs. growth: pairs of a number of runs and of the states until then, for each run
+    that has reached a new one.
     """
 
     def __init__(self, has_nodes: bool = False) -> None:
@@ -30,6 +33,8 @@ class RunStatistics:
         self.failed: list[tuple[int, Failure]] = []
         self.properties = dict.fromkeys(ALL_PROPERTIES, 0)
         self.situations = dict.fromkeys((it.name for it in SITUATIONS), 0)
+        self.states: set[AbstractState] = set()
+        self.growth = [(0, 0)]
 
     def add(self, seed: int, result: RunResult) -> None:
         """Count one run."""
@@ -37,6 +42,9 @@ class RunStatistics:
         self.undecided += result.undecided
         if result.failure:
             self.failed.append((seed, result.failure))
+        if not result.states <= self.states:
+            self.states |= result.states
+            self.growth.append((self.runs, len(self.states)))
         for names, counts in (
             (result.properties, self.properties),
             (result.situations, self.situations),
@@ -53,7 +61,7 @@ class RunStatistics:
         return (*lacking_reports(seen), *(one.name for one in STATE_INVARIANTS))
 
     def summary(self, wanted: str | None) -> str:
-        """One line for a search that found nothing.
+        """What a search that found nothing has exercised, and what not.
 
         `wanted`: the only property that was checked, or None for all.
         """
@@ -70,8 +78,14 @@ class RunStatistics:
         idle = [
             name for name, count in self.properties.items() if not count and name not in skipped
         ]
-        return f"{runs}{unknown}: no violation" + "".join(
-            f"; not {what}: {', '.join(names)}"
-            for what, names in (("exercised", idle), ("checked", skipped))
-            if names
+        never = [name for name, count in self.situations.items() if not count]
+        lines = [
+            f"{runs}{unknown}: no violation",
+            f"exercised: {len(self.properties) - len({*idle, *skipped})} of "
+            f"{len(self.properties)} properties, in {len(self.situations) - len(never)} of "
+            f"{len(self.situations)} situations and {len(self.states):,} abstract states",
+        ]
+        missing = {"not exercised": idle, "not checked": skipped, "never occurred": never}
+        return "\n".join(
+            [*lines, *(f"{what}: {', '.join(names)}" for what, names in missing.items() if names)]
         )

@@ -26,6 +26,7 @@ from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.custom_rules.errors import rule_frames
 from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.availability import check_while_connected
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
 from raftcore.fuzz.fault_mix import FaultMix
@@ -70,13 +71,15 @@ class RunResult(Struct, frozen=True):
 
     failure: the first violation; None where there is none. undecided: whether the linearizability
     check ran out of steps. situations, properties: the names of the situations that occurred, and
-    of the properties that were exercised, in the order of the catalogues.
+    of the properties that were exercised, in the order of the catalogues. states: the
+    abstract states that a guided run has reached.
     """
 
     failure: Failure | None
     undecided: bool
     situations: tuple[str, ...]
     properties: tuple[str, ...]
+    states: frozenset[AbstractState] = frozenset()
 
     @property
     def verdict(self) -> str:
@@ -98,17 +101,18 @@ def run_seed(
     size: int | None = None,
     config: Config | None = None,
     checks: CheckLevel | None = None,
+    run_type: type[RandomRun] = RandomRun,
 ) -> RunResult:
     """Run a random cluster with faults, heal it, and check it.
 
     wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted`
-    needs.
+    needs. run_type: GuidedRun for the runs of a hunt.
 
     Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict
     meaningless, causes a message storm, or fails in a run in which another property is wanted.
     """
     try:
-        run = RandomRun(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
+        run = run_type(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
         with run.cluster:
             result = run_and_check(run.cluster, run.run, wanted)
             if result.failure is None and CONVERGENCE in result.properties:
@@ -116,7 +120,7 @@ def run_seed(
     except RuleError as error:
         mistake = RuleError(f"seed {seed}: {error}")
         raise mistake.with_traceback(rule_frames(error.__traceback__)) from None
-    return result
+    return replace(result, states=frozenset(run.states))
 
 
 def with_long_timeout(rules: AnyRules) -> Rulebook:

@@ -77,14 +77,14 @@ class SplitBrainNemesis(FaultInjector):
                 if self.cluster.view.servers[name].role is not LEADER:
                     self.cluster.time_out(name)
                     self.cluster.run_for(2 * self.round_ms)
-            self._isolate_with_at_most_one(name)
+            self.isolate_with_at_most_one(name)
             self.cluster.run_for(
                 self.random.choice([0, 1, 4]) * self.round_ms * self.random.random()
             )
             self.cluster.crash(name)
         reconnect_all(self.cluster)
 
-    def _isolate_with_at_most_one(self, name: ServerId) -> None:
+    def isolate_with_at_most_one(self, name: ServerId) -> None:
         """Partition a server from all others, or from all but one."""
         self.cluster.partition(
             {name, *self.random.sample(self.cluster.server_ids, self.random.choice([0, 1]))}
@@ -110,7 +110,7 @@ class SplitBrainNemesis(FaultInjector):
         membership.
         """
         if self.cluster.view.leaders:
-            self._isolate_with_at_most_one(self.latest_leader())
+            self.isolate_with_at_most_one(self.latest_leader())
             with suppress(ControlError):
                 self.random.choice(
                     [

@@ -12,6 +12,7 @@ from raftcore.checks.liveness.eligible_leaders import guarantees_leader
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.fault_injector import WRITERS, FaultInjector
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.initial_logs import random_logs
@@ -44,6 +45,8 @@ class RandomRun(FaultInjector):
 
     Where `faults`, `size` or `config` is None, the seed draws it. With a configuration that has no
     extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft.
+
+    states: the abstract states between its actions; only a GuidedRun collects them.
     """
 
     def __init__(
@@ -56,13 +59,13 @@ class RandomRun(FaultInjector):
         checks: CheckLevel = "full",
     ) -> None:
         random = Random(f"random run {seed}")
-        drawn_size, drawn_config = random.choice([1, 2, 3, 3, 4, 5, 5, 5, 7]), random_config(random)
-        drawn_mix = FaultMix.sampled(random, Random(f"random run {seed} rare kinds"))
+        book, excluded = Rulebook.of(rules), set[str]()
         if isinstance(config, Config) and not config.has_extensions:
-            drawn_mix = replace(drawn_mix, **dict.fromkeys(USE_EXTENSIONS, 0))
-        if nodes := Rulebook.of(rules).nodes:
-            drawn_mix = replace(drawn_mix, **dict.fromkeys(BUILT_IN_ONLY, 0))
-            drawn_size = max(drawn_size, *(int(name[1:]) if name else 0 for name in nodes))
+            excluded.update(USE_EXTENSIONS)
+        if book.nodes:
+            excluded.update(BUILT_IN_ONLY)
+        drawn_size, drawn_config, drawn_mix = self._draw(seed, random, book, excluded)
+        drawn_size = max([drawn_size, *(int(name[1:]) for name in book.nodes if name)])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
         logs, term = (
@@ -74,6 +77,16 @@ class RandomRun(FaultInjector):
         )
         self._actions = self._weighted_actions(mix)
         self._mix = mix
+        self.states: set[AbstractState] = set()
+
+    @staticmethod
+    def _draw(
+        seed: int, random: Random, _rules: Rulebook, excluded: Collection[str], /
+    ) -> tuple[int, Config, FaultMix]:
+        """The size, the configuration, and a mix without the excluded kinds."""
+        size, config = random.choice([1, 2, 3, 3, 4, 5, 5, 5, 7]), random_config(random)
+        mix = FaultMix.sampled(random, Random(f"random run {seed} rare kinds"))
+        return size, config, replace(mix, **dict.fromkeys(excluded, 0))
 
     def run_faults(self, stop: Callable[[], object] = bool, rounds: int = STEPS_PER_RUN) -> None:
         """Apply `rounds` random actions, with random pauses, until `stop` returns
@@ -97,8 +110,10 @@ class RandomRun(FaultInjector):
         these kinds. If it has RECOVERIES, most runs end with one of those instead.
         """
         self.run_faults(stop)
-        if stop():
-            return
+        if not stop():
+            self._apply_last_faults()
+
+    def _apply_last_faults(self) -> None:
         mix, scenario = self._mix, self.cluster.scenario
         last = RecoveryFaults(self.cluster, Random(f"random run {scenario.seed} last faults"))
         if last.end_run(mix):
@@ -253,7 +268,7 @@ class RandomRun(FaultInjector):
         )
 
     def _flood(self) -> None:
-        self.flood_with_reads(self._leader(), self.random.choice([4, 8, 16]))
+        self.flood_with_reads(self.any_leader(), self.random.choice([4, 8, 16]))
 
     def _degrade_disk(self) -> None:
         sync_ms, sync_fails, capacity_bytes = self.random.choice(
@@ -288,24 +303,19 @@ class RandomRun(FaultInjector):
 
     # ---- faults that hit leaders
 
-    def _leader(self) -> ServerId:
-        """A leader, or any server where there is none."""
-        leaders = [server.id for server in self.cluster.view.leaders]
-        return self.random.choice(leaders or self.cluster.server_ids)
-
     def _read(self, nemesis: SplitBrainNemesis) -> None:
         if len(self.cluster.view.leaders) > 1:
             nemesis.read_from_two_leaders()
         else:
             self.read(
-                self._leader(),
+                self.any_leader(),
                 self.random.choice("xyz"),
                 self.random.choice([ReadMode.READ_INDEX, ReadMode.LEASE]),
             )
 
     def _crash_or_disconnect_leader(self) -> None:
         """Crash or disconnect a leader, often right after it has received a command."""
-        leader, random = self._leader(), self.random
+        leader, random = self.any_leader(), self.random
         if random.random() < 0.5:
             self.cluster.submit(random.choice(WRITERS), random_command(random), leader)
             self.cluster.run_for(self._moment_ms())
@@ -335,7 +345,7 @@ class RandomRun(FaultInjector):
         """Transfer leadership over a slow link and stop the leader, so that TimeoutNow arrives
         after the transfer was given up.
         """
-        leader, target = self._leader(), self.random_server()
+        leader, target = self.any_leader(), self.random_server()
         if leader != target:
             self.delay_link(leader, target)
             self.cluster.transfer_leadership(target)

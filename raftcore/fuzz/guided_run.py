@@ -1,0 +1,62 @@
+"""The runs of a hunt: short, focused on a part of Raft, and with faults at chosen moments.
+
+Each follows from its seed alone, so that a hunt gives the same result on any number of cores.
+docs/decisions/0016-guided-search.md has what each technique gains, and those that gained nothing.
+"""
+
+from collections.abc import Callable, Collection
+from contextlib import suppress
+from random import Random
+
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.abstract_states import abstract_states
+from raftcore.fuzz.aimed_faults import AimedFaults
+from raftcore.fuzz.fault_mix import FaultMix
+from raftcore.fuzz.focus import draw_focused
+from raftcore.fuzz.liveness_after_heal import reconnect_all
+from raftcore.fuzz.workload import RandomRun
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import ConditionNotReached
+
+ROUNDS = (4, 8, 16, 32)
+"""The numbers of random actions in a run. Most bugs need few, and a short run is soon shrunk."""
+
+
+class GuidedRun(RandomRun):
+    """A random run that draws its size, configuration and faults from a Focus."""
+
+    @staticmethod
+    def _draw(
+        _seed: int, random: Random, rules: Rulebook, excluded: Collection[str], /
+    ) -> tuple[int, Config, FaultMix]:
+        return draw_focused(random, {name.rule for name in rules.names()}, excluded)
+
+    def run(self, stop: Callable[[], object] = bool) -> None:
+        """Run with random and aimed faults, and end as a RandomRun does."""
+        random, mix = self.random, self._mix
+        aimed = AimedFaults(self.cluster, random, mix)
+        self._actions += [lambda: aimed.let_messages_be_overtaken(self._server())] * 2 * mix.links
+        self._actions += [aimed.let_server_fall_behind] * mix.partitions
+        if mix.partitions:
+            share = random.choice([0, 0.1, 0.5, 2])
+            self._actions += [aimed.replace_leader] * int(share * len(self._actions))
+        aim = random.choice([0, 0.3, 0.6])
+        if random.random() < 0.7:
+            self._await_leader()
+        for _ in range(random.choice(ROUNDS)):
+            self.run_faults(rounds=1)
+            if random.random() < aim:
+                aimed.hit_next_moment()
+            # faults add up, and little happens without a leader
+            if not self.cluster.view.leaders and random.random() < 0.25:
+                reconnect_all(self.cluster)
+                self._await_leader()
+            self.states.update(abstract_states(self.cluster.view))
+            if stop():
+                return
+        self._apply_last_faults()
+
+    def _await_leader(self) -> None:
+        with suppress(ConditionNotReached):
+            self.cluster.run_until_elected(self.election_wait_ms)
+            self.cluster.run_for(self.random.choice([0, 4]) * self.round_ms)

@@ -1,0 +1,80 @@
+"""Shows the progress of a hunt in a notebook: the latest message, and a curve of the abstract
+states that its runs have reached. While the curve rises, a longer hunt may find more.
+"""
+
+import builtins
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from html import escape
+from typing import Any
+
+from raftcore._support.stopwatch import Stopwatch
+from raftcore.checks.format import counted
+from raftcore.fuzz.progress_line import progress_callback
+from raftcore.fuzz.run_statistics import RunStatistics
+
+INTERVAL_S = 0.25
+WIDTH, HEIGHT, LEFT = 420, 80, 44
+"""Of the curve, and the room for the labels on its left, in pixels."""
+
+
+class HuntProgress:
+    """What a notebook displays of a hunt."""
+
+    def __init__(self, counts: RunStatistics) -> None:
+        self._counts = counts
+        self.message = "the first run is not finished yet"
+
+    def __repr__(self) -> str:
+        return self.message
+
+    def _repr_html_(self) -> str:
+        runs, states = self._counts.runs, len(self._counts.states)
+        text = f'<div style="white-space:pre-wrap">{escape(self.message)}</div>'
+        if not states:
+            return text
+        points = " ".join(
+            f"{LEFT + WIDTH * run / runs:.1f},{6 + HEIGHT * (1 - reached / states):.1f}"
+            for run, reached in (*self._counts.growth, (runs, states))
+        )
+        right, bottom = LEFT + WIDTH, HEIGHT + 6
+        title = f"abstract states reached: {states:,} in {counted(runs, 'run')}"
+        return (
+            f'<svg viewBox="0 0 {right + 4} {bottom + 20}" role="img" aria-label="{title}" '
+            f'style="width:100%;max-width:{right + 4}px" fill="currentColor" font-size="12">'
+            f'<path d="M{LEFT} 6V{bottom}H{right}" fill="none" stroke="currentColor" '
+            'opacity="0.4"/>'
+            f'<polyline points="{points}" fill="none" stroke="currentColor" stroke-width="2"/>'
+            f'<text x="{LEFT - 6}" y="12" text-anchor="end">{states:,}</text>'
+            f'<text x="{LEFT - 6}" y="{bottom}" text-anchor="end">0</text>'
+            f'<text x="{LEFT}" y="{bottom + 15}">abstract states reached</text>'
+            f'<text x="{right}" y="{bottom + 15}" text-anchor="end">{counted(runs, "run")}</text>'
+            f"</svg>{text}"
+        )
+
+
+@contextmanager
+def hunt_progress(
+    counts: RunStatistics, on_progress: Callable[[str], object] | None
+) -> Iterator[Callable[[str], object]]:
+    """The given callback. Where there is none: the curve in a notebook, else a progress line."""
+    # IPython puts these among the built-in names, so raftcore need not import it
+    names: dict[str, Any] = vars(builtins)
+    if on_progress or not hasattr(names.get("get_ipython", object)(), "kernel"):
+        with progress_callback(on_progress) as show_line:
+            yield show_line
+        return
+    progress, watch = HuntProgress(counts), Stopwatch()
+    output = names["display"](progress, display_id=True)
+
+    def show(message: str) -> None:
+        nonlocal watch
+        progress.message = message
+        if watch.seconds >= INTERVAL_S:
+            watch = Stopwatch()
+            output.update(progress)
+
+    try:
+        yield show
+    finally:
+        output.update(progress)

@@ -23,9 +23,10 @@ class Failure(Struct, frozen=True):
     """A violation, and the actions that led to it.
 
     scenario: the client commands and faults, up to `faults_end_ms`. full_scenario: the same,
-    followed by the actions that healed the cluster, if the run came that far. evidence_kinds: the
-    types of the events that show the violation, or the kind of NotConverged. expired_timers: the
-    election timers that ran out by themselves, as actions; shrinking makes them explicit.
+    followed by the actions of the liveness checks if one of those failed; for other properties,
+    they count as faults. evidence_kinds: the types of the events that show the violation, or the
+    kind of NotConverged. expired_timers: the election timers that ran out by themselves, as
+    actions; shrinking makes them explicit.
     """
 
     scenario: Scenario

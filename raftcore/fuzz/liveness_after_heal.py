@@ -92,8 +92,8 @@ def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
     return check_after_heal(cluster).not_live
 
 
-def check_after_heal(cluster: Cluster) -> LivenessResult:
-    """Heal the cluster and check that it recovers.
+def check_after_heal(cluster: Cluster, ask_clients: bool = True) -> LivenessResult:
+    """Heal the cluster and check that it converges, and with `ask_clients` that it answers.
 
     Not applicable where corrupted logs leave no majority of intact ones; nor while servers still
     catch up; nor where servers were removed, and neither pre-vote nor the leader guard keeps them
@@ -102,7 +102,7 @@ def check_after_heal(cluster: Cluster) -> LivenessResult:
     """
     heal_all(cluster)
     result = _check_stable_convergence(cluster)
-    if result.checked and result.not_live is None:
+    if ask_clients and result.checked and result.not_live is None:
         answered = check_clients_answered(cluster, lambda _: "all faults were healed")
         not_live = answered.not_live
         if answered.checked and not_live is None:

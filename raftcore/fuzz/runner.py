@@ -4,6 +4,7 @@ at its end.
 
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -25,7 +26,7 @@ from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.custom_rules.errors import rule_frames
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.fuzz.availability import check_while_connected
+from raftcore.fuzz.availability import LivenessResult, check_while_connected
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.liveness_after_heal import check_after_heal
@@ -38,7 +39,9 @@ from raftcore.vocabulary.scenario import Scenario
 
 LINEARIZABILITY = "Linearizability"
 
-FINAL_PROPERTIES = CONVERGENCE, ANSWERED, LINEARIZABILITY
+LIVENESS = CONVERGENCE, ANSWERED
+
+FINAL_PROPERTIES = *LIVENESS, LINEARIZABILITY
 """Properties that are checked once, at the end of a run."""
 
 NEED_SESSIONS = frozenset({ClientIntegrity.name, LINEARIZABILITY})
@@ -139,8 +142,16 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
     `wanted` is violated again.
 
     The faults end at `until_ms`, or with the last action if that is later. Otherwise it would be
-    taken during the final checks, and be missing from the failure's scenario.
+    taken during the final checks, and be missing from the failure's scenario. The cluster is healed
+    and probed only for a property of liveness.
     """
+    return counted_replay(scenario, rules, wanted, until_ms)[0]
+
+
+def counted_replay(
+    scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float
+) -> tuple[Failure | None, int]:
+    """As `replay`, and how many events that took."""
     until_ms = max([until_ms, *(action.at_ms for action in scenario.actions)])
     start, checks = replace(scenario, actions=(), rules=()), checks_needed_for(wanted)
 
@@ -153,12 +164,16 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
 
     # The rule may have a mistake that the original run did not reach, and a smaller cluster may
     # lack a server that has rules or a node of its own.
+    failure, events = None, 0
     with (
         suppress(RuleError, ServerNotFound),
         Cluster.from_scenario(start, rules, checks=checks) as cluster,
     ):
-        return run_and_check(cluster, repeat, wanted, check_end=wanted in FINAL_PROPERTIES).failure
-    return None
+        try:
+            failure = run_and_check(cluster, repeat, wanted, check_end=wanted in LIVENESS).failure
+        finally:
+            events = len(cluster.trace)
+    return failure, events
 
 
 def run_past_refusals(cluster: Cluster, scenario: Scenario, until_ms: float) -> None:
@@ -180,7 +195,8 @@ def run_and_check(
 ) -> RunResult:
     """Call `run` with a function that says when to stop, and check the cluster.
 
-    check_end: whether it is then healed, and checked for liveness and linearizability.
+    check_end: whether it is then healed, and checked for liveness and linearizability. Where
+    linearizability is wanted, it is checked in any case.
     """
 
     def first_violation() -> Violation | None:
@@ -196,6 +212,7 @@ def run_and_check(
         found = first_violation()
         if found is None and check_end:
             _check_liveness(cluster, wanted, final)
+        if check_end or wanted == LINEARIZABILITY:
             found = first_violation() or _check_at_end(cluster, wanted, final)
     except Exception as error:
         if isinstance(error, RuleError) and _ends_the_search(error, cluster, wanted):
@@ -203,7 +220,7 @@ def run_and_check(
         found = first_violation() or violation_of_exception(cluster, error)
     if found is None or wanted not in (None, found.property):
         return _result(cluster, wanted, final, None)
-    if found.property not in FINAL_PROPERTIES:
+    if found.property not in LIVENESS:
         scenario, faults_end_ms = cluster.scenario, cluster.now_ms
     if found.property == CONVERGENCE:  # a replay that wants it begins with the heal
         scenario, faults_end_ms = final.before_heal
@@ -273,12 +290,15 @@ def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) ->
     """Check that clients are answered while a quorum stays connected, and that the cluster
     converges and answers after a heal.
 
-    Where only convergence is wanted, no client asks before the heal, so that the scenario has no
-    commands that do not matter.
+    Where only convergence is wanted, no client asks, so that the scenario has no commands that do
+    not matter.
     """
-    for check_live in (
-        (check_after_heal,) if wanted == CONVERGENCE else (check_while_connected, check_after_heal)
-    ):
+    checks: tuple[Callable[[Cluster], LivenessResult], ...] = (
+        (partial(check_after_heal, ask_clients=False),)
+        if wanted == CONVERGENCE
+        else (check_while_connected, check_after_heal)
+    )
+    for check_live in checks:
         cluster.run_for(0)  # as in a replay, the check sees all that happens at this time
         final.before_heal = cluster.scenario, cluster.now_ms
         result = check_live(cluster)

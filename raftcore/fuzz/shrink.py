@@ -1,44 +1,45 @@
 """Shrinks a failure: removes actions and simplifies the rest, as long as a replay fails with the
 same signature.
 
-Actions are removed by delta debugging (Zeller and Hildebrandt, 2002); then the number of servers,
-the configuration, links and times are simplified.
+Actions are removed by delta debugging (Zeller and Hildebrandt, 2002). What makes replays cheaper
+comes first: fewer actions, less idle time, fewer servers. What only makes the result easier to read
+comes last: default settings and round times.
 """
 
-from collections.abc import Callable, Iterator
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from functools import partial
-from itertools import combinations
+from functools import partial, reduce
 from math import inf
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from msgspec import UNSET, msgpack
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
-from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.cluster.cluster import AnyRules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.failure import Failure
-from raftcore.fuzz.runner import FINAL_PROPERTIES, replay
+from raftcore.fuzz.runner import FINAL_PROPERTIES, LIVENESS, counted_replay, replay
 from raftcore.vocabulary.actions import Action, SetConfig, SetLink
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import TIMING
+from raftcore.vocabulary.validation import TIMING, names_in_action
 
 DEFAULTS = Config()
 
 Simplification: TypeAlias = Callable[[Scenario], Scenario]
 """Returns a simpler scenario, or the same one where it does not apply."""
 
-ROUND_TIMES_MS = (1_000.0, 100.0, 10.0, 1.0)
+MAX_EVENTS = 2_500_000
+"""Simulated events of all replays, after which an attempt ends with what it has."""
+
+ROUND_TIMES_MS = (1.0, 10.0, 100.0)
 """Times are rounded to multiples of these."""
 
 LONG_TIMEOUTS_MS = (10_000.0, 20_000.0)
 """Election timeouts so long that in most failures only explicit timeouts start elections."""
-
-MAX_ACTIONS_FOR_PAIRS = 24
-"""Pairs of actions are removed only below this number: their replays then take a few seconds."""
 
 OPTIONAL_FIELDS = {
     SetLink: ("loss", "duplication", "reordering", "delay_ms", "up"),
@@ -46,8 +47,11 @@ OPTIONAL_FIELDS = {
 }
 """Fields of actions that are left out if the failure does not need them."""
 
-DELAY_STEPS = 8
-"""Constant delays that are tried between the shortest and the longest delay of messages."""
+DELAY_SHARES = (0.5, 0.75, 1.0, 0.25, 0.0)
+"""Constant delays that are tried, between the shortest (0) and the longest (1) of messages."""
+
+LONG_GAP = 0.1
+"""The share of a run that closing a gap must save to be worth a replay."""
 
 
 def shrink(
@@ -56,17 +60,24 @@ def shrink(
     on_progress: Callable[[str], object],
     max_replays: float = inf,
 ) -> Failure:
-    """Return the same failure with at most as many actions, of which no single one
-    can be left out.
+    """Return the same failure with at most as many actions.
 
-    max_replays: after so many, an attempt ends with what it has. There are at most two attempts.
+    An attempt ends after max_replays or MAX_EVENTS. If it ends before, a replay without any single
+    action does not fail in the same way within the time that `Shrinker.try_scenario` gives it.
+    A second, cautious attempt is made if the first has added more timeouts than it has removed
+    actions, or has led to a scenario that fails with correct rules too, unlike the given one.
     """
     shrinker = partial(Shrinker, failure, rules, on_progress, max_replays)
-    explicit = _run_passes(shrinker(), explicit_timeouts=True)
-    if len(explicit.scenario.actions) <= len(failure.full_scenario.actions):
-        return explicit
-    # the explicit timeouts outnumber the actions
-    return _run_passes(shrinker(), explicit_timeouts=False)
+    first = shrinker()
+    first.make_timeouts_explicit()
+    short = _run_passes(first)
+    blames_raft = _fails_in_raft(short, rules)
+    if not blames_raft and len(short.scenario.actions) <= len(failure.scenario.actions):
+        return short
+    must_hold_in_raft = not _fails_in_raft(failure, rules)
+    if not must_hold_in_raft and len(short.scenario.actions) <= len(failure.scenario.actions):
+        return short
+    return _run_passes(shrinker(must_hold_in_raft))
 
 
 def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
@@ -79,23 +90,40 @@ def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
     )
 
 
-def _run_passes(shrinking: "Shrinker", explicit_timeouts: bool) -> Failure:
-    if explicit_timeouts:
-        shrinking.make_timeouts_explicit()
-    is_liveness = shrinking.failure.violation.property in (CONVERGENCE, ANSWERED)
-    while True:
-        before = shrinking.failure
-        shrinking.try_simplifications(partial(_with_constant_delays, is_liveness=is_liveness))
-        shrinking.remove_actions()
+def _fails_in_raft(failure: Failure, rules: AnyRules) -> bool:
+    """Whether a final property that custom rules violate is violated with correct rules too.
+
+    Raft guarantees those properties only for suitable configurations and clocks, and a
+    simplification must not leave that range.
+    """
+    wanted = failure.violation.property
+    return (
+        wanted in FINAL_PROPERTIES
+        and bool(Rulebook.of(rules).names())
+        and replay(failure.scenario, None, wanted, failure.faults_end_ms) is not None
+    )
+
+
+def _run_passes(shrinking: "Shrinker") -> Failure:
+    constant_delays = partial(_with_constant_delays, is_liveness=shrinking.is_liveness)
+    shrinking.try_simplifications(constant_delays)
+    shrinking.remove_kinds()
+    shrinking.close_gaps()
+    shrinking.remove_ranges()
+    before = None
+    while before != (before := (len(shrinking.scenario.actions), shrinking.scenario.size)):
+        shrinking.close_gaps()
+        shrinking.try_simplifications(constant_delays)
         shrinking.try_simplifications(_with_fewer_servers)
-        shrinking.try_simplifications(_with_shorter_logs)
-        shrinking.try_simplifications(_with_default_settings)
-        shrinking.try_simplifications(_with_simpler_actions)
+        shrinking.remove_single_actions()
         shrinking.remove_pairs()
-        shrinking.try_simplifications(_with_rounder_times)
-        # a simplification may have made one more action unnecessary
-        if shrinking.failure.scenario == before.scenario:
-            return shrinking.failure
+    shrinking.try_simplifications(_with_shorter_logs)
+    shrinking.try_together(_with_default_settings)
+    shrinking.try_together(_with_simpler_actions)
+    for grid_ms in ROUND_TIMES_MS:
+        shrinking.try_together(partial(_with_rounder_times, grid_ms))
+    shrinking.remove_single_actions()  # a simplification may have made one unnecessary
+    return shrinking.failure
 
 
 class Shrinker:
@@ -107,121 +135,151 @@ class Shrinker:
         rules: AnyRules,
         on_progress: Callable[[str], object],
         max_replays: float = inf,
+        must_hold_in_raft: bool = False,
     ) -> None:
         self.failure = failure
-        self._replays_left = max_replays
-        self._until_ms = failure.faults_end_ms
-        # with fewer actions the violation may come a little later
-        if failure.violation.property not in FINAL_PROPERTIES:
-            self._until_ms += 2 * failure.scenario.config.election_timeout_ms[1]
+        self.is_liveness = failure.violation.property in LIVENESS
+        self._replays_left, self._events_left = max_replays, MAX_EVENTS
+        self._timeout_ms = failure.scenario.config.election_timeout_ms[1]
         self._rules = rules
         self._on_progress = on_progress
         self._refused: set[bytes] = set()  # encoded, since scenarios have dicts
-        self._must_hold_in_raft = self._holds_in_raft(failure.scenario)
+        self._must_hold_in_raft = must_hold_in_raft
 
-    def try_scenario(self, scenario: Scenario) -> bool:
-        """Replay a candidate, and keep it if it fails with the same signature.
+    @property
+    def scenario(self) -> Scenario:
+        """That of the failure, without the actions after the violation."""
+        return self.failure.scenario.until(self.failure.violation.at_ms)
 
-        Returns whether it does.
+    @property
+    def _end_ms(self) -> float:
+        return self.failure.faults_end_ms if self.is_liveness else self.failure.violation.at_ms
+
+    def try_scenario(self, scenario: Scenario, earlier_ms: float = 0.0) -> bool:
+        """Replay a candidate, and keep it if it fails with the same signature; whether it does.
+
+        The faults end `earlier_ms` before those of the failure. A violation of safety may come one
+        election timeout later than it did.
         """
-        if self._replays_left <= 0:
+        until_ms = self._end_ms - earlier_ms + (0 if self.is_liveness else self._timeout_ms)
+        encoded = msgpack.encode((scenario, until_ms))
+        if min(self._replays_left, self._events_left) <= 0 or encoded in self._refused:
             return False
-        encoded = msgpack.encode(scenario)
-        if encoded in self._refused:  # each pass tries again what an earlier one tried
-            return False
+        shorter, events = counted_replay(
+            scenario, self._rules, self.failure.violation.property, until_ms
+        )
         self._replays_left -= 1
-        failure = self.failure
-        shorter = replay(scenario, self._rules, failure.violation.property, self._until_ms)
+        self._events_left -= events
         if (
             shorter is None
-            or shorter.signature != failure.signature
-            or (self._must_hold_in_raft and not self._holds_in_raft(scenario))
+            or shorter.signature != self.failure.signature
+            or (self._must_hold_in_raft and _fails_in_raft(shorter, self._rules))
         ):
             self._refused.add(encoded)
             return False
-        if len(shorter.scenario.actions) < len(failure.scenario.actions):
-            self._on_progress(f"shrinking: {len(shorter.scenario.actions)} actions")
-        self.failure = shorter
+        before, self.failure = len(self.scenario.actions), shorter
+        if len(self.scenario.actions) < before:
+            self._on_progress(f"shrinking: {len(self.scenario.actions)} actions")
         return True
-
-    def _holds_in_raft(self, scenario: Scenario) -> bool:
-        """Whether the wanted property is one of the final ones and holds for this scenario with
-        correct rules.
-
-        Raft guarantees those properties only for suitable configurations and clocks, and a
-        simplification must not leave that range.
-        """
-        wanted = self.failure.violation.property
-        return (
-            wanted in FINAL_PROPERTIES
-            and bool(Rulebook.of(self._rules).names())
-            and replay(scenario, None, wanted, self._until_ms) is None
-        )
-
-    def remove_actions(self) -> None:
-        """Remove ranges of actions, from half of them down to single ones, until none can be
-        removed.
-        """
-        size = max(1, len(self.failure.scenario.actions) // 2)
-        while True:
-            start, removed = len(self.failure.scenario.actions), False
-            while start > 0:  # from the end, since later actions depend on earlier ones
-                actions = self.failure.scenario.actions
-                start = min(start, len(actions))
-                rest = actions[: max(0, start - size)] + actions[start:]
-                removed = (
-                    len(rest) < len(actions)
-                    and self.try_scenario(replace(self.failure.scenario, actions=rest))
-                ) or removed
-                start -= size
-            if size == 1 and not removed:
-                return
-            size = max(1, size // 2)
 
     def make_timeouts_explicit(self) -> None:
         """Turn the election timers that expired by themselves into actions, and make all other
         timeouts very long.
 
         Then removing an action hardly changes the rest of the run. The shortest timeout stays as it
-        was where the failure depends on it, since it is also how long the leader guard holds. Final
-        properties need the original timers.
+        was where the failure depends on it, since it is also how long the leader guard holds.
+        Liveness needs the original timers.
         """
-        scenario = self.failure.scenario
-        if self.failure.violation.property not in FINAL_PROPERTIES:
-            actions = tuple(
-                sorted(
-                    [*scenario.actions, *self.failure.expired_timers],
-                    key=lambda action: action.at_ms,
-                )
-            )
-            for shortest_ms in (LONG_TIMEOUTS_MS[0], scenario.config.election_timeout_ms[0]):
-                config = replace(
-                    scenario.config, election_timeout_ms=(shortest_ms, LONG_TIMEOUTS_MS[1])
-                )
-                if self.try_scenario(replace(scenario, config=config, actions=actions)):
-                    return
+        if self.is_liveness:
+            return
+        scenario = self.scenario
+        actions = sorted([*scenario.actions, *self.failure.expired_timers], key=lambda it: it.at_ms)
+        explicit = replace(scenario, actions=tuple(actions)).until(self._end_ms)
+        for shortest_ms in (LONG_TIMEOUTS_MS[0], scenario.config.election_timeout_ms[0]):
+            timeouts_ms = shortest_ms, max(shortest_ms, LONG_TIMEOUTS_MS[1])
+            config = replace(scenario.config, election_timeout_ms=timeouts_ms)
+            if self.try_scenario(replace(explicit, config=config)):
+                return
+
+    def _try_without(self, places: Sequence[int]) -> bool:
+        scenario = self.scenario
+        rest = tuple(it for place, it in enumerate(scenario.actions) if place not in places)
+        return rest != scenario.actions and self.try_scenario(replace(scenario, actions=rest))
+
+    def remove_kinds(self) -> None:
+        """Remove all actions, or all of one type, beginning with the most frequent."""
+        self._try_without(range(len(self.scenario.actions)))
+        for kind, count in Counter(map(type, self.scenario.actions)).most_common():
+            if count > 1:
+                actions = enumerate(self.scenario.actions)
+                self._try_without([place for place, it in actions if type(it) is kind])
+
+    def remove_ranges(self) -> None:
+        """Remove ranges of actions, from half of them down to single ones."""
+        size = len(self.scenario.actions)
+        while size := min(size, len(self.scenario.actions)) // 2:
+            self._remove_ranges_of(size)
+
+    def _remove_ranges_of(self, size: int) -> bool:
+        # from the end, since later actions depend on earlier ones
+        before = len(self.scenario.actions)
+        for end in range(before, 0, -size):
+            self._try_without(range(end - size, end))
+        return len(self.scenario.actions) < before
+
+    def remove_single_actions(self) -> None:
+        """Remove single actions until none can be removed."""
+        while self._remove_ranges_of(1):
+            pass
 
     def remove_pairs(self) -> None:
-        """Remove pairs of actions that can only be left out together."""
-        places = range(len(self.failure.scenario.actions))
-        while len(places) <= MAX_ACTIONS_FOR_PAIRS and any(
-            self._try_without_pair(*pair) for pair in combinations(reversed(places), 2)
-        ):
-            places = range(len(self.failure.scenario.actions))
+        """Remove each action together with the one before it, or with the last one before it that
+        names the same servers, such as a restart with its crash.
+        """
+        for later in reversed(range(1, len(self.scenario.actions))):
+            names = [_names(action) for action in self.scenario.actions[: later + 1]]
+            same = [place for place in range(len(names) - 1) if names[place] == names[-1]]
+            if later < len(names):
+                any(self._try_without((earlier, later)) for earlier in (*same[-1:], later - 1))
 
-    def _try_without_pair(self, later: int, earlier: int) -> bool:
-        actions = self.failure.scenario.actions
-        rest = actions[:earlier] + actions[earlier + 1 : later] + actions[later + 1 :]
-        return self.try_scenario(replace(self.failure.scenario, actions=rest))
+    def close_gaps(self) -> None:
+        """Shorten long times without actions to an election timeout, or to a heartbeat interval.
+
+        Whole intervals are cut out, so that later actions meet the heartbeats as before.
+        """
+        heartbeat_ms = self.scenario.config.heartbeat_ms
+        for place in reversed(range(len(self.scenario.actions) + self.is_liveness)):
+            for kept_ms in (heartbeat_ms, self._timeout_ms):
+                actions = self.scenario.actions
+                times_ms = [0.0, *(it.at_ms for it in actions), self._end_ms][place : place + 2]
+                gap_ms = times_ms[-1] - times_ms[0] if times_ms else 0
+                cut_ms = (gap_ms - kept_ms) // heartbeat_ms * heartbeat_ms
+                if cut_ms > LONG_GAP * self._end_ms:
+                    moved = (replace(it, at_ms=it.at_ms - cut_ms) for it in actions[place:])
+                    closed = replace(self.scenario, actions=(*actions[:place], *moved))
+                    self.try_scenario(closed, cut_ms)
 
     def try_simplifications(
         self, simplifications: Callable[[Scenario], Iterator[Simplification]]
     ) -> None:
         """Try each simplification on the result of the previous ones."""
-        for simplify in simplifications(self.failure.scenario):
-            simpler = simplify(self.failure.scenario)
-            if simpler != self.failure.scenario:
-                self.try_scenario(simpler)
+        for simplify in simplifications(self.scenario):
+            self._try_halves([simplify])
+
+    def try_together(self, simplifications: Callable[[Scenario], Iterator[Simplification]]) -> None:
+        """Try all simplifications at once; where that fails, each half of them, and so on."""
+        scenario = self.scenario
+        self._try_halves([it for it in simplifications(scenario) if it(scenario) != scenario])
+
+    def _try_halves(self, steps: list[Simplification]) -> None:
+        simpler = reduce(lambda scenario, simplify: simplify(scenario), steps, self.scenario)
+        if simpler != self.scenario and not self.try_scenario(simpler) and len(steps) > 1:
+            self._try_halves(steps[: len(steps) // 2])
+            self._try_halves(steps[len(steps) // 2 :])
+
+
+def _names(action: Action) -> set[object]:
+    return {name for _, name in names_in_action(action)}
 
 
 # ---- simplifications
@@ -235,12 +293,9 @@ def _with_constant_delays(scenario: Scenario, is_liveness: bool) -> Iterator[Sim
     as much longer as messages are faster.
     """
     shortest_ms, longest_ms = scenario.config.delay_ms
-    for step in range(
-        DELAY_STEPS // 2 if is_liveness else 0, DELAY_STEPS + 1 if shortest_ms < longest_ms else 0
-    ):
-        yield partial(
-            _with_delay, round(shortest_ms + (longest_ms - shortest_ms) * step / DELAY_STEPS, 1)
-        )
+    for share in DELAY_SHARES:
+        if share >= 0.5 or not is_liveness:
+            yield partial(_with_delay, round(shortest_ms + (longest_ms - shortest_ms) * share, 1))
 
 
 def _with_delay(delay_ms: float, scenario: Scenario) -> Scenario:
@@ -253,17 +308,40 @@ def _with_delay(delay_ms: float, scenario: Scenario) -> Scenario:
 
 
 def _with_fewer_servers(scenario: Scenario) -> Iterator[Simplification]:
-    for size in range(1, scenario.size):
-        yield partial(_with_at_most, size)
+    """Without the servers that the fewest actions name; then without each single one."""
+    named = Counter(name for action in scenario.actions for name in _names(action))
+    numbers = sorted(range(scenario.size, 0, -1), key=lambda number: named[f"S{number}"])
+    for count in range(scenario.size - 1, 1, -1):
+        yield partial(_without_servers, scenario.size, numbers[:count])
+    for number in numbers if scenario.size > 1 else ():
+        yield partial(_without_servers, scenario.size, [number])
 
 
-def _with_at_most(size: int, scenario: Scenario) -> Scenario:
-    if size >= scenario.size:
+def _without_servers(size: int, numbers: list[int], scenario: Scenario) -> Scenario:
+    """The last servers take the names of the removed ones, unless the size has changed."""
+    if scenario.size != size:
         return scenario
-    kept = [f"S{number}" for number in range(1, size + 1)]
-    return replace(
-        scenario, size=size, logs={name: log for name, log in scenario.logs.items() if name in kept}
-    )
+    for number in sorted(numbers, reverse=True):
+        rename = partial(_renamed, f"S{number}", f"S{scenario.size}")
+        actions = tuple(
+            replace(action, **{field: rename(value) for field, value in asdict(action).items()})
+            for action in scenario.actions
+        )
+        logs = rename(dict(scenario.logs))
+        scenario = replace(scenario, size=scenario.size - 1, logs=logs, actions=actions)
+    return scenario
+
+
+def _renamed(removed: ServerId, last: ServerId, value: Any) -> Any:
+    """Swap the two names, and leave the removed server out of collections. An action that needs it
+    is then refused.
+    """
+    rename = partial(_renamed, removed, last)
+    if isinstance(value, tuple):
+        return tuple(rename(item) for item in value if item != removed)
+    if isinstance(value, dict):
+        return {rename(key): item for key, item in value.items() if key != removed}
+    return last if value == removed else removed if value == last else value
 
 
 def _with_shorter_logs(scenario: Scenario) -> Iterator[Simplification]:
@@ -303,31 +381,28 @@ def _with_simpler_actions(scenario: Scenario) -> Iterator[Simplification]:
 
 
 def _without(place: int, name: str, scenario: Scenario) -> Scenario:
-    if place >= len(scenario.actions):
+    # an earlier simplification may have led to the refusal of an action, and moved the others
+    if place >= len(scenario.actions) or name not in OPTIONAL_FIELDS.get(
+        type(scenario.actions[place]), ()
+    ):
         return scenario
     return _with_action(scenario, place, replace(scenario.actions[place], **{name: UNSET}))
 
 
-def _with_rounder_times(scenario: Scenario) -> Iterator[Simplification]:
-    for grid_ms in ROUND_TIMES_MS:
-        for place in range(len(scenario.actions)):
-            yield partial(_rounded, place, grid_ms)
+def _with_rounder_times(grid_ms: float, scenario: Scenario) -> Iterator[Simplification]:
+    for place in range(len(scenario.actions)):
+        yield partial(_rounded, place, grid_ms)
 
 
 def _rounded(place: int, grid_ms: float, scenario: Scenario) -> Scenario:
-    """Round the time of one action, if that keeps the order of actions."""
-    actions = scenario.actions
-    if place >= len(actions) or any(
-        actions[place].at_ms % coarser == 0 for coarser in ROUND_TIMES_MS if coarser >= grid_ms
-    ):
+    """Round the time of one action, and move those with it that it would pass."""
+    if place >= len(scenario.actions):
         return scenario
-    at_ms = round(actions[place].at_ms / grid_ms) * grid_ms
-    before = actions[place - 1].at_ms if place else 0.0
-    after = actions[place + 1].at_ms if place + 1 < len(actions) else inf
-    return (
-        _with_action(scenario, place, replace(actions[place], at_ms=at_ms))
-        if before <= at_ms <= after
-        else scenario
+    at_ms = round(scenario.actions[place].at_ms / grid_ms) * grid_ms
+    before = (replace(it, at_ms=min(it.at_ms, at_ms)) for it in scenario.actions[:place])
+    after = (replace(it, at_ms=max(it.at_ms, at_ms)) for it in scenario.actions[place + 1 :])
+    return replace(
+        scenario, actions=(*before, replace(scenario.actions[place], at_ms=at_ms), *after)
     )
 
 

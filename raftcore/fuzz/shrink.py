@@ -33,7 +33,10 @@ Simplification: TypeAlias = Callable[[Scenario], Scenario]
 """Returns a simpler scenario, or the same one where it does not apply."""
 
 MAX_EVENTS = 2_500_000
-"""Simulated events of all replays, after which an attempt ends with what it has."""
+"""Simulated events of the candidates' replays, after which shrinking ends with what it has."""
+
+SHORT_ENOUGH = 12
+"""A result with at most so many actions is not worth a second attempt."""
 
 ROUND_TIMES_MS = (1.0, 10.0, 100.0)
 """Times are rounded to multiples of these."""
@@ -62,22 +65,31 @@ def shrink(
 ) -> Failure:
     """Return the same failure with at most as many actions.
 
-    An attempt ends after max_replays or MAX_EVENTS. If it ends before, a replay without any single
-    action does not fail in the same way within the time that `Shrinker.try_scenario` gives it.
-    A second, cautious attempt is made if the first has added more timeouts than it has removed
-    actions, or has led to a scenario that fails with correct rules too, unlike the given one.
+    Shrinking ends with what it has after max_replays candidates or MAX_EVENTS. If it ends before,
+    `Shrinker.try_scenario` would refuse the result without any single one of its actions.
+
+    The first attempt makes timeouts explicit, and asks correct rules only about its result. Where
+    that is long, or fails with correct rules unlike the given scenario, a second attempt takes
+    other steps and asks them about each. It often ends in another local minimum.
     """
-    shrinker = partial(Shrinker, failure, rules, on_progress, max_replays)
-    first = shrinker()
-    first.make_timeouts_explicit()
-    short = _run_passes(first)
-    blames_raft = _fails_in_raft(short, rules)
-    if not blames_raft and len(short.scenario.actions) <= len(failure.scenario.actions):
-        return short
-    must_hold_in_raft = not _fails_in_raft(failure, rules)
-    if not must_hold_in_raft and len(short.scenario.actions) <= len(failure.scenario.actions):
-        return short
-    return _run_passes(shrinker(must_hold_in_raft))
+    shrinking = Shrinker(failure, rules, on_progress, max_replays)
+    shrinking.make_timeouts_explicit()
+    shrinking.make_delays_constant()
+    shrinking.remove_kinds()
+    _shorten(shrinking)
+    first, shrinking.must_hold_in_raft = shrinking.failure, not _fails_in_raft(failure, rules)
+    blames_raft = shrinking.must_hold_in_raft and _fails_in_raft(first, rules)
+    if blames_raft or _length(first) > min(SHORT_ENOUGH, _length(failure)):
+        shrinking.failure = failure
+        _shorten(shrinking)
+        if not blames_raft:
+            shrinking.failure = min(shrinking.failure, first, key=_length)
+    _simplify(shrinking)
+    return shrinking.failure
+
+
+def _length(failure: Failure) -> int:
+    return len(failure.scenario.until(failure.violation.at_ms).actions)
 
 
 def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
@@ -104,30 +116,29 @@ def _fails_in_raft(failure: Failure, rules: AnyRules) -> bool:
     )
 
 
-def _run_passes(shrinking: "Shrinker") -> Failure:
-    constant_delays = partial(_with_constant_delays, is_liveness=shrinking.is_liveness)
-    shrinking.try_simplifications(constant_delays)
-    shrinking.remove_kinds()
-    shrinking.close_gaps()
+def _shorten(shrinking: "Shrinker") -> None:
     shrinking.remove_ranges()
-    before = None
-    while before != (before := (len(shrinking.scenario.actions), shrinking.scenario.size)):
+    shrinking.make_delays_constant()
+    before = inf
+    while _length(shrinking.failure) < before:
         shrinking.close_gaps()
-        shrinking.try_simplifications(constant_delays)
         shrinking.try_simplifications(_with_fewer_servers)
+        before = _length(shrinking.failure)
         shrinking.remove_single_actions()
         shrinking.remove_pairs()
+
+
+def _simplify(shrinking: "Shrinker") -> None:
     shrinking.try_simplifications(_with_shorter_logs)
-    shrinking.try_together(_with_default_settings)
     shrinking.try_together(_with_simpler_actions)
+    shrinking.try_together(_with_default_settings)
     for grid_ms in ROUND_TIMES_MS:
         shrinking.try_together(partial(_with_rounder_times, grid_ms))
     shrinking.remove_single_actions()  # a simplification may have made one unnecessary
-    return shrinking.failure
 
 
 class Shrinker:
-    """Holds the simplest failure so far, and replays candidates that may replace it."""
+    """Holds the failure that is being shrunk, and replays candidates that may replace it."""
 
     def __init__(
         self,
@@ -135,16 +146,15 @@ class Shrinker:
         rules: AnyRules,
         on_progress: Callable[[str], object],
         max_replays: float = inf,
-        must_hold_in_raft: bool = False,
     ) -> None:
         self.failure = failure
+        self.must_hold_in_raft = False
         self.is_liveness = failure.violation.property in LIVENESS
         self._replays_left, self._events_left = max_replays, MAX_EVENTS
         self._timeout_ms = failure.scenario.config.election_timeout_ms[1]
         self._rules = rules
         self._on_progress = on_progress
         self._refused: set[bytes] = set()  # encoded, since scenarios have dicts
-        self._must_hold_in_raft = must_hold_in_raft
 
     @property
     def scenario(self) -> Scenario:
@@ -159,7 +169,8 @@ class Shrinker:
         """Replay a candidate, and keep it if it fails with the same signature; whether it does.
 
         The faults end `earlier_ms` before those of the failure. A violation of safety may come one
-        election timeout later than it did.
+        election timeout later than it did. With `must_hold_in_raft`, a candidate that violates a
+        final property with correct rules too is refused.
         """
         until_ms = self._end_ms - earlier_ms + (0 if self.is_liveness else self._timeout_ms)
         encoded = msgpack.encode((scenario, until_ms))
@@ -173,7 +184,7 @@ class Shrinker:
         if (
             shorter is None
             or shorter.signature != self.failure.signature
-            or (self._must_hold_in_raft and _fails_in_raft(shorter, self._rules))
+            or (self.must_hold_in_raft and _fails_in_raft(shorter, self._rules))
         ):
             self._refused.add(encoded)
             return False
@@ -201,6 +212,19 @@ class Shrinker:
             if self.try_scenario(replace(explicit, config=config)):
                 return
 
+    def make_delays_constant(self) -> None:
+        """Then the delay of a message does not depend on how many messages were sent before it.
+
+        A failure of liveness gets no less than the mean delay. It may be a livelock, whose replay
+        takes as much longer as messages are faster.
+        """
+        for share in DELAY_SHARES:
+            shortest_ms, longest_ms = self.scenario.config.delay_ms
+            if shortest_ms < longest_ms and (share >= 0.5 or not self.is_liveness):
+                delay_ms = round(shortest_ms + (longest_ms - shortest_ms) * share, 1)
+                config = replace(self.scenario.config, delay_ms=(delay_ms, delay_ms))
+                self.try_scenario(replace(self.scenario, config=config))
+
     def _try_without(self, places: Sequence[int]) -> bool:
         scenario = self.scenario
         rest = tuple(it for place, it in enumerate(scenario.actions) if place not in places)
@@ -215,22 +239,23 @@ class Shrinker:
                 self._try_without([place for place, it in actions if type(it) is kind])
 
     def remove_ranges(self) -> None:
-        """Remove ranges of actions, from half of them down to single ones."""
+        """Remove ranges of actions, from half of them down to two, if possible with their time."""
         size = len(self.scenario.actions)
-        while size := min(size, len(self.scenario.actions)) // 2:
-            self._remove_ranges_of(size)
-
-    def _remove_ranges_of(self, size: int) -> bool:
-        # from the end, since later actions depend on earlier ones
-        before = len(self.scenario.actions)
-        for end in range(before, 0, -size):
-            self._try_without(range(end - size, end))
-        return len(self.scenario.actions) < before
+        while (size := min(size, len(self.scenario.actions)) // 2) > 1:
+            self.close_gaps()
+            # from the end, since later actions depend on earlier ones
+            for end in range(len(self.scenario.actions), 0, -size):
+                start = max(0, end - size)
+                if not self._try_cut(start, end, self.scenario.config.heartbeat_ms):
+                    self._try_without(range(start, end))
 
     def remove_single_actions(self) -> None:
         """Remove single actions until none can be removed."""
-        while self._remove_ranges_of(1):
-            pass
+        before = inf
+        while len(self.scenario.actions) < before:
+            before = len(self.scenario.actions)
+            for place in reversed(range(before)):
+                self._try_without([place])
 
     def remove_pairs(self) -> None:
         """Remove each action together with the one before it, or with the last one before it that
@@ -243,21 +268,27 @@ class Shrinker:
                 any(self._try_without((earlier, later)) for earlier in (*same[-1:], later - 1))
 
     def close_gaps(self) -> None:
-        """Shorten long times without actions to an election timeout, or to a heartbeat interval.
+        """Shorten long times without actions to a heartbeat interval, or to an election timeout."""
+        for place in reversed(range(len(self.scenario.actions) + 1)):
+            if not self._try_cut(place, place, self.scenario.config.heartbeat_ms):
+                self._try_cut(place, place, self._timeout_ms)
 
-        Whole intervals are cut out, so that later actions meet the heartbeats as before.
+    def _try_cut(self, start: int, end: int, kept_ms: float) -> bool:
+        """Remove the actions from `start` up to `end`, and all but `kept_ms` of the time between
+        their neighbours, if that is long.
+
+        Whole heartbeat intervals are cut out, so that later actions meet the heartbeats as before.
         """
-        heartbeat_ms = self.scenario.config.heartbeat_ms
-        for place in reversed(range(len(self.scenario.actions) + self.is_liveness)):
-            for kept_ms in (heartbeat_ms, self._timeout_ms):
-                actions = self.scenario.actions
-                times_ms = [0.0, *(it.at_ms for it in actions), self._end_ms][place : place + 2]
-                gap_ms = times_ms[-1] - times_ms[0] if times_ms else 0
-                cut_ms = (gap_ms - kept_ms) // heartbeat_ms * heartbeat_ms
-                if cut_ms > LONG_GAP * self._end_ms:
-                    moved = (replace(it, at_ms=it.at_ms - cut_ms) for it in actions[place:])
-                    closed = replace(self.scenario, actions=(*actions[:place], *moved))
-                    self.try_scenario(closed, cut_ms)
+        actions, heartbeat_ms = self.scenario.actions, self.scenario.config.heartbeat_ms
+        # the time between the last action and a violation of safety is needed
+        if end >= len(actions) + self.is_liveness:
+            return False
+        times_ms = [0.0, *(action.at_ms for action in actions), self._end_ms]
+        cut_ms = (times_ms[end + 1] - times_ms[start] - kept_ms) // heartbeat_ms * heartbeat_ms
+        moved = (replace(action, at_ms=action.at_ms - cut_ms) for action in actions[end:])
+        return cut_ms > LONG_GAP * self._end_ms and self.try_scenario(
+            replace(self.scenario, actions=(*actions[:start], *moved)), cut_ms
+        )
 
     def try_simplifications(
         self, simplifications: Callable[[Scenario], Iterator[Simplification]]
@@ -283,28 +314,6 @@ def _names(action: Action) -> set[object]:
 
 
 # ---- simplifications
-
-
-def _with_constant_delays(scenario: Scenario, is_liveness: bool) -> Iterator[Simplification]:
-    """With a constant delay, the delay of a message does not depend on how many messages were sent
-    before it.
-
-    A failure of liveness gets no less than the mean delay. It may be a livelock, whose replay takes
-    as much longer as messages are faster.
-    """
-    shortest_ms, longest_ms = scenario.config.delay_ms
-    for share in DELAY_SHARES:
-        if share >= 0.5 or not is_liveness:
-            yield partial(_with_delay, round(shortest_ms + (longest_ms - shortest_ms) * share, 1))
-
-
-def _with_delay(delay_ms: float, scenario: Scenario) -> Scenario:
-    shortest_ms, longest_ms = scenario.config.delay_ms
-    return (
-        scenario
-        if shortest_ms == longest_ms
-        else replace(scenario, config=replace(scenario.config, delay_ms=(delay_ms, delay_ms)))
-    )
 
 
 def _with_fewer_servers(scenario: Scenario) -> Iterator[Simplification]:

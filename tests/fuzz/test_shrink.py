@@ -3,6 +3,7 @@ hold.
 """
 
 from collections.abc import Callable
+from typing import Any
 
 import pytest
 from helpers.broken_rules import deny_every_vote, read_at_once
@@ -16,12 +17,20 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import silent
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize
-from raftcore.fuzz.runner import replay, run_seed
-from raftcore.fuzz.shrink import Shrinker, _run_passes, shrink
+from raftcore.fuzz.runner import counted_replay, replay, run_seed
+from raftcore.fuzz.shrink import Shrinker, shrink
 from raftcore.server import Server
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import Recovered
-from raftcore.vocabulary.actions import Crash, SetLink, Submit, TakeSnapshot, TimeOut
+from raftcore.vocabulary.actions import (
+    Crash,
+    Partition,
+    Restart,
+    SetLink,
+    Submit,
+    TakeSnapshot,
+    TimeOut,
+)
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import CorruptLogError
@@ -61,15 +70,9 @@ def test_evidence_of_a_convergence_failure_is_its_kind() -> None:
 
 def test_shrinking_does_not_speed_up_the_messages_of_a_possible_livelock() -> None:
     failure = failure_of(Scenario(size=2, seed=1, config=Config(delay_ms=(1.0, 31.0))), NOBODY)
-    tried = []
-
-    class Watching(Shrinker):
-        def try_scenario(self, scenario: Scenario) -> bool:
-            tried.append(scenario.config.delay_ms)
-            return super().try_scenario(scenario)
-
-    _run_passes(Watching(failure, NOBODY, silent), explicit_timeouts=False)
-    assert tried[0] == (16.0, 16.0)
+    shrinking = Shrinker(failure, NOBODY, silent)
+    shrinking.make_delays_constant()
+    assert shrinking.scenario.config.delay_ms == (16.0, 16.0)
 
 
 @pytest.mark.slow
@@ -135,10 +138,35 @@ def test_simplification_must_not_break_correct_rules() -> None:
     failure = replay(scenario, rules, "Linearizability", 1_000)
     assert failure
     shrinking = Shrinker(failure, rules, silent)
+    shrinking.must_hold_in_raft = True
     without_sessions = replace(scenario, config=Config(client_sessions=False))
     assert replay(without_sessions, rules, "Linearizability", 1_000).signature == failure.signature
     assert not shrinking.try_scenario(without_sessions)
     assert shrinking.try_scenario(replace(scenario, config=Config(snapshot_every=0)))
+
+
+def test_result_that_fails_with_correct_rules_too_is_not_returned(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def turn_sessions_off(shrinking: Shrinker) -> None:
+        config = Config(client_sessions=False)
+        assert shrinking.try_scenario(replace(shrinking.scenario, config=config))
+
+    monkeypatch.setattr(Shrinker, "make_timeouts_explicit", turn_sessions_off)
+    monkeypatch.setattr("raftcore.fuzz.shrink.DEFAULTS", Config(client_sessions=False))
+    rules = Rules(answer_repeated_command=apply_again)
+    failure = replay(appended_twice(Config()), rules, "Linearizability", 1_000)
+    assert failure
+    short = shrink(failure, rules, silent)
+    assert len(short.scenario.actions) < len(failure.scenario.actions)
+    assert replay(short.scenario, None, "Linearizability", short.faults_end_ms) is None
+
+
+def test_replay_for_linearizability_neither_heals_nor_probes() -> None:
+    rules, scenario = Rules(answer_repeated_command=apply_again), appended_twice(Config())
+    failure = replay(scenario, rules, "Linearizability", 1_000)
+    assert failure
+    assert failure.full_scenario.actions == scenario.actions
 
 
 @pytest.mark.slow
@@ -218,3 +246,44 @@ def test_pair_of_actions_is_removed() -> None:
     assert [type(action) for action in shrink(failure, rules, silent).scenario.actions] == [
         TakeSnapshot
     ]
+
+
+# ---- time, servers and the budget
+
+REFUSES_TO_START = Rulebook(server=StartsOnce)
+
+
+def late_restart() -> Failure:
+    """The last of five servers does not start again, after a long time without actions."""
+    actions = (
+        Partition(100, (("S1", "S2"), ("S3", "S4", "S5"))),
+        Crash(5_000, "S5"),
+        Restart(5_100, "S5"),
+    )
+    failure = replay(
+        Scenario(size=5, seed=1, actions=actions), REFUSES_TO_START, "Convergence", 9_000
+    )
+    assert failure
+    return failure
+
+
+@pytest.mark.slow
+def test_idle_time_is_cut_out_and_a_needed_server_is_renamed() -> None:
+    short = shrink(late_restart(), REFUSES_TO_START, silent)
+    (crash,) = short.scenario.actions
+    assert (short.scenario.size, crash) == (1, Crash(crash.at_ms, "S1"))
+    assert short.faults_end_ms < 1_000
+
+
+def test_shrinking_ends_when_its_events_are_used_up(monkeypatch: pytest.MonkeyPatch) -> None:
+    failure, costs = late_restart(), []
+
+    def watched(*arguments: Any) -> tuple[Failure | None, int]:
+        result = counted_replay(*arguments)
+        costs.append(result[1])
+        return result
+
+    monkeypatch.setattr("raftcore.fuzz.shrink.counted_replay", watched)
+    monkeypatch.setattr("raftcore.fuzz.shrink.MAX_EVENTS", 10_000)
+    assert shrink(failure, REFUSES_TO_START, silent).signature == failure.signature
+    assert sum(costs[:-1]) < 10_000 <= sum(costs)

@@ -3,7 +3,7 @@ same signature.
 
 Actions are removed by delta debugging (Zeller and Hildebrandt, 2002). What makes replays cheaper
 comes first: fewer actions, less idle time, fewer servers. What only makes the result easier to read
-comes last: default settings and round times.
+comes last: fewer fields and round times.
 """
 
 from collections import Counter
@@ -35,7 +35,7 @@ Simplification: TypeAlias = Callable[[Scenario], Scenario]
 MAX_EVENTS = 2_500_000
 """Simulated events of the candidates' replays, after which shrinking ends with what it has."""
 
-SHORT_ENOUGH = 12
+MAX_ACTIONS_OF_ONE_ATTEMPT = 5
 """A result with at most so many actions is not worth a second attempt."""
 
 ROUND_TIMES_MS = (1.0, 10.0, 100.0)
@@ -79,12 +79,15 @@ def shrink(
     _shorten(shrinking)
     first, shrinking.must_hold_in_raft = shrinking.failure, not _fails_in_raft(failure, rules)
     blames_raft = shrinking.must_hold_in_raft and _fails_in_raft(first, rules)
-    if blames_raft or _length(first) > min(SHORT_ENOUGH, _length(failure)):
+    if blames_raft or _length(first) > min(MAX_ACTIONS_OF_ONE_ATTEMPT, _length(failure)):
         shrinking.failure = failure
         _shorten(shrinking)
         if not blames_raft:
             shrinking.failure = min(shrinking.failure, first, key=_length)
-    _simplify(shrinking)
+    shrinking.try_together(_with_simpler_actions)
+    for grid_ms in ROUND_TIMES_MS:
+        shrinking.try_together(partial(_with_rounder_times, grid_ms))
+    shrinking.remove_single_actions()  # a simplification may have made one unnecessary
     return shrinking.failure
 
 
@@ -126,15 +129,9 @@ def _shorten(shrinking: "Shrinker") -> None:
         before = _length(shrinking.failure)
         shrinking.remove_single_actions()
         shrinking.remove_pairs()
-
-
-def _simplify(shrinking: "Shrinker") -> None:
     shrinking.try_simplifications(_with_shorter_logs)
-    shrinking.try_together(_with_simpler_actions)
     shrinking.try_together(_with_default_settings)
-    for grid_ms in ROUND_TIMES_MS:
-        shrinking.try_together(partial(_with_rounder_times, grid_ms))
-    shrinking.remove_single_actions()  # a simplification may have made one unnecessary
+    shrinking.remove_single_actions()  # with the default timers, some timeouts are not needed
 
 
 class Shrinker:

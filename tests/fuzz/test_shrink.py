@@ -89,7 +89,7 @@ def test_shrinking_keeps_the_cause_of_a_convergence_failure() -> None:
     )
     failure = failure_of(Scenario(size=3, seed=1, actions=actions), book)
     found = minimize(1, failure, book)
-    assert found.scenario.actions[0] == Crash(1_000, "S1")
+    assert replace(found.scenario.actions[0], at_ms=0) == Crash(0, "S1")
     assert "S1 does not start: " in found.violation.sentence
     names: dict[str, Callable[[], None]] = {}
     exec(found.as_test(), names)

@@ -11,13 +11,16 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.checks.explain.timing import broadcast_ms
-from raftcore.fuzz.fault_mix import FaultMix
+from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.workload import random_config
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
 
 SWITCHES = ("pre_vote", "check_quorum", "leader_guard")
 """What protects a leader. With these off, elections are frequent, and safety must hold as well."""
+
+ENDINGS = ("partial_partitions", *RECOVERIES)
+"""Kinds of faults that come last, in a healed cluster."""
 
 CUSTOM_SHARE = 0.85
 """So many runs focus on a part with a custom rule. A rule may also break another part."""
@@ -28,12 +31,14 @@ class Focus(Struct, frozen=True):
 
     rules: those that it depends on. faults: the kinds that reach it; each run has the first one.
     sizes, settings: the values that the size and fields of Config are drawn from.
+    endings: likewise for the one kind of ENDINGS that a run has; "" for none.
     """
 
     rules: tuple[str, ...]
     faults: tuple[str, ...]
     sizes: tuple[int, ...]
     settings: Mapping[str, tuple[object, ...]] = {}
+    endings: tuple[str, ...] = ("",)
 
 
 FOCUSES = {
@@ -47,9 +52,9 @@ FOCUSES = {
     "replication": Focus(
         ("start_append_entries", "start_heartbeat", "answer_append_entries", "start_leading",
          "handle_append_entries_reply", "advance_commit_index", "answer_request_vote"),
-        ("partitions", "timeouts", "links", "leader_faults", "crashes", "initial_logs",
-         "lost_entries"),
+        ("partitions", "timeouts", "links", "leader_faults", "crashes", "initial_logs"),
         (3, 3, 3, 5),
+        endings=("lost_entries", "", "", "", ""),
     ),
     "persistence": Focus(
         (SERVER_CLASS,),
@@ -60,17 +65,17 @@ FOCUSES = {
     "snapshots": Focus(
         ("take_snapshot", "answer_install_snapshot", "handle_install_snapshot_reply",
          "answer_append_entries", SERVER_CLASS),
-        ("snapshots", "links", "partitions", "crashes", "timeouts", "leader_faults",
-         "long_snapshots"),
+        ("snapshots", "links", "partitions", "crashes", "timeouts", "leader_faults"),
         (3,),
         {"snapshot_every": (2, 3, 5)},
+        ("long_snapshots", "", "", ""),
     ),
     "membership": Focus(
         ("why_no_change", "advance_change", "is_removed", "is_quorum", "advance_commit_index",
          "take_snapshot", "answer_append_entries", "hears_leader", "has_lost_majority"),
-        ("membership", "split_brains", "partitions", "timeouts", "leader_faults", "rejoins",
-         "promotions"),
+        ("membership", "split_brains", "partitions", "timeouts", "leader_faults"),
         (3, 4, 4, 5),
+        endings=("rejoins", "promotions", "partial_partitions", *[""] * 7),
     ),
     "transfers": Focus(
         ("answer_timeout_now", "advance_transfer", "answer_pre_vote", "answer_read", SERVER_CLASS),
@@ -93,9 +98,10 @@ FOCUSES = {
     "availability": Focus(
         ("has_lost_majority", "hears_leader", "start_pre_vote", "answer_pre_vote",
          "handle_pre_vote_reply"),
-        ("partial_partitions", "partitions", "leader_faults", "transfers", "membership",
-         "promotions"),
+        ("partitions", "leader_faults", "transfers", "membership", "crashes"),
         (2, 3, 3, 5),
+        dict.fromkeys(SWITCHES, (True,)),
+        ("partial_partitions", "partial_partitions", "partial_partitions", "promotions", ""),
     ),
     "clients": Focus(
         ("answer_client_request", "answer_repeated_command", SERVER_CLASS),
@@ -122,6 +128,8 @@ def draw_focused(
         else int(random.random() < 0.05)
         for kind in FaultMix.__struct_fields__
     }
+    ending = random.choice(main.endings)
+    weights |= {kind: int(kind == ending) for kind in ENDINGS}
     weights |= {main.faults[0]: random.choice([1, 3, 6]), "commands": random.choice([1, 1, 2])}
     mix = FaultMix(**(weights | dict.fromkeys(excluded, 0)))
     settings: dict[str, object] = dict.fromkeys(SWITCHES, False) if random.random() < 0.4 else {}

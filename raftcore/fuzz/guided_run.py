@@ -12,13 +12,13 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.aimed_faults import AimedFaults
 from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.focus import draw_focused
+from raftcore.fuzz.focus import ENDINGS, draw_focused
 from raftcore.fuzz.liveness_after_heal import reconnect_all
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached
 
-ROUNDS = (4, 8, 16, 32)
+ROUNDS, ROUNDS_BEFORE_ENDING = (4, 8, 16, 32), (1, 2, 4, 16)
 """The numbers of random actions in a run. Most bugs need few, and a short run is soon shrunk."""
 
 
@@ -43,7 +43,8 @@ class GuidedRun(RandomRun):
         aim = random.choice([0, 0.3, 0.6])
         if random.random() < 0.7:
             self._await_leader()
-        for _ in range(random.choice(ROUNDS)):
+        has_ending = any(getattr(mix, kind) for kind in ENDINGS)
+        for _ in range(random.choice(ROUNDS_BEFORE_ENDING if has_ending else ROUNDS)):
             self.run_faults(rounds=1)
             if random.random() < aim:
                 aimed.hit_next_moment()

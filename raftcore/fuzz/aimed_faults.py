@@ -1,6 +1,5 @@
-"""Faults that wait for a moment of the protocol, or lead to one.
-
-A fault at a random time seldom hits a vote or a first commit, which last a few milliseconds.
+"""Faults that lead to a moment of the protocol, such as an election, a first commit or a snapshot,
+and disturb it. Single faults at random times seldom do.
 """
 
 from collections.abc import Callable
@@ -9,24 +8,11 @@ from random import Random
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.liveness_after_heal import reconnect_all
 from raftcore.fuzz.split_brain_nemesis import SplitBrainNemesis
-from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.quorum import majority
-
-MOMENTS: tuple[tuple[type[ev.ServerEvent], ...], ...] = (
-    (ev.VoteGranted,),
-    (ev.RoleChanged,),
-    (ev.LeaderRecognized,),
-    (ev.EntriesAppended,),
-    (ev.Committed,),
-    (ev.AppendRefused, ev.LogTruncated),
-    (ev.SnapshotTaken, ev.SnapshotInstalled),
-    (ev.ConfigurationChanged,),
-)
 
 OnServer = Callable[[ServerId], object]
 
@@ -37,46 +23,6 @@ class AimedFaults(SplitBrainNemesis):
     def __init__(self, cluster: Cluster, random: Random, mix: FaultMix) -> None:
         super().__init__(cluster, random)
         self._mix = mix
-
-    def hit_next_moment(self) -> None:
-        """Wait for one of the MOMENTS, and let a fault hit the server that has it."""
-        cluster, random, mix = self.cluster, self.random, self._mix
-        faults: list[OnServer] = [
-            *[self._crash_and_restart, self._crash_and_restart, cluster.crash] * mix.crashes,
-            *[cluster.isolate, self.block_outgoing, self.block_incoming] * mix.partitions,
-            *[self.let_messages_be_overtaken] * 2 * mix.links,
-            *[lambda _: cluster.time_out(self.random_server())] * 2 * mix.timeouts,
-            *[lambda _: self.remove_random_server()] * mix.membership,
-            *[self._read_any] * mix.reads,
-        ]
-        if not faults:
-            return
-        # an idle cluster has no moments
-        chance = random.random()
-        if chance < 0.35 and mix.commands:
-            self._write_any(self.any_leader())
-        elif chance > 0.65:
-            reconnect_all(cluster)
-        with suppress(ConditionNotReached, ControlError):
-            name = self._run_until_moment()
-            cluster.run_for(random.choice([0, 1]) * self.round_ms * random.random())
-            random.choice(faults)(name)
-
-    def _run_until_moment(self) -> ServerId:
-        """Return the server that has it. Raises ConditionNotReached."""
-        cluster, one, other = self.cluster, *self.random.sample(MOMENTS, 2)
-        kinds, count = (*one, *other), self.random.choice([1, 1, 2, 3])
-        seen: list[ServerId] = []
-        position = len(cluster.trace)
-
-        def has_come(_: object) -> bool:
-            nonlocal position
-            seen.extend(it.server for it in cluster.trace[position:] if isinstance(it, kinds))
-            position = len(cluster.trace)
-            return len(seen) >= count
-
-        cluster.run_until(has_come, cluster.config.election_timeout_ms[1], set(kinds))
-        return seen[-1]
 
     def replace_leader(self) -> None:
         """Let a majority without the leader elect another one, which is mostly cut off soon and
@@ -130,7 +76,16 @@ class AimedFaults(SplitBrainNemesis):
             self._write_any(self.any_leader())
             self.cluster.run_for(2 * self.round_ms)
         self.cluster.run_for(6 * self.round_ms)
-        self.cluster.heal()
+        self.cluster.partition(self.cluster.server_ids)  # unlike a heal, it keeps other faults
+
+    def make_links_unreliable(self, name: ServerId) -> None:
+        """Let all links from and to this server duplicate and reorder messages."""
+        random, config = self.random, self.cluster.config
+        longest_ms = config.election_timeout_ms[0] * random.choice([0.1, 0.3, 0.6])
+        faults = random.choice([(0.5, 0.0), (0.0, 0.5), (0.5, 0.5), (0.5, 0.5)])
+        for other in self.others(name):
+            for source, target in ((name, other), (other, name)):
+                self.cluster.set_link(source, target, None, (0, longest_ms), None, *faults)
 
     def let_messages_be_overtaken(self, name: ServerId) -> None:
         """Make a link from or to this server slow for a moment, so that some messages arrive long
@@ -143,10 +98,6 @@ class AimedFaults(SplitBrainNemesis):
         self.delay_by_timeouts(source, target, random.choice([0.3, 1, 2, 4]))
         cluster.run_for(random.choice([self.round_ms, cluster.config.heartbeat_ms]))
         cluster.set_link(source, target, delay_ms=cluster.config.delay_ms)
-
-    def _crash_and_restart(self, name: ServerId) -> None:
-        self.cluster.crash(name)
-        self.cluster.restart(name)
 
     def _write_any(self, name: ServerId) -> None:
         self.write(name, self.random.choice("xyz"))

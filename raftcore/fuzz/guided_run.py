@@ -36,18 +36,19 @@ class GuidedRun(RandomRun):
         random, mix = self.random, self._mix
         aimed = AimedFaults(self.cluster, random, mix)
         self._actions += [lambda: aimed.let_messages_be_overtaken(self._server())] * 2 * mix.links
-        self._actions += [aimed.let_server_fall_behind] * mix.partitions
         if mix.partitions:
+            self._actions += [aimed.let_server_fall_behind] * (mix.partitions + 3 * mix.snapshots)
             share = random.choice([0, 0.1, 0.5, 2])
             self._actions += [aimed.replace_leader] * int(share * len(self._actions))
-        aim = random.choice([0, 0.3, 0.6])
+        stays_unreliable = mix.links and random.random() < 0.5
         if random.random() < 0.7:
             self._await_leader()
         has_ending = any(getattr(mix, kind) for kind in ENDINGS)
         for _ in range(random.choice(ROUNDS_BEFORE_ENDING if has_ending else ROUNDS)):
+            links = self.cluster.view.links.values()
+            if stays_unreliable and not any(it.duplication or it.reordering for it in links):
+                aimed.make_links_unreliable(self._server())
             self.run_faults(rounds=1)
-            if random.random() < aim:
-                aimed.hit_next_moment()
             # faults add up, and little happens without a leader
             if not self.cluster.view.leaders and random.random() < 0.25:
                 reconnect_all(self.cluster)

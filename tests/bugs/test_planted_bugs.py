@@ -4,10 +4,10 @@ with correct rules.
 
 import pytest
 from helpers.paths import ROOT
+from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS
 
 from raftcore import Cluster, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
-from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.cluster.cluster import AnyRules

@@ -4,9 +4,9 @@ from itertools import permutations
 
 import pytest
 from msgspec.structs import replace
+from raftcore.bugs.fuzz_configs import LEASES, only_faults
 
 from raftcore import Cluster, Config, ReadMode, Role, Scenario
-from raftcore.bugs.fuzz_configs import LEASES, only_faults
 from raftcore.fuzz.runner import run_seed
 from raftcore.recording import Recording
 from raftcore.trace.diff import diff

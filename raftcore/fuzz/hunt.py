@@ -153,10 +153,10 @@ Otherwise other runs may lead to a shorter one.
 
 DEFAULT_RUNS = 1_000
 
-MAX_SHRUNK, EXTRA_RUNS = 4, 60
+MAX_SHRUNK, EXTRA_RUNS = 4, 100
 """At most so many failures are shrunk.
 
-For that, up to EXTRA_RUNS more runs are tried, and twice as many as the first failure took.
+For that, up to EXTRA_RUNS more runs are tried.
 """
 
 
@@ -241,7 +241,7 @@ def _failures(
     for seed, result in runs:
         counts.add(seed, result)
         if result.failure:
-            enough = min(enough, 3 * counts.runs + EXTRA_RUNS)
+            enough = min(enough, counts.runs + EXTRA_RUNS)
             yield seed, result.failure
         else:
             show(f"seed {seed}: {_verdict(result, wanted)}")

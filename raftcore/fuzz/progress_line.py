@@ -39,8 +39,9 @@ class ProgressLine:
         self.last = message
         if self._watch.seconds >= self._due_s:
             self._due_s = self._watch.seconds + self._interval_s
+            line = message.partition("\n")[0]
             self._write(
-                f"\r{message:{LINE_WIDTH}.{LINE_WIDTH}}\r" if self._interactive else f"{message}\n"
+                f"\r{line:{LINE_WIDTH}.{LINE_WIDTH}}\r" if self._interactive else f"{message}\n"
             )
 
     def clear(self) -> None:
@@ -51,7 +52,8 @@ class ProgressLine:
     def finish(self) -> None:
         """Leave the latest message on the screen, in full length."""
         if self._interactive:
-            self._write(f"\r{self.last:{LINE_WIDTH}}\n")
+            self.clear()
+            self._write(f"{self.last}\n")
 
     def _write(self, text: str) -> None:
         self._stream.write(text)

@@ -79,12 +79,12 @@ class RunStatistics:
             name for name, count in self.properties.items() if not count and name not in skipped
         ]
         never = [name for name, count in self.situations.items() if not count]
-        lines = [
-            f"{runs}{unknown}: no violation",
+        exercised = (
             f"exercised: {len(self.properties) - len({*idle, *skipped})} of "
             f"{len(self.properties)} properties, in {len(self.situations) - len(never)} of "
-            f"{len(self.situations)} situations and {len(self.states):,} abstract states",
-        ]
+            f"{len(self.situations)} situations and {len(self.states):,} abstract states"
+        )
+        lines = [f"{runs}{unknown}: no violation", exercised]
         missing = {"not exercised": idle, "not checked": skipped, "never occurred": never}
         return "\n".join(
             [*lines, *(f"{what}: {', '.join(names)}" for what, names in missing.items() if names)]

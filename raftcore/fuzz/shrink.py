@@ -33,7 +33,7 @@ DEFAULTS = Config()
 Simplification: TypeAlias = Callable[[Scenario], Scenario]
 """Returns a simpler scenario, or the same one where it does not apply."""
 
-MAX_EVENTS = 2_500_000
+MAX_EVENTS = 1_000_000
 """Simulated events of the candidates' replays, after which shrinking ends with what it has."""
 
 MAX_ACTIONS_OF_ONE_ATTEMPT = 5

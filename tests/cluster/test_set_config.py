@@ -4,9 +4,9 @@ from itertools import permutations
 
 import pytest
 from msgspec.structs import replace
-from raftcore.bugs.fuzz_configs import LEASES, only_faults
 
 from raftcore import Cluster, Config, ReadMode, Role, Scenario
+from raftcore.fuzz import FaultMix
 from raftcore.fuzz.runner import run_seed
 from raftcore.recording import Recording
 from raftcore.trace.diff import diff
@@ -268,8 +268,16 @@ def test_a_file_with_contradicting_values_is_refused() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_leases_remain_valid_when_timeouts_change(seed: int) -> None:
-    faults = only_faults(timing=3, reads=4, partitions=2, timeouts=1)
-    assert (
-        run_seed(seed, faults=faults, size=5, config=replace(LEASES, reads=ReadMode.LEASE)).failure
-        is None
+    faults = replace(FaultMix.only([]), timing=3, reads=4, partitions=2, timeouts=1)
+    config = Config(
+        election_timeout_ms=(300, 1000),
+        heartbeat_ms=100,
+        delay_ms=(1, 5),
+        sync_ms=0,
+        pre_vote=False,
+        check_quorum=False,
+        snapshot_every=0,
+        reads=ReadMode.LEASE,
+        client_retry_ms=60,
     )
+    assert run_seed(seed, faults=faults, size=5, config=config).failure is None

@@ -85,5 +85,5 @@ def test_hunt_shows_its_progress_by_default(
     assert hunt(seeds=[7, 11], cores=1) is None
     shown = capsys.readouterr().out
     assert "\rseed 11: no violation" in shown
-    last, end = seen(StringIO(shown))
-    assert (last.split(";")[0], end) == ("2 runs: no violation", "")
+    first, *_, end = seen(StringIO(shown))
+    assert (first, end) == ("2 runs: no violation", "")

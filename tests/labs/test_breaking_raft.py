@@ -16,21 +16,15 @@ def test_crashes_in_a_healthy_network_do_not_show_the_mistake():
 
 
 @pytest.mark.slow
-def test_the_sixth_random_run_shows_it():
+def test_the_second_random_run_shows_it():
     found = names_after(experiment(LAB, 2))["found"]
-    assert (found.seed, found.actions, len(found.scenario.actions)) == (5, 22, 6)
+    assert (found.seed, found.actions, len(found.scenario.actions)) == (1, 12, 5)
     view, trace = found.cluster().view, found.cluster().trace
-    assert {it.server for it in trace if isinstance(it, VoteGranted) and it.term == 3} == {
-        "S1",
-        "S2",
-        "S3",
-    }
-    last_terms = {
-        name: server.log.term_at(server.log.last_index)
-        for name, server in view.servers.items()
-        if name != "S2"
-    }
-    assert last_terms == {"S1": 2, "S3": 2}
+    voters = {it.server for it in trace if isinstance(it, VoteGranted) and it.term == 5}
+    assert voters == {"S1", "S3"}
+    voter, leader = view.servers["S1"], view.servers["S3"]
+    assert ([entry.term for entry in voter.log], voter.commit_index) == ([1, 2, 3], 3)
+    assert [entry.term for entry in leader.log] == [1, 2, 2, 2, 5]
 
 
 @pytest.mark.slow

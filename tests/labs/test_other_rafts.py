@@ -43,10 +43,10 @@ def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
     assert not table.loc["violations"].any()
 
 
-def test_the_first_hunt_finds_the_wrong_entry_with_two_servers_and_one_command(answers):
+def test_the_first_hunt_finds_the_wrong_entry_with_one_server_and_one_command(answers):
     found = answers["found"]
     assert "applied an entry at index 1" in str(found)
-    assert (found.scenario.size, len(found.scenario.actions)) == (2, 1)
+    assert (found.scenario.size, len(found.scenario.actions)) == (1, 1)
 
 
 def test_the_second_hunt_finds_an_entry_that_only_the_leader_has(answers):
@@ -56,10 +56,10 @@ def test_the_second_hunt_finds_an_entry_that_only_the_leader_has(answers):
 
 
 @pytest.mark.slow
-def test_the_third_hunt_finds_a_commit_index_that_goes_back_after_two_partitions(answers):
+def test_the_third_hunt_finds_a_commit_index_that_goes_back_after_a_partition(answers):
     found = answers["check"](answers["Fix2"])
     assert found.violation.property == "Monotonic Commit"
-    assert found.as_code().count("cluster.partition(") == 2
+    assert found.as_code().count("cluster.partition(") == 1
 
 
 @pytest.mark.slow

@@ -1,0 +1,21 @@
+"""In a notebook, a hunt shows a curve of the abstract states that it has reached."""
+
+import re
+
+import nbformat
+import pytest
+from nbclient import NotebookClient
+
+
+@pytest.mark.slow
+def test_a_notebook_keeps_one_output_with_a_rising_curve_and_the_summary():
+    cell = nbformat.v4.new_code_cell("from raftcore.fuzz import hunt\nhunt(seeds=6, cores=1)")
+    NotebookClient(nbformat.v4.new_notebook(cells=[cell])).execute()
+    [output] = cell.outputs
+    assert output.data["text/plain"].startswith("6 runs: no violation\n")
+    [points] = re.findall(r'<polyline points="([^"]*)"', output.data["text/html"])
+    heights = [-float(point.split(",")[1]) for point in points.split()]
+    assert heights == sorted(heights)
+    assert len(set(heights)) > 3
+    [states] = re.findall(r"(\d+) abstract states", output.data["text/plain"])
+    assert f"abstract states reached: {states} in 6 runs" in output.data["text/html"]

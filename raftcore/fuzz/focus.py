@@ -23,7 +23,9 @@ ENDINGS = ("partial_partitions", *RECOVERIES)
 """Kinds of faults that come last, in a healed cluster."""
 
 CUSTOM_SHARE = 0.85
-"""So many runs focus on a part with a custom rule. A rule may also break another part."""
+"""So many runs focus on a part with a custom rule, by the share of its rules that are custom. A
+rule may also break another part.
+"""
 
 
 class Focus(Struct, frozen=True):
@@ -119,8 +121,11 @@ def draw_focused(
     custom: the names of the rules that were replaced. excluded: kinds of faults that no run has.
     """
     possible = [focus for focus in FOCUSES.values() if focus.faults[0] not in excluded]
-    suspects = [focus for focus in possible if any(rule in custom for rule in focus.rules)]
-    main = random.choice(suspects if suspects and random.random() < CUSTOM_SHARE else possible)
+    shares = [sum(rule in custom for rule in it.rules) / len(it.rules) for it in possible]
+    if any(shares) and random.random() < CUSTOM_SHARE:
+        [main] = random.choices(possible, shares)
+    else:
+        main = random.choice(possible)
     other = random.choice(possible) if random.random() < 0.3 else main
     weights = {
         kind: random.choice([0, 1, 1, 3])

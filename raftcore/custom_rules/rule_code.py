@@ -26,6 +26,7 @@ USED_NAMES = {
     *("Bounds", "ModelPath", "model_path"),  # raftcore/modelcheck/path.py
     # raftcore/fuzz/hunt.py
     *("KEY_VALUE", "Verdict", "check", "history", "why_not_live", "why_not_live_after_heal"),
+    "LostWrites",
 }
 """Names that generated code uses itself, so no rule gets one of them."""
 

@@ -43,6 +43,7 @@ from raftcore.fuzz.runner import (
 )
 from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.fuzz.shrink import replay_without_actions, shrink
+from raftcore.vocabulary.actions import SetDisk
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
@@ -103,9 +104,7 @@ class Counterexample(Struct, frozen=True):
         scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
         code = self._code(scenario, until_ms, _refused_by_raft(scenario))
         imports, _, run = code.partition("\n\n")
-        more, assertion = _ASSERTIONS.get(
-            self.violation.property, ("", "assert not cluster.violations")
-        )
+        more, assertion = _ASSERTIONS.get(self.violation.property) or _no_violation(scenario)
         body = "\n".join(
             INDENT + line
             for line in (*run.splitlines(), f"{assertion}  # was: {self.violation.property}")
@@ -130,6 +129,16 @@ def _refused_by_raft(scenario: Scenario) -> Refused:
         except REFUSALS as error:
             refused[place] = type(error)
     return refused
+
+
+def _no_violation(scenario: Scenario) -> tuple[str, str]:
+    """The import and the assertion that no invariant is violated that correct Raft would keep."""
+    if any(isinstance(it, SetDisk) and it.loses_writes is True for it in scenario.actions):
+        return (
+            "from raftcore.fuzz.lost_writes import LostWrites\n",
+            "assert all(map(LostWrites(cluster.trace).excuses, cluster.violations))",
+        )
+    return "", "assert not cluster.violations"
 
 
 _ASSERTIONS = {
@@ -192,7 +201,9 @@ def hunt(
     - size, config: of the clusters; None lets each seed draw its own. With config=FIGURE_2, or with
       another one without extensions, no seed draws membership changes, leadership transfers or
       snapshots. Without client sessions, correct servers violate Client Integrity and
-      Linearizability too, so these are checked only if they are `wanted`
+      Linearizability too, so these are checked only if they are `wanted`. With extensions, two
+      things are expected beyond the paper: that a leader repairs a follower that lost synced
+      entries, and that it keeps the entries after a snapshot that it is sending
     - node: another Raft to test, as for Cluster
     - seconds: wall-clock time after which no more runs are awaited. A failure is still shrunk. How
       many runs there are then depends on the machine

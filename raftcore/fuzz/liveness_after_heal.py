@@ -24,6 +24,7 @@ from raftcore.fuzz.availability import (
     check_while_connected,
 )
 from raftcore.fuzz.operator_requests import check_requests_carried_out
+from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.actions import FlipBit
 from raftcore.vocabulary.basic_types import ServerId
@@ -87,9 +88,12 @@ def why_not_live(cluster: Cluster) -> NotConverged | None:
 
 def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
     """Heal the cluster, and check that it converges under a stable leader and answers clients
-    (§9.3). None where it does.
+    (§9.3), and that no follower has needed one snapshot after another. None where all that holds.
     """
-    return check_after_heal(cluster).not_live
+    if not_live := check_after_heal(cluster).not_live:
+        return not_live
+    repeated = find_repeated_snapshot(cluster)
+    return NotConverged("repeated snapshot", repeated.sentence) if repeated else None
 
 
 def check_after_heal(cluster: Cluster, ask_clients: bool = True) -> LivenessResult:

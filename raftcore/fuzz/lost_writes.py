@@ -5,13 +5,14 @@ entries that all other voters have: then no election depends on them. Only the i
 say that this server keeps its entries do not hold then. After any other loss, a run is not judged.
 """
 
+from raftcore.checks.format import join_with_and
 from raftcore.checks.invariants.commitment import CommittedIsDurable
 from raftcore.checks.invariants.indexes import MonotonicMatch
 from raftcore.checks.violation import Violation
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.events import Crashed, DiskChanged, Halted, Restarted
+from raftcore.vocabulary.events import Committed, Crashed, DiskChanged, Halted, Restarted
 
 
 def may_lose_after(view: ClusterView, name: ServerId, kept_index: Index) -> bool:
@@ -43,6 +44,7 @@ class LostWrites:
         self._with_gaps: set[ServerId] = set()  # a power failure would show lost writes
         self._suspects: set[ServerId] = set()  # their next start may show them
         self._tolerated: dict[int, ServerId] = {}  # by the position of the restart
+        self._lost: dict[int, range] = {}  # likewise, the indexes of the lost entries
         self._judged_until_ms: float | None = None
 
     def excuses(self, violation: Violation) -> bool:
@@ -51,11 +53,27 @@ class LostWrites:
         if self._judged_until_ms is not None and violation.at_ms >= self._judged_until_ms:
             return True
         if violation.property == CommittedIsDurable.name:
-            return violation.evidence[-1] in self._tolerated
+            at = violation.evidence[-1]
+            # with two voters, a late acknowledgement commits what only the leader still has
+            return at in self._tolerated or (
+                isinstance(event := self._trace[at], Committed)
+                and any(start < at and event.index in lost for start, lost in self._lost.items())
+            )
         # a late acknowledgement may raise matchIndex after the loss, so that it is lowered again
         return violation.property == MonotonicMatch.name and any(
             name == violation.servers[-1] and position < violation.evidence[-1]
             for position, name in self._tolerated.items()
+        )
+
+    def remark(self) -> str:
+        """A clause that names the servers that have lost entries; "" if there is none."""
+        self._read()
+        names = sorted({self._tolerated[at] for at, lost in self._lost.items() if lost})
+        return (
+            f"; {join_with_and(names)} lost synced entries before, which Figure 2 assumes never "
+            "happens: to repair that, a leader must go below matchIndex"
+            if names
+            else ""
         )
 
     def _read(self) -> None:
@@ -71,6 +89,8 @@ class LostWrites:
                 self._suspects.discard(event.server)
                 if isinstance(event, Restarted) and self._is_tolerable(position, event):
                     self._tolerated[position] = event.server
+                    before = self._trace.view_after(position).servers[event.server]
+                    self._lost[position] = range(event.kept_index + 1, before.synced_index + 1)
                 elif self._judged_until_ms is None:
                     self._judged_until_ms = event.at_ms
 

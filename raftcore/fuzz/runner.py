@@ -231,6 +231,8 @@ def run_and_check(
         scenario, faults_end_ms = cluster.scenario, cluster.now_ms
     if found.property == CONVERGENCE:  # a replay that wants it begins with the heal
         scenario, faults_end_ms = final.before_heal
+    if found.property in LIVENESS:
+        found = replace(found, sentence=found.sentence + lost_writes.remark())
     kinds = _evidence_kinds(cluster, found, final.not_live)
     failure = Failure(
         scenario,

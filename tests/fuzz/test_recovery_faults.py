@@ -7,14 +7,18 @@ import pytest
 
 from raftcore import Cluster, Config, Reason, Rules
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.checks.violation import Violation
 from raftcore.consensus import election
 from raftcore.consensus.extensions import membership
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz import Counterexample, why_not_live_after_heal
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.recovery_faults import RecoveryFaults
 from raftcore.fuzz.runner import replay, run_and_check
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 
@@ -100,6 +104,48 @@ def test_a_replay_is_not_judged_after_a_loss_that_raft_does_not_tolerate() -> No
     assert cluster.violations
     for wanted in sorted({violation.property for violation in cluster.violations}):
         assert replay(cluster.scenario, None, wanted, cluster.now_ms) is None
+
+
+def test_one_of_two_voters_may_lose_an_entry_whose_acknowledgement_is_on_its_way() -> None:
+    cluster = Cluster(2, 1, checks="full")
+    leader = cluster.run_until_elected()
+    [follower] = set(cluster.server_ids) - {leader}
+    cluster.run_for(500)
+    cluster.set_disk(follower, loses_writes=True)
+    index = cluster.view.servers[follower].synced_index
+    cluster.submit("C1", Set("x", "1"), leader)
+    cluster.run_until(lambda view: view.servers[follower].synced_index > index)
+    cluster.crash(follower)
+    cluster.set_disk(follower, loses_writes=False)
+    cluster.restart(follower)
+    assert run_and_check(cluster, lambda _stop: None, None).verdict == "no violation"
+    assert any("committed index" in violation.sentence for violation in cluster.violations)
+
+
+def test_a_follower_that_is_not_repaired_is_said_to_have_lost_entries() -> None:
+    cluster = three(PLANTED_BUGS["37"].rules)
+    RecoveryFaults(cluster, Random(1)).end_run(FaultMix.only(["lost_entries"]))
+    failure = run_and_check(cluster, lambda _stop: None, None).failure
+    assert failure
+    assert "lost synced entries before, which Figure 2 assumes" in failure.violation.sentence
+
+
+def test_the_test_of_a_counterexample_does_not_blame_correct_rules_for_lost_entries() -> None:
+    cluster = three()
+    RecoveryFaults(cluster, Random(1)).end_run(FaultMix.only(["lost_entries"]))
+    assert cluster.violations
+    violation = Violation("Log Matching", cluster.now_ms, "of rules that were corrected", (), ())
+    names: dict[str, Callable[[], None]] = {}
+    exec(Counterexample(1, cluster.scenario, violation, 0, Rulebook()).as_test(), names)
+    names["test_the_run_with_seed_1"]()
+
+
+def test_the_assertion_for_convergence_notices_a_repeated_snapshot() -> None:
+    cluster = three(PLANTED_BUGS["36"].rules)
+    RecoveryFaults(cluster, Random(1)).end_run(FaultMix.only(["long_snapshots"]))
+    not_live = why_not_live_after_heal(cluster)
+    assert not_live
+    assert "needs another one at once" in not_live.sentence
 
 
 def test_few_runs_draw_such_a_fault() -> None:

@@ -70,6 +70,10 @@ class Counterexample(Struct, frozen=True):
     rules: Rulebook
     before_probes: tuple[Scenario, float] | None = None
 
+    def __repr__(self) -> str:
+        actions = counted(len(self.scenario.actions), "action")
+        return f"<Counterexample of seed {self.seed}, {actions}: {self.violation}>"
+
     def cluster(self) -> Cluster:
         """A cluster at the moment of the violation; Lab(found.cluster()) shows it."""
         cluster = Cluster.from_scenario(
@@ -235,6 +239,9 @@ def hunt(
             found = _shortest(failures, book, show)
         except RuleError as error:
             hide_wrapper_frames(error)
+            raise
+        except KeyboardInterrupt:
+            show(f"interrupted after {counts.summary(wanted)}")
             raise
         show(_outcome(found) if found else counts.summary(wanted) + note)
         return found

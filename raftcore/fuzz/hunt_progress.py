@@ -6,6 +6,7 @@ import builtins
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from html import escape
+from itertools import pairwise
 from typing import Any
 
 from raftcore._support.stopwatch import Stopwatch
@@ -14,15 +15,15 @@ from raftcore.fuzz.progress_line import progress_callback
 from raftcore.fuzz.run_statistics import RunStatistics
 
 INTERVAL_S = 0.25
-WIDTH, HEIGHT, LEFT = 420, 80, 44
-"""Of the curve, and the room for the labels on its left, in pixels."""
+WIDTH, HEIGHT, LEFT, TOP = 420, 80, 44, 24
+"""Of the curve, and the room for the labels on its left and above it, in pixels."""
 
 
 class HuntProgress:
     """What a notebook displays of a hunt."""
 
     def __init__(self, counts: RunStatistics) -> None:
-        self._counts = counts
+        self._counts, self._watch = counts, Stopwatch()
         self.message = "the first run is not finished yet"
 
     def __repr__(self) -> str:
@@ -33,22 +34,25 @@ class HuntProgress:
         text = f'<div style="white-space:pre-wrap">{escape(self.message)}</div>'
         if not states:
             return text
+        # the curve is flat until the run before the one that reaches new states
         points = " ".join(
-            f"{LEFT + WIDTH * run / runs:.1f},{6 + HEIGHT * (1 - reached / states):.1f}"
-            for run, reached in (*self._counts.growth, (runs, states))
+            f"{LEFT + WIDTH * run / runs:.1f},{TOP + HEIGHT * (1 - reached / states):.1f}"
+            for (first, reached), (end, _) in pairwise((*self._counts.growth, (runs + 1, states)))
+            for run in (first, end - 1)
         )
-        right, bottom = LEFT + WIDTH, HEIGHT + 6
+        right, bottom = LEFT + WIDTH, TOP + HEIGHT
+        effort = f"{counted(runs, 'run')} in {self._watch.seconds:.0f} s"
         title = f"abstract states reached: {states:,} in {counted(runs, 'run')}"
         return (
             f'<svg viewBox="0 0 {right + 4} {bottom + 20}" role="img" aria-label="{title}" '
             f'style="width:100%;max-width:{right + 4}px" fill="currentColor" font-size="12">'
-            f'<path d="M{LEFT} 6V{bottom}H{right}" fill="none" stroke="currentColor" '
+            f'<path d="M{LEFT} {TOP}V{bottom}H{right}" fill="none" stroke="currentColor" '
             'opacity="0.4"/>'
             f'<polyline points="{points}" fill="none" stroke="currentColor" stroke-width="2"/>'
-            f'<text x="{LEFT - 6}" y="12" text-anchor="end">{states:,}</text>'
+            f'<text x="{LEFT - 6}" y="{TOP + 6}" text-anchor="end">{states:,}</text>'
             f'<text x="{LEFT - 6}" y="{bottom}" text-anchor="end">0</text>'
-            f'<text x="{LEFT}" y="{bottom + 15}">abstract states reached</text>'
-            f'<text x="{right}" y="{bottom + 15}" text-anchor="end">{counted(runs, "run")}</text>'
+            f'<text x="{LEFT}" y="12">abstract states reached</text>'
+            f'<text x="{right}" y="{bottom + 15}" text-anchor="end">{effort}</text>'
             f"</svg>{text}"
         )
 

@@ -68,6 +68,9 @@ class RunStatistics:
         runs = counted(self.runs, "run")
         unknown = f", {self.undecided:,} undecided" if self.undecided else ""
         skipped = self.not_checked
+        if self.failed:
+            seed, failure = self.failed[0]
+            return f"{runs}: seed {seed} violates {failure.violation.property}"
         if wanted in skipped:
             return f"{runs}: {wanted} was not checked, since the nodes do not report its input"
         if wanted:

@@ -4,14 +4,12 @@ with correct rules.
 
 import pytest
 from helpers.paths import ROOT
-from raftcore.bugs.fuzz_configs import FUZZ_CONFIGS
 
 from raftcore import Cluster, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.bugs.planted_bug import MANUAL_ELECTIONS
 from raftcore.checks.liveness.convergence import why_not_converged
-from raftcore.cluster.cluster import AnyRules
-from raftcore.fuzz.failure import Failure
+from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.runner import run_seed
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConditionNotReached
@@ -89,48 +87,68 @@ def test_run_is_repeated_from_its_file_and_from_its_code(bug: PlantedBug) -> Non
 
 
 FOUND_BEFORE = {
-    "7": 7,
-    "8": 324,
-    "9": 29,
-    "10": 38,
-    "11": 5,
-    "12": 4,
-    "15": 345,
-    "16": 76,
-    "17": 6,
-    "19": 82,
-    "20": 53,
-    "21": 4,
-    "22b": 6,
-    "24": 44,
-    "25": 6,
-    "26": 21,
-    "27a": 13,
-    "27b": 59,
-    "28": 12,
-    "31": 33,
-    "35": 3,
-    "38": 5,
-    "40": 123,
-    "41": 77,
+    "1": 1_000_003,
+    "2": 1_000_002,
+    "3": 1_000_005,
+    "4": 1_000_000,
+    "5": 1_000_001,
+    "6": 1_000_001,
+    "7": 1_000_006,
+    "8": 1_000_024,
+    "9": 1_000_001,
+    "10": 1_000_017,
+    "11": 1_000_023,
+    "12": 1_000_006,
+    "13": 1_000_002,
+    "14a": 1_000_032,
+    "14b": 1_000_014,
+    "16": 1_000_024,
+    "17": 1_000_007,
+    "18": 1_000_022,
+    "19": 1_000_010,
+    "21": 1_000_009,
+    "22a": 1_000_010,
+    "22b": 1_000_010,
+    "23": 1_000_066,
+    "24": 1_000_183,
+    "25": 1_000_030,
+    "26": 1_000_257,
+    "27a": 1_000_019,
+    "27b": 1_000_000,
+    "27d": 1_000_000,
+    "29": 1_000_007,
+    "30": 1_000_000,
+    "31": 1_000_006,
+    "32": 1_000_049,
+    "33": 1_000_011,
+    "34": 1_000_010,
+    "35": 1_000_000,
+    "36": 1_000_000,
+    "37": 1_000_000,
+    "38": 1_000_003,
+    "39": 1_000_003,
+    "40": 1_000_032,
+    "41": 1_000_033,
+    "42": 1_000_009,
+    "43": 1_000_000,
+    "44": 1_000_002,
+    "45": 1_000_000,
+    "46": 1_000_014,
+    "47": 1_000_014,
+    "20": 2_000_270,
+    "28": 2_000_041,
+    "15": 3_000_584,
 }
-"""Seeds that exposed a bug before. They are tried first."""
+"""Seeds with which a hunt has found each bug but 27c. The search begins there."""
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", FUZZ_CONFIGS)
-def test_random_testing_finds_the_bug_and_nothing_with_correct_rules(number: str) -> None:
-    search, bug = FUZZ_CONFIGS[number], PLANTED_BUGS[number]
-
-    def run(seed: int, rules: AnyRules) -> Failure | None:
-        return run_seed(
-            seed, rules, search.faults, search.property or bug.property, search.size, search.config
-        ).failure
-
-    seeds = sorted(range(search.seeds), key=lambda seed: seed != FOUND_BEFORE.get(number))
-    seed = next((seed for seed in seeds if run(seed, bug.rules)), None)
-    assert seed is not None
-    assert run(seed, None) is None
+@pytest.mark.parametrize("number", FOUND_BEFORE)
+def test_search_without_hints_finds_the_bug_and_nothing_with_correct_rules(number: str) -> None:
+    rules, first = PLANTED_BUGS[number].rules, FOUND_BEFORE[number]
+    seeds = range(first, first + 2_000)
+    seed = next(seed for seed in seeds if run_seed(seed, rules, run_type=GuidedRun).failure)
+    assert run_seed(seed, run_type=GuidedRun).failure is None
 
 
 def test_catalogue_lists_all_planted_bugs() -> None:
@@ -145,13 +163,4 @@ def test_catalogue_lists_all_planted_bugs() -> None:
 
 
 def row(bug: PlantedBug) -> str:
-    search = FUZZ_CONFIGS.get(bug.number)
-    found = (
-        f"{search.seeds} seeds{f' for {search.property}' if search.property else ''}"
-        if search
-        else "trigger only"
-    )
-    return (
-        f"| {bug.number} | {bug.name} | {bug.description} | {bug.property} | {found} | "
-        f"{bug.seen_in} |"
-    )
+    return f"| {bug.number} | {bug.name} | {bug.description} | {bug.property} | {bug.seen_in} |"

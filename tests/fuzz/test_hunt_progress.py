@@ -6,6 +6,8 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 
+from raftcore.fuzz import hunt
+
 
 @pytest.mark.slow
 def test_a_notebook_keeps_one_output_with_a_rising_curve_and_the_summary():
@@ -19,3 +21,16 @@ def test_a_notebook_keeps_one_output_with_a_rising_curve_and_the_summary():
     assert len(set(heights)) > 3
     [states] = re.findall(r"(\d+) abstract states", output.data["text/plain"])
     assert f"abstract states reached: {states} in 6 runs" in output.data["text/html"]
+
+
+def test_an_interrupted_hunt_says_what_it_has_tried():
+    said: list[str] = []
+
+    def interrupt_third_run(message: str) -> None:
+        said.append(message)
+        if len(said) == 3:
+            raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        hunt(seeds=9, cores=1, on_progress=interrupt_third_run)
+    assert said[-1].startswith("interrupted after 3 runs: no violation\nexercised: ")

@@ -15,6 +15,7 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
+from raftcore import RuleError
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.course.grading import grade
 from raftcore.fuzz import hunt, swarm
@@ -75,7 +76,10 @@ def trial(bug: PlantedBug, first: int) -> Trial:
         shrunk_s, actions = guided.seconds, len(found.scenario.actions)
     plain = Watch(SOON_S)
     with suppress(SearchEndedError):
-        swarm(bug.rules, count(first), 1, None, plain.on_failure, plain.on_progress)
+        try:
+            swarm(bug.rules, count(first), 1, None, plain.on_failure, plain.on_progress)
+        except RuleError:  # it ends a swarm, and a hunt counts it as a failure too
+            plain.on_failure()
     return Trial(guided.noticed_s, shrunk_s, actions, plain.noticed_s)
 
 

@@ -201,10 +201,7 @@ def uncommitted_on_majority(view: ClusterView) -> str:
     clause = f"; {leader.id} has not committed its own entry {index}, although a majority has it"
     for name in holders:
         if (known := leader.progress.get(name)) and known.match_index < index:
-            return (
-                f"{clause}: its matchIndex for {name} is {known.match_index}, and the match_index "
-                "of a successful reply must raise it"
-            )
+            return f"{clause}: its matchIndex for {name} is only {known.match_index}"
     return clause
 
 

@@ -22,7 +22,7 @@ NOBODY = Rules(answer_request_vote=deny_every_vote)
 
 @pytest.mark.slow
 def test_a_pure_rule_is_reported_with_its_violation() -> None:
-    found = hunt(Rules(has_lost_majority=never), seeds=[33], cores=1, on_progress=silent)
+    found = hunt(Rules(has_lost_majority=never), seeds=20, cores=1, on_progress=silent)
     assert found
     assert found.violation.property == "Answered"
     assert len(found.scenario.actions) < found.actions

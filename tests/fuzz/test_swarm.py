@@ -167,12 +167,14 @@ def test_command_line_repeats_and_shrinks_a_failure(
 def test_command_line_reports_progress_after_an_interrupt(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def interrupted_at_42(seed: int, *given: Any) -> RandomRun:
+    begin = RandomRun.__init__
+
+    def interrupted_at_42(run: RandomRun, seed: int, *given: Any) -> None:
         if seed == 42:
             raise KeyboardInterrupt
-        return RandomRun(seed, *given)
+        begin(run, seed, *given)
 
-    monkeypatch.setattr(runner, "RandomRun", interrupted_at_42)
+    monkeypatch.setattr(RandomRun, "__init__", interrupted_at_42)
     assert main(["swarm", "--seeds", "1000", "--first", "40", "--cores", "1"]) == 130
     assert capsys.readouterr().out.startswith("interrupted: 2 of 1,000 runs, 0 failed, ")
 

@@ -30,7 +30,7 @@ COMMANDS = {
     "raftcore.course.copy_labs": ("labs",),
     "raftcore.fuzz.command_line": ("swarm",),
     "raftcore.conformance.command_line": ("test",),
-    "raftcore.course.grading.submissions.commands": ("grade", "assignment"),
+    "raftcore.course.submissions.commands": ("grade", "assignment"),
     "raftcore.course.predictions.class_scores": ("score",),
 }
 """The commands of each module.

@@ -300,8 +300,8 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
 @pytest.mark.parametrize(
     "function",
     [
-        "raftcore.course.grading.submissions.grading_process:_work",
-        "raftcore.course.grading.submissions.isolation:isolate",
+        "raftcore.course.submissions.grading_process:_work",
+        "raftcore.course.submissions.isolation:isolate",
     ],
 )
 def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(function: str) -> None:
@@ -320,8 +320,8 @@ def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(fun
         # inspect.signature raises TypeError for it
         ("raftcore.vocabulary.keywords:KeywordsOnly", "is_quorum"),
         ("raftcore.consensus.leader_state:ConfChange", "is_quorum"),
-        ("raftcore.course.grading.submissions.isolation:isolate", "server"),
-        ("raftcore.course.grading.submissions.isolation:isolate", "no_such_rule"),
+        ("raftcore.course.submissions.isolation:isolate", "server"),
+        ("raftcore.course.submissions.isolation:isolate", "no_such_rule"),
     ],
 )
 def test_copied_code_does_not_import_what_a_cluster_refuses(function: str, rule: str) -> None:

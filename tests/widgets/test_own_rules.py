@@ -123,7 +123,7 @@ def test_a_right_function_is_shown_no_other_run(number: str) -> None:
 
 def test_a_report_shows_its_run_beside_the_notebook() -> None:
     found = run_that_stops(EXERCISES["01"], Solution(EXERCISES["01"], broken))
-    with Report(Grade("01", "answer_request_vote", ()), lambda: found).show() as shown:
+    with Report(Grade("answer_request_vote", ()), lambda: found).show() as shown:
         assert dock_pane.shown is shown
     dock_pane.close()
 

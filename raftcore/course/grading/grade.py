@@ -71,7 +71,7 @@ def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
     results = (*comparison.results(), *_run_results(wrong_play, runs))
     first = comparison.first_difference or wrong_play or runs.mistake
     return Report(
-        Grade(exercise.number, exercise.rule, results, first, runs.not_reached),
+        Grade(exercise.rule, results, first, runs.not_reached),
         partial(_counterexample, exercise, tested, comparison, runs),
     )
 
@@ -83,7 +83,7 @@ def no_points(exercise: Exercise, why: str) -> Grade:
         Result(FIGURES, "", 0, FIGURE_POINTS, why),
         Result(CLUSTERS, "", 0, CLUSTER_POINTS, why),
     ]
-    return Grade(exercise.number, exercise.rule, tuple(results), why)
+    return Grade(exercise.rule, tuple(results), why)
 
 
 def find_exercise(solution: dict[str, Callable[..., Any]]) -> Exercise:

@@ -26,13 +26,12 @@ class Result(Struct, frozen=True):
 class Grade(Struct, frozen=True):
     """The points of a solution, as data: msgspec.json.encode(grade).
 
-    exercise: its number. rule: its name in the table of rules. first_difference: the first thing
-    that is wrong, in a sentence with the line of the solution; "" if nothing is. not_reached:
-    situations that clusters with this function should have reached, and never did.
+    title: what was graded, such as the name of a rule. first_difference: the first thing that is
+    wrong, in a sentence with the line of the solution; "" if nothing is. not_reached: situations
+    that clusters with this function should have reached, and never did.
     """
 
-    exercise: str
-    rule: str
+    title: str
     criteria: tuple[Result, ...]
     first_difference: str = ""
     not_reached: tuple[str, ...] = ()
@@ -48,7 +47,7 @@ class Grade(Struct, frozen=True):
         return sum(result.max_points for result in self.criteria)
 
     def __str__(self) -> str:
-        lines = [f"{self.rule}: {self.points} of {self.max_points} points"]
+        lines = [f"{self.title}: {self.points} of {self.max_points} points"]
         if self.first_difference:
             lines += ["", self.first_difference]
         lines.append("")
@@ -68,7 +67,7 @@ class Grade(Struct, frozen=True):
         is out of view.
         """
         return (
-            f"<p><b>{escape(self.rule)}: {self.points} of {self.max_points} "
+            f"<p><b>{escape(self.title)}: {self.points} of {self.max_points} "
             f"points</b></p><p>{escape(self.first_difference)}</p>"
             "<details><summary>Points for each "
             f"criterion</summary>{self.criteria_table()}</details>"

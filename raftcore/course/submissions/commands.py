@@ -7,10 +7,10 @@ from pathlib import Path
 
 from raftcore.course.grading.assignment_notebooks import NOTEBOOKS
 from raftcore.course.grading.exercises import EXERCISES
-from raftcore.course.grading.submissions.formats import FORMATS
-from raftcore.course.grading.submissions.grading_process import Task, grade_all, prepare
-from raftcore.course.grading.submissions.isolation import missing_isolation
-from raftcore.course.grading.submissions.results import (
+from raftcore.course.submissions.formats import FORMATS
+from raftcore.course.submissions.grading_process import Task, grade_all, prepare
+from raftcore.course.submissions.isolation import missing_isolation
+from raftcore.course.submissions.results import (
     Results,
     find_files,
     find_submissions,

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from raftcore.course.grading.submissions.scratch_folder import remove_folder
+from raftcore.course.submissions.scratch_folder import remove_folder
 
 NOBODY = 65534
 

@@ -17,7 +17,7 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore._support.hidden_files import is_hidden
 from raftcore._support.spreadsheet import WITHOUT_ENCODING, write_csv
 from raftcore.course.grading.report import Grade
-from raftcore.course.grading.submissions.grading_process import Outcome, Task
+from raftcore.course.submissions.grading_process import Outcome, Task
 from raftcore.vocabulary.errors import UNREADABLE
 
 FILE_TYPES = (".ipynb", ".py")

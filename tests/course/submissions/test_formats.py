@@ -3,10 +3,9 @@
 import json
 
 from raftcore.course.grading import Grade, Result
-from raftcore.course.grading.submissions.formats import github, gradescope
+from raftcore.course.submissions.formats import github, gradescope
 
 HALF = Grade(
-    "01",
     "answer_request_vote",
     (
         Result("Vote once", "§5.2", 3, 3, "9 calls"),

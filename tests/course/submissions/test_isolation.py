@@ -12,10 +12,10 @@ import pytest
 ATTEMPTS = """
 import os, socket, subprocess, sys, threading
 from pathlib import Path
-from raftcore.course.grading.submissions.isolation import (
+from raftcore.course.submissions.isolation import (
     isolate, limit_resources, missing_isolation
 )
-from raftcore.course.grading.submissions.scratch_folder import work_in
+from raftcore.course.submissions.scratch_folder import work_in
 
 if missing_isolation():
     sys.exit("this kernel can't isolate processes")

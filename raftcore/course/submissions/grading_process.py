@@ -24,10 +24,10 @@ from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import grade, no_points
 from raftcore.course.grading.recorded_calls import recorded_calls
 from raftcore.course.grading.report import Grade
-from raftcore.course.grading.submissions.definitions import NotFound, find_function
-from raftcore.course.grading.submissions.isolation import PROCESSOR_S, isolate, limit_resources
-from raftcore.course.grading.submissions.scratch_folder import SCRATCH, remove_folder, work_in
-from raftcore.course.grading.submissions.source_text import read_submission
+from raftcore.course.submissions.definitions import NotFound, find_function
+from raftcore.course.submissions.isolation import PROCESSOR_S, isolate, limit_resources
+from raftcore.course.submissions.scratch_folder import SCRATCH, remove_folder, work_in
+from raftcore.course.submissions.source_text import read_submission
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, ControlError, RuleError
 from raftcore.vocabulary.keywords import shortened
 

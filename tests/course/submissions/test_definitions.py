@@ -9,8 +9,8 @@ import pytest
 from helpers.notebooks import code_cells, write_notebook
 
 from raftcore.course.grading import EXERCISES, Exercise
-from raftcore.course.grading.submissions.definitions import NotFound, find_function
-from raftcore.course.grading.submissions.source_text import read_submission
+from raftcore.course.submissions.definitions import NotFound, find_function
+from raftcore.course.submissions.source_text import read_submission
 
 EXERCISE = EXERCISES["01"]
 

@@ -21,8 +21,8 @@ from typing import Any
 from msgspec import Struct
 
 from raftcore.course.grading.exercise import Exercise
-from raftcore.course.grading.submissions.source_text import Cell
-from raftcore.course.grading.submissions.submitted_modules import SubmittedModules
+from raftcore.course.submissions.source_text import Cell
+from raftcore.course.submissions.submitted_modules import SubmittedModules
 from raftcore.vocabulary.keywords import shortened
 from raftcore.vocabulary.source_lines import all_instructions
 

@@ -18,9 +18,9 @@ from helpers.solutions.answer_request_vote import FIRST, SOURCE
 from raftcore.__main__ import main
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.grade import no_points
-from raftcore.course.grading.submissions.grading_process import Outcome, Task
-from raftcore.course.grading.submissions.isolation import missing_isolation
-from raftcore.course.grading.submissions.results import Results, find_files, find_submissions
+from raftcore.course.submissions.grading_process import Outcome, Task
+from raftcore.course.submissions.isolation import missing_isolation
+from raftcore.course.submissions.results import Results, find_files, find_submissions
 
 LITTLE_WORK = """
 from raftcore.course.grading import grade, recorded_calls, solution

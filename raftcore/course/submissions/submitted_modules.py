@@ -11,7 +11,7 @@ from importlib.machinery import ModuleSpec
 from pathlib import Path
 from types import ModuleType
 
-from raftcore.course.grading.submissions.source_text import Cell
+from raftcore.course.submissions.source_text import Cell
 
 
 class SubmittedModules(MetaPathFinder, Loader):

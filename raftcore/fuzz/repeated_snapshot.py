@@ -11,7 +11,7 @@ from raftcore.checks.liveness.convergence import CONVERGENCE, most_in_flight
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import REPLICATE, SNAPSHOT, Index, ServerId
+from raftcore.vocabulary.basic_types import REPLICATE, SNAPSHOT, FollowerState, Index, ServerId
 from raftcore.vocabulary.config import Config
 
 
@@ -34,8 +34,13 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
         return None
     latest: dict[ServerId, Index] = {}
     transfers: dict[ServerId, dict[ServerId, _Transfer]] = {}  # by leader and follower
+    states: dict[tuple[ServerId, ServerId], FollowerState] = {}
     for position, event in enumerate(cluster.trace):
         if type(event) is ev.ProgressChanged:
+            pair = event.server, event.follower
+            was, states[pair] = states.get(pair), event.state
+            if was is event.state is SNAPSHOT:  # a late reply to entries; the transfer goes on
+                continue
             own = transfers.setdefault(event.server, {})
             before = own.pop(event.follower, None)
             if event.state is SNAPSHOT:

@@ -14,8 +14,9 @@ from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, why_not_live_after_heal
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
+from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.recovery_faults import RecoveryFaults
-from raftcore.fuzz.runner import replay, run_and_check
+from raftcore.fuzz.runner import replay, run_and_check, run_seed
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Set
@@ -90,6 +91,11 @@ def test_correct_raft_needs_no_second_snapshot_that_it_could_avoid(
         max_entries_per_message=1,
     )
     assert end_with("long_snapshots", three(config=config)) == "no violation"
+
+
+@pytest.mark.parametrize("seed", [7_809, 13_706])
+def test_a_late_reply_to_entries_is_not_taken_for_the_start_of_a_snapshot(seed: int) -> None:
+    assert run_seed(seed, run_type=GuidedRun).failure is None
 
 
 def test_a_replay_is_not_judged_after_a_loss_that_raft_does_not_tolerate() -> None:

@@ -1,7 +1,8 @@
-"""The course: recipes, challenges, predictions, and exercises with their points.
+"""The course: recipes, challenges, predictions, exercises and the project, with their points.
 
 RECIPES, CHALLENGES, QUESTIONS and EXERCISES list what there is. `grade` gives points for a rule,
-`verify` for a challenge, and `score` for predictions. The other names serve to write new ones.
+`verify` for a challenge, `score` for predictions, and `grade_project` for a whole Raft, which
+`load_raft` reads from a file. The other names serve to write new ones.
 """
 
 from raftcore.course.challenges import CHALLENGES, Challenge, cluster_with_leader, verify, with_logs
@@ -12,6 +13,8 @@ from raftcore.course.predictions import QUESTIONS, Prediction, score
 from raftcore.course.predictions.answers import Answer, Number
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import crash_some, leader_of, led_cluster
+from raftcore.course.project import grade_part as grade_project
+from raftcore.course.project import load_raft
 from raftcore.course.recipes import RECIPES, by_hand
 from raftcore.course.tutorial_raft import Tutorial
 
@@ -34,8 +37,10 @@ __all__ = [
     "cluster_with_leader",
     "crash_some",
     "grade",
+    "grade_project",
     "leader_of",
     "led_cluster",
+    "load_raft",
     "question",
     "score",
     "student_seed",

@@ -1,13 +1,16 @@
-"""Builds the Raft in tests/nodes/go_raft, which was written from docs/nodes.md alone."""
+"""Builds the project's model solution in Go, which is in tests/nodes/go_raft."""
 
-import subprocess
+import shutil
 from pathlib import Path
 
+from raftcore.course import load_raft
 from raftcore.nodes import Program
 
-SOURCE = Path(__file__).parents[1] / "nodes" / "go_raft" / "main.go"
+ROOT = Path(__file__).parents[2]
+SOURCE = ROOT / "tests" / "nodes" / "go_raft" / "raft.go"
+PROTOCOL = ROOT / "labs" / "project" / "protocol.go"
 
 
 def build_go_raft(folder: Path) -> Program:
-    subprocess.run(["go", "build", "-o", folder / "raft", SOURCE], check=True)
-    return Program([folder / "raft"])
+    shutil.copy(PROTOCOL, folder)
+    return load_raft(shutil.copy(SOURCE, folder))

@@ -52,7 +52,7 @@ def test_nothing_is_left_as_a_note_to_self():
 def test_code_of_labs_fits_beside_a_docked_lab():
     cells = [
         (short(path), "".join(cell["source"]).splitlines())
-        for folder in ("labs", "labs/exercises")
+        for folder in ("labs", "labs/exercises", "labs/project")
         for path in sorted((ROOT / folder).glob("*.ipynb"))
         for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]
         if cell["cell_type"] == "code"

@@ -1,4 +1,6 @@
-"""The command `python -m raftcore labs FOLDER`, which copies the notebooks. It replaces no file."""
+"""The command `python -m raftcore labs FOLDER`, which copies the notebooks and the project's
+starters. It replaces no file.
+"""
 
 import argparse
 import sys
@@ -10,6 +12,7 @@ LABS = Path(__file__).parents[2] / "labs"
 """It is beside `raftcore` in the repository, and pip installs it there too."""
 
 TOUR = "00_tour.ipynb"
+COPIED = "**/*.ipynb", "project/*.py", "project/*.go"
 
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
@@ -26,20 +29,20 @@ def run(wanted: argparse.Namespace) -> int:
     if not (LABS / TOUR).is_file():
         raise FileNotFoundError(f"the notebooks are not in {LABS}; install the lab with pip")
     copied = 0
-    for name in _notebooks():
+    for name in _files():
         original, target = (LABS / name).read_bytes(), wanted.folder / name
         if not target.exists():
             _write(target, original)
             copied += 1
         elif target.read_bytes() != original:
             sys.stdout.write(f"kept {target}, which differs; remove it to get the original\n")
-    sys.stdout.write(f"notebooks copied: {copied}. Open {wanted.folder / TOUR} in JupyterLab.\n")
+    sys.stdout.write(f"files copied: {copied}. Open {wanted.folder / TOUR} in JupyterLab.\n")
     return 0
 
 
-def _notebooks() -> list[Path]:
+def _files() -> list[Path]:
     """Their paths within `LABS`, without Jupyter's checkpoints."""
-    names = sorted(path.relative_to(LABS) for path in LABS.rglob("*.ipynb"))
+    names = sorted(path.relative_to(LABS) for pattern in COPIED for path in LABS.glob(pattern))
     return [name for name in names if not any(part.startswith(".") for part in name.parts)]
 
 

@@ -12,12 +12,12 @@ from raftcore.course import copy_labs
 def contents(folder: Path) -> dict[Path, bytes]:
     return {
         path.relative_to(folder): path.read_bytes()
-        for path in folder.rglob("*.ipynb")
-        if path.parent.name != ".ipynb_checkpoints"
+        for path in folder.rglob("*")
+        if path.suffix in (".ipynb", ".py", ".go") and path.parent.name != ".ipynb_checkpoints"
     }
 
 
-def test_all_notebooks_are_copied_into_a_new_folder(tmp_path: Path) -> None:
+def test_all_notebooks_and_starters_are_copied_into_a_new_folder(tmp_path: Path) -> None:
     assert main(["labs", str(tmp_path / "course" / "raft")]) == 0
 
     assert contents(tmp_path / "course" / "raft") == contents(ROOT / "labs")
@@ -38,7 +38,7 @@ def test_a_changed_notebook_is_kept_and_a_removed_one_returns(
     assert tour.read_bytes() == (ROOT / "labs" / tour.name).read_bytes()
     assert capsys.readouterr().out.splitlines() == [
         f"kept {homework}, which differs; remove it to get the original",
-        f"notebooks copied: 1. Open {tour} in JupyterLab.",
+        f"files copied: 1. Open {tour} in JupyterLab.",
     ]
 
 

@@ -1,6 +1,7 @@
 """The notebooks in `labs` run from top to bottom in a real kernel."""
 
 import os
+import shutil
 from pathlib import Path
 
 import nbformat
@@ -34,4 +35,11 @@ def test_a_lab_runs(name: str, tmp_path: Path) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", notebooks(EXERCISES) + notebooks("studies/*.ipynb"))
 def test_an_exercise_or_a_study_runs(name: str, tmp_path: Path) -> None:
+    run(name, tmp_path)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", notebooks("project/*.ipynb"))
+def test_a_part_of_the_project_runs_with_the_empty_starter(name: str, tmp_path: Path) -> None:
+    shutil.copy(LABS / "project" / "raft.py", tmp_path)
     run(name, tmp_path)

@@ -1,6 +1,5 @@
 """Makes a node of a student's own file, as that file is now. Nothing here isolates it."""
 
-import linecache
 import runpy
 import shutil
 import subprocess
@@ -31,8 +30,7 @@ def load_raft(file: str | Path) -> NodeType:
 
 def _load_python(path: Path) -> type[Node]:
     """No module keeps the class, so worker processes get its code, and do not read the file."""
-    linecache.checkcache(str(path))  # errors quote lines
-    node = runpy.run_path(str(path)).get("Raft")
+    node = runpy.run_path(str(path), run_name=path.stem).get("Raft")
     if not (isinstance(node, type) and issubclass(node, Node)):
         raise RuleError(f"{path.name} must define `class Raft(Node)`")
     return node

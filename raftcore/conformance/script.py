@@ -41,6 +41,11 @@ SLICE_MS = 5
 MAX_MESSAGES = 50_000
 """In one scenario. Messages that multiply would otherwise fill the memory."""
 
+MAX_BEFORE_COMMIT = 100
+"""A leader with more entries, none of them committed, is not waited for. Each retry of a client
+adds an entry, and sending them all again and again would take minutes of real time.
+"""
+
 Group = Sequence[ServerId]
 
 
@@ -72,10 +77,16 @@ class Script:
         return True
 
     def _wait(self, name: str, why_not: Callable[[ClusterView], str]) -> None:
-        if not self.run(LIMIT_MS, lambda view: not why_not(view)):
-            view = self.cluster.view
+        start_ms = self.cluster.now_ms
+        self.run(LIMIT_MS, lambda view: not why_not(view) or self._never_commits(view))
+        if sentence := why_not(view := self.cluster.view):
             more = uncommitted_on_majority(view) if name == NO_ANSWER else ""
-            raise node_error(f"after {LIMIT_MS:,} ms, {why_not(view)}{more}", name)
+            waited_ms = self.cluster.now_ms - start_ms
+            raise node_error(f"after {waited_ms:,.0f} ms, {sentence}{more}", name)
+
+    def _never_commits(self, view: ClusterView) -> bool:
+        is_long = any(it.log.last_index > MAX_BEFORE_COMMIT for it in view.leaders)
+        return is_long and not self.cluster.totals.commit_index
 
     # ---- faults
 

@@ -1,4 +1,4 @@
-"""A whole Raft as a Node: Figure 2, and Figure 13 for snapshots."""
+"""A whole Raft as a Node, and the model solution of the project: Figures 2 and 13."""
 
 from raftcore.nodes import (
     AppendEntries,

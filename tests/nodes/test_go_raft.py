@@ -1,4 +1,4 @@
-"""A Raft that was written in Go from the guide alone passes the tests, and plays in the lab."""
+"""The model solution in Go passes the tests, and plays in the lab."""
 
 import os
 import shutil

@@ -1,0 +1,109 @@
+"""The project's points follow how much of Raft works."""
+
+import os
+import re
+
+import pytest
+from helpers import node_mistakes as mistakes
+from helpers import project_part_1
+from helpers.paths import ROOT
+from helpers.plain_raft import PlainRaft
+
+from raftcore.conformance import SCENARIOS, check_node
+from raftcore.course import grade_project, load_raft
+from raftcore.course.project import PARTS, no_points, points
+from raftcore.vocabulary.errors import ConfigError
+
+PROJECT = ROOT / "labs" / "project"
+IS_COURSE_CHECK = "COURSE_TOOLS" in os.environ
+UNFINISHED = mistakes.OnlyElections, mistakes.WithoutRestarts, mistakes.WithoutSnapshots
+MISTAKES = (
+    [it for it in PlainRaft.__subclasses__() if it.__module__ == mistakes.__name__]
+    if IS_COURSE_CHECK
+    else [mistakes.DoesNotSaveVote, mistakes.VotesTwice, mistakes.AppliesFromZero]
+)
+
+
+def points_of(node, part, seed=0):
+    return grade_project(node, part, seed, cores=1).points
+
+
+def test_each_scenario_has_points_in_its_part_and_each_part_has_20():
+    listed = {name: part.name for part in PARTS.values() for name in part.points}
+    assert {name: it.part for name, it in SCENARIOS.items()}.items() <= listed.items()
+    assert [part.max_points for part in PARTS.values()] == [20] * 4
+
+
+@pytest.mark.parametrize("part", PARTS.values(), ids=PARTS)
+def test_the_notebook_lists_the_criteria_and_their_points(part):
+    text = (PROJECT / part.notebook).read_text(encoding="utf-8")
+    assert re.findall(r"\| ([\w-]+) \| (\d+) \| (.*) \|", text) == [
+        (name, str(worth), points.DESCRIPTIONS[name]) for name, worth in part.points.items()
+    ]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(50 if IS_COURSE_CHECK else 1))
+def test_the_model_solution_gets_all_points(seed):
+    assert [points_of(PlainRaft, part, seed) for part in PARTS] == [20] * 4
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("part", PARTS)
+def test_the_starter_gets_nothing(part):
+    assert points_of(load_raft(PROJECT / "raft.py"), part) == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "node, solved, following",
+    [
+        (project_part_1.Raft, "elections", "replication"),
+        (mistakes.WithoutRestarts, "replication", "persistence"),
+        (mistakes.WithoutSnapshots, "persistence", "snapshots"),
+    ],
+)
+def test_a_part_needs_nothing_of_the_next_and_earns_nothing_there(node, solved, following):
+    assert (points_of(node, solved), points_of(node, following)) == (20, 0)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("node", [it for it in MISTAKES if it not in UNFINISHED])
+def test_one_mistake_gets_more_than_the_starter_and_less_than_all(node):
+    assert points_of(node, "elections") > 0
+    assert any(points_of(node, part) < 20 for part in PARTS)
+
+
+@pytest.mark.slow
+def test_the_first_failure_is_shrunk_only_when_it_is_asked_for(monkeypatch, tmp_path):
+    shrunk = []
+
+    def watched(*arguments, shrink=True, **options):
+        shrunk.append(shrink)
+        return check_node(*arguments, shrink=shrink, **options)
+
+    monkeypatch.setattr(points, "check_node", watched)
+    report = grade_project(mistakes.CountsRepeatedVotes, "elections", cores=1)
+    assert re.match(r"no-majority: .* not a majority", report.first_difference)
+    assert not any(shrunk)
+
+    found = report.counterexample
+    assert len(found.scenario.actions) < found.actions
+    assert found.cluster().violations[0].property == found.violation.property
+    report.to_html(tmp_path / "replay.html")
+
+
+def test_a_node_that_does_not_start_gets_no_points_and_its_line():
+    class Broken(PlainRaft):
+        def on_start(self, saved):
+            raise KeyError
+
+    report = grade_project(Broken, "elections", cores=1)
+    assert re.search(r"KeyError.*line \d+ of .*test_points.py", report.first_difference)
+    assert report.grade == no_points("elections", report.first_difference)
+    assert (report.points, report.max_points, report.counterexample) == (0, 20, None)
+
+
+def test_an_unknown_part_is_refused_with_the_names_of_the_parts():
+    with pytest.raises(ConfigError, match="'random' is no part .* elections, replication"):
+        grade_project(PlainRaft, "random")

@@ -1,0 +1,107 @@
+"""`load_raft` uses a student's file as it is now, and its errors name the line."""
+
+import gc
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+from helpers import project_part_1
+from helpers.paths import ROOT
+
+from raftcore import Cluster
+from raftcore.course import grade_project, load_raft
+from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.workers import pack
+
+GO_START = "r.role = Follower"
+
+
+@pytest.fixture
+def python_file(tmp_path: Path) -> Path:
+    return Path(shutil.copy(ROOT / "labs" / "project" / "raft.py", tmp_path))
+
+
+@pytest.fixture
+def go_file(tmp_path: Path) -> Path:
+    if not shutil.which("go"):
+        (pytest.fail if os.environ.get("CI") else pytest.skip)("Go is not installed")
+    for name in ("raft.go", "protocol.go"):
+        shutil.copy(ROOT / "labs" / "project" / name, tmp_path)
+    return tmp_path / "raft.go"
+
+
+def edit(file: Path, old: str, new: str) -> int:
+    """Returns the number of the line."""
+    before, found, after = file.read_text(encoding="utf-8").partition(old)
+    assert found
+    file.write_text(before + new + after, encoding="utf-8")
+    return before.count("\n") + 1
+
+
+def printed_by(node) -> set[str]:
+    with Cluster(size=1, node=node) as cluster:
+        return set(cluster.recording.printed["text"])
+
+
+def test_each_call_reads_the_python_file_again(python_file: Path):
+    edit(python_file, "self.log = []", "self.log = []; print('one')")
+    first = load_raft(python_file)
+    edit(python_file, "'one'", "'two'")
+    assert (printed_by(load_raft(python_file)), printed_by(first)) == ({"two"}, {"one"})
+
+
+@pytest.mark.slow
+def test_workers_get_the_class_as_it_was_loaded(python_file: Path):
+    shutil.copy(project_part_1.__file__, python_file)
+    node = load_raft(python_file)
+    python_file.unlink()
+    assert pack(node)
+    assert grade_project(node, "elections", cores=2).points == 20
+
+
+def test_errors_of_python_name_the_line(python_file: Path):
+    line = edit(python_file, "self.log = []", "self.log = lgo")
+    with pytest.raises(RuleError, match=f"NameError.*line {line} of .*raft.py"):
+        Cluster(node=load_raft(python_file))
+    edit(python_file, "lgo", "]")
+    with pytest.raises(SyntaxError, match=f"raft.py, line {line}"):
+        load_raft(python_file)
+
+
+def test_a_wrong_file_is_refused(python_file: Path):
+    edit(python_file, "class Raft", "class Mine")
+    with pytest.raises(RuleError, match=r"raft.py must define `class Raft\(Node\)`"):
+        load_raft(python_file)
+    with pytest.raises(ConfigError, match=r"there is no file .*other\.py"):
+        load_raft(python_file.with_name("other.py"))
+    with pytest.raises(ConfigError, match=r'such as "raft\.py"'):
+        load_raft("go")
+
+
+@pytest.mark.slow
+def test_the_go_starter_gets_nothing_and_each_call_builds_it_again(go_file: Path):
+    first = load_raft(go_file)
+    edit(go_file, "package main\n", 'package main\nimport "fmt"\n')
+    edit(go_file, GO_START, f'{GO_START}; fmt.Println("I am", r.ID)')
+    assert (printed_by(load_raft(go_file)), printed_by(first)) == ({"I am S1"}, set())
+    report = grade_project(first, "elections", cores=2)
+    assert report.points == 0
+    assert "there is no leader" in report.first_difference
+
+
+@pytest.mark.slow
+def test_a_built_program_is_deleted_with_its_node(go_file: Path):
+    built = Path(load_raft(go_file).command[0])
+    gc.collect()
+    assert not built.parent.exists()
+
+
+@pytest.mark.slow
+def test_errors_of_go_name_the_line(go_file: Path):
+    line = edit(go_file, GO_START, "r.currentTerm = r.log[3].Term")
+    with pytest.raises(RuleError, match=f"index out of range.*raft.go:{line}"):
+        Cluster(node=load_raft(go_file))
+    edit(go_file, "r.log[3]", "lgo")
+    with pytest.raises(RuleError, match=rf"raft.go:{line}:\d+: undefined: lgo"):
+        load_raft(go_file)

@@ -28,7 +28,7 @@ CAUGHT = [
     (mistakes.AnswersEachReply, "idle-messages", "messages in 2,000 ms without commands"),
     (mistakes.LowersCommitIndex, "unreliable-install", "committed index 105 after index 108"),
     (mistakes.SuccessMeansWholeLog, "agreement", "committed index 1, but .* only S. has it"),
-    (mistakes.RepliesWithoutMatchIndex, "agreement", "a majority has it: its matchIndex .* is 0"),
+    (mistakes.RepliesWithoutMatchIndex, "agreement", "a majority has it: its matchIndex .* only 0"),
     (mistakes.RepliesWithoutMatchIndex, "divergent-logs", r"after 1,... ms, a client still has no"),
     (mistakes.AppliesFromZero, "agreement", "applied index 0; expected index 1"),
     (mistakes.AlwaysTruncates, "unreliable-agreement", "committed .* only .* have it on disk"),

@@ -43,8 +43,10 @@ def grade_part(node: NodeType, part: str, seed: int = 0, cores: int | None = Non
         return Report(no_points(part, str(error)), lambda: None)
     mistakes = {name: _mistake(name, results) for name in points}
     first = next((it for it in results if not it.passed), None)
-    sentence = f"{first.title}: {first.sentence}" if first else ""
-    return Report(_grade(part, mistakes, sentence), lambda: first and _shrunk(node, first))
+    if first is None:
+        return Report(_grade(part, mistakes, ""), lambda: None)
+    grade = _grade(part, mistakes, f"{first.title}: {first.sentence}")
+    return Report(grade, partial(_shrunk, node, first))
 
 
 def no_points(part: str, why: str) -> Grade:

@@ -20,7 +20,7 @@ def load_raft(file: str | Path) -> NodeType:
     Raises ConfigError for a missing file, RuleError if there is no such class or Go can't build the
     program, and whatever the Python file raises.
     """
-    if not isinstance(file, str | Path) or Path(file).suffix not in (".py", ".go"):
+    if not str(file).endswith((".py", ".go")):
         raise ConfigError(f'{short_repr(file)} must be a file such as "raft.py" or "raft.go"')
     path = Path(file).absolute()
     if not path.is_file():

@@ -47,7 +47,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     if server is not None:
         run.swap_rules(Rules())  # the others may still follow rules of an earlier try
     run.swap_rules(table, server)
-    other = None if server else Discarded(inf).during(_other_run, run, table)
+    other = None if server else Discarded().during(_other_run, run, table)
     if other is None:
         who = f"Only {server} follows" if server else "All servers follow"
         text = (

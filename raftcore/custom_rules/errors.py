@@ -96,8 +96,14 @@ A decorator's wrapper may be there a few times without one.
 """
 
 
+class ForwardedError(RuleError):
+    """The error of a rule that has run in another process, which has put it into words."""
+
+
 def raised_error(name: str, error: BaseException) -> RuleError:
     """The RuleError that replaces an exception raised by a rule."""
+    if isinstance(error, ForwardedError):
+        return error
     trace = error.__traceback__
     assert trace
     inner = rule_frames(trace) or trace

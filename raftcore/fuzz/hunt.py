@@ -303,12 +303,13 @@ def minimize(
     rules: Rulebook,
     on_progress: Callable[[str], object] = silent,
     max_replays: float = inf,
+    usual: Config | None = None,
 ) -> Counterexample:
     """Shrink a failure to a Counterexample.
 
     A rule that does not return or causes an endless run takes its whole budget in each replay, so
     only one shorter scenario is tried. A nondeterministic rule fails differently in each replay, so
-    its scenario stays as it is. max_replays: as for `shrink`.
+    its scenario stays as it is. max_replays, usual: as for `shrink`.
     """
     actions = len(failure.full_scenario.actions)
     if failure.is_timeout:
@@ -316,7 +317,7 @@ def minimize(
     elif not _fails_again(failure, rules):
         return _nondeterministic(seed, failure, rules, _nondeterministic_rule(failure, rules))
     else:
-        short = shrink(failure, rules, on_progress, max_replays)
+        short = shrink(failure, rules, on_progress, max_replays, usual)
         # replays may have failed in the same way by chance
         rule = _nondeterministic_rule(short, rules)
         if rule or not _fails_again(short, rules):

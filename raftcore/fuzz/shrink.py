@@ -63,6 +63,7 @@ def shrink(
     rules: AnyRules,
     on_progress: Callable[[str], object],
     max_replays: float = inf,
+    usual: Config | None = None,
 ) -> Failure:
     """Return the same failure with at most as many actions.
 
@@ -72,17 +73,19 @@ def shrink(
     The first attempt makes timeouts explicit, and asks correct rules only about its result. Where
     that is long, or fails with correct rules unlike the given scenario, a second attempt takes
     other steps and asks them about each. It often ends in another local minimum.
+
+    usual: the configuration whose settings are tried in place of the scenario's; else the default.
     """
     shrinking = Shrinker(failure, rules, on_progress, max_replays)
     shrinking.make_timeouts_explicit()
     shrinking.make_delays_constant()
     shrinking.remove_kinds()
-    _shorten(shrinking)
+    _shorten(shrinking, usual or DEFAULTS)
     first, shrinking.must_hold_in_raft = shrinking.failure, not _fails_in_raft(failure, rules)
     blames_raft = shrinking.must_hold_in_raft and _fails_in_raft(first, rules)
     if blames_raft or _length(first) > min(MAX_ACTIONS_OF_ONE_ATTEMPT, _length(failure)):
         shrinking.failure = failure
-        _shorten(shrinking)
+        _shorten(shrinking, usual or DEFAULTS)
         if not blames_raft:
             shrinking.failure = min(shrinking.failure, first, key=_length)
     shrinking.try_together(_with_simpler_actions)
@@ -120,7 +123,7 @@ def _fails_in_raft(failure: Failure, rules: AnyRules) -> bool:
     )
 
 
-def _shorten(shrinking: "Shrinker") -> None:
+def _shorten(shrinking: "Shrinker", usual: Config) -> None:
     shrinking.remove_ranges()
     shrinking.make_delays_constant()
     before = inf
@@ -131,7 +134,7 @@ def _shorten(shrinking: "Shrinker") -> None:
         shrinking.remove_single_actions()
         shrinking.remove_pairs()
     shrinking.try_simplifications(_with_shorter_logs)
-    shrinking.try_together(_with_default_settings)
+    shrinking.try_together(partial(_with_usual_settings, usual))
     shrinking.remove_single_actions()  # with the default timers, some timeouts are not needed
 
 
@@ -370,14 +373,14 @@ def _with_log_of_length(name: str, length: int, scenario: Scenario) -> Scenario:
     )
 
 
-def _with_default_settings(scenario: Scenario) -> Iterator[Simplification]:
+def _with_usual_settings(usual: Config, scenario: Scenario) -> Iterator[Simplification]:
     for name in Config.__struct_fields__:
-        yield partial(_with_default, name)
+        yield partial(_with_setting, name, getattr(usual, name))
 
 
-def _with_default(name: str, scenario: Scenario) -> Scenario:
-    with suppress(ConfigError):  # the default may contradict other settings
-        return replace(scenario, config=replace(scenario.config, **{name: getattr(DEFAULTS, name)}))
+def _with_setting(name: str, value: object, scenario: Scenario) -> Scenario:
+    with suppress(ConfigError):  # the value may contradict other settings
+        return replace(scenario, config=replace(scenario.config, **{name: value}))
     return scenario
 
 

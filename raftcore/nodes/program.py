@@ -130,7 +130,7 @@ class ProgramProcess:
 
     def step(self, given: Input) -> Output:
         """Send one line and read the answer. Raises RuleError."""
-        line, _, rest = self._exchange(_ENCODER.encode(given) + b"\n").partition(b"\n")
+        line, _, rest = self.exchange(_ENCODER.encode(given) + b"\n").partition(b"\n")
         try:
             output = _DECODER.decode(_NULL_LIST.sub(rb"\1[]", line))
         except msgspec.ValidationError as error:
@@ -146,8 +146,8 @@ class ProgramProcess:
             problem = f"wrote {_quoted(rest)} after its answer; each input gets exactly one line"
         raise node_error(f"{self.title} {problem}")
 
-    def _exchange(self, line: bytes) -> bytes:
-        """Write the line, and read until a line is complete.
+    def exchange(self, line: bytes) -> bytes:
+        """Write the line, and read until a line is complete. Raises RuleError.
 
         Nothing blocks: the program may stop reading, or fill the pipe of its standard error.
         """

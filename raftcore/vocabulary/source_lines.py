@@ -5,7 +5,6 @@ messages.
 import dis
 import sys
 import sysconfig
-from collections import deque
 from collections.abc import Callable, Iterator
 from functools import partial
 from inspect import unwrap
@@ -65,61 +64,6 @@ def code_of(function: object) -> CodeType | None:
         vars(type(function)).get("__call__"), "__code__", None
     )
     return code if isinstance(code, CodeType) else None
-
-
-def global_names(function: Callable[..., Any]) -> Iterator[tuple[str, Any]]:
-    """The global names that the function uses, with their values, also through other functions of
-    the same module.
-    """
-    names = getattr(unwrap(function), "__globals__", {})
-    waiting, seen = [code_of(function)], set[CodeType]()
-    while waiting:
-        code = waiting.pop()
-        if code is None or code in seen:
-            continue
-        seen.add(code)
-        waiting += [constant for constant in code.co_consts if isinstance(constant, CodeType)]
-        for step in dis.get_instructions(code):
-            if step.opname in ("LOAD_GLOBAL", "LOAD_NAME", "IMPORT_NAME"):
-                value = names.get(step.argval)
-                yield step.argval, value
-                if callable(value) and getattr(value, "__globals__", None) is names:
-                    waiting.append(code_of(value))
-
-
-def global_names_across_modules(function: Callable[..., Any]) -> Iterator[tuple[str, Any]]:
-    """The global names that a function uses, with their values, also through the user's modules."""
-    waiting, seen = [function], set[FunctionType]()
-    while waiting:
-        current = waiting.pop()
-        used = deque(global_names(current))
-        codes = [
-            code_of(it)
-            for it in (current, *(value for _, value in used if isinstance(value, FunctionType)))
-        ]
-        attributes = {
-            step.argval
-            for code in codes
-            if code
-            for step in all_instructions(code)
-            if step.opcode in dis.hasname
-        }
-        modules = set[ModuleType]()
-        while used:
-            name, value = used.popleft()
-            yield name, value
-            if (
-                isinstance(value, FunctionType)
-                and value not in seen
-                and is_user_code(value.__code__.co_filename)
-            ):
-                seen.add(value)
-                waiting.append(value)
-            elif isinstance(value, ModuleType) and value not in modules and is_user_module(value):
-                modules.add(value)
-                used += [
-                    (f"{name}.{key}", it) for key, it in vars(value).items() if key in attributes
-                ]
 
 
 def all_instructions(code: CodeType) -> Iterator[dis.Instruction]:

@@ -9,12 +9,16 @@ from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.solution import Solution
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.failure import Failure, violation_of_exception
+from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.errors import RuleError
 
-RANDOM_RUNS = 40
+RANDOM_RUNS = (20, 100)
+"""At least and at most so many clusters run: more than the first number only while an expected
+situation has not been reached.
+"""
 
-EXPECTED_SITUATIONS = (
+EXPECTED_SITUATIONS: tuple[str, ...] = (
     "vote granted",
     "contested election",
     "split vote",
@@ -33,30 +37,32 @@ class ClusterRuns(Struct, frozen=True):
 
     failed: the seed and the failure of the first run that failed. mistake: what went wrong, in a
     sentence; "" if nothing did.
-    not_reached: expected situations that no run reached.
+    not_reached: expected situations that no run reached. count: of the runs, if none failed.
     """
 
     failed: tuple[int, Failure] | None = None
     mistake: str = ""
     not_reached: tuple[str, ...] = ()
+    count: int = 0
 
 
 def run_clusters(exercise: Exercise, solution: Solution, first_seed: int) -> ClusterRuns:
-    """Run clusters with RANDOM_RUNS seeds from this one on, up to the first failure."""
-    reached: set[str] = set()
-    for seed in range(first_seed, first_seed + RANDOM_RUNS):
+    """Run clusters with seeds from this one on, up to the first failure."""
+    (least, most), count = RANDOM_RUNS, 0
+    missing = EXPECTED_SITUATIONS
+    while count < (most if missing else least):
+        seed = first_seed + count
         try:
             result = run_seed(
-                seed, solution.rules, exercise.faults, None, None, exercise.config, checks=True
+                seed, solution.rules, exercise.faults, None, None, exercise.config, True, GuidedRun
             )
         except RuleError as error:
             return ClusterRuns(mistake=solution.own_words(error).partition(": ")[2])
         if result.failure:
             return ClusterRuns((seed, result.failure), solution.own_words(result.failure.violation))
-        reached.update(result.situations)
-    return ClusterRuns(
-        not_reached=tuple(name for name in EXPECTED_SITUATIONS if name not in reached)
-    )
+        missing = tuple(name for name in missing if name not in result.situations)
+        count += 1
+    return ClusterRuns(not_reached=missing, count=count)
 
 
 def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | None:

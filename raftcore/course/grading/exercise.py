@@ -44,6 +44,11 @@ class RecordedCall(Struct, frozen=True, eq=False):
     seed: int
     useful: frozenset[str]
 
+    @property
+    def arguments(self) -> tuple[Any, ...]:
+        """What the rule is called with."""
+        return (self.me,) if self.request is None else (self.me, self.request)
+
 
 class Criterion(Struct, frozen=True):
     """One step or special case of the rule.

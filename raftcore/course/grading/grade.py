@@ -6,14 +6,13 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
-from math import inf
 from typing import Any
 
-from msgspec.structs import replace
+from msgspec import Struct
+from msgspec.structs import asdict, replace
 
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.cluster_runs import (
-    RANDOM_RUNS,
     ClusterRuns,
     run_clusters,
     run_that_stops,
@@ -31,10 +30,10 @@ from raftcore.course.grading.recorded_calls import (
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.grading.sentences import explain
 from raftcore.course.grading.solution import Discarded, Endless, Solution, Ungradable
-from raftcore.course.grading.solution_line import deciding_line
-from raftcore.custom_rules.comparison import REFERENCE_RULE, differences
+from raftcore.custom_rules.comparison import REFERENCE_RULE, differences, is_same
 from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH, Effects
 from raftcore.fuzz import Counterexample
+from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.errors import ConfigError, RuleError
@@ -47,20 +46,24 @@ CLUSTERS, CLUSTER_POINTS = "Keep all invariants in random runs with faults", 4
 def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
     """Grade a student's function, given by the name of its rule: `grade(answer_request_vote=mine)`.
 
-    seed: another one takes the calls from other runs, and runs other clusters. Takes about 20 s at
-    most, unless the function is slow; one that is far too slow gets no points. Raises ConfigError
+    seed: another one takes the calls from other runs, and runs other clusters. Takes about 5 s,
+    unless the function is slow; one that is far too slow gets no points. Raises ConfigError
     for an unknown exercise, and for a function that does not accept the arguments of the rule.
     """
     exercise = find_exercise(solution)
-    tested = Solution(exercise, solution[exercise.rule])
+    return grade_solution(exercise, Solution(exercise, solution[exercise.rule]), seed)
+
+
+def grade_solution(exercise: Exercise, tested: Solution, seed: int) -> Report:
+    """Grade a function of this process, or one that answers from a sandbox."""
     try:
-        tested.check_sources()
         comparison = Comparison(exercise, tested, seed)
-        wrong_play, runs = IDLE, ClusterRuns(mistake=IDLE)
-        if comparison.is_useful:
-            output = Discarded(inf)  # a function that prints without end reaches its time limit
-            wrong_play = output.during(first_wrong_play, exercise, tested)
-            runs = output.during(run_clusters, exercise, tested, (seed + 1) * 1_000)
+        wrong_play, runs = comparison.why_no_points, ClusterRuns(mistake=comparison.why_no_points)
+        if not comparison.why_no_points:
+            wrong_play = Discarded().during(first_wrong_play, exercise, tested)
+            runs = Discarded().during(run_clusters, exercise, tested, (seed + 1) * 1_000)
+        results = (*comparison.results(), *_run_results(wrong_play, runs))
+        first = comparison.first_difference or wrong_play or runs.mistake
     except Ungradable as error:
         find = (
             partial(run_that_stops, exercise, tested)
@@ -68,8 +71,6 @@ def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
             else lambda: None
         )
         return Report(no_points(exercise, f"{error}."), find)
-    results = (*comparison.results(), *_run_results(wrong_play, runs))
-    first = comparison.first_difference or wrong_play or runs.mistake
     return Report(
         Grade(exercise.rule, results, first, runs.not_reached),
         partial(_counterexample, exercise, tested, comparison, runs),
@@ -102,39 +103,44 @@ class Comparison:
     """The outcome of all recorded calls, by criterion. Raises Ungradable.
 
     right: how many calls went well. wrong: the first that did not, with its effects and the one
-    that differs. is_useful: whether the function did anything right that a function which does
-    nothing would not.
+    that differs. why_no_points: a sentence if the function is right only where it would be without
+    looking at its arguments; else "".
     """
 
     def __init__(self, exercise: Exercise, solution: Solution, seed: int) -> None:
         self._exercise, self._solution = exercise, solution
         self.right: dict[Criterion, int] = dict.fromkeys(exercise.criteria, 0)
         self.wrong: dict[Criterion, tuple[RecordedCall, Effects, str]] = {}
-        self.is_useful = False
+        self._has_wrong_name = False
         calls = recorded_calls(exercise, seed)
-        outcomes = solution.call_all(calls)
-        for call, actual in zip(calls, outcomes, strict=True):
+        outcomes = list(zip(calls, solution.call_all(calls), strict=True))
+        one_of_each = {case_of(exercise, call): call for call in calls}
+        if any(map(solution.uses_own_rule, one_of_each.values())):
+            raise Ungradable(
+                f"Your function uses Raft's own {exercise.rule}; write the rule yourself"
+            )
+        for call, actual in outcomes:
             self._count(call, actual)
+        self.why_no_points = _why_no_points(outcomes)
 
     def _count(self, call: RecordedCall, actual: Effects) -> None:
         different = set(differences(call.expected, actual))
         case = case_of(self._exercise, call)
         assert case
-        special = [it for it in self._exercise.criteria if it.effects and it.applies(call)]
-        self.is_useful |= not call.useful <= different
-        if "returned" in different:  # all else may follow from that
-            self._note(case, call, actual, "returned")
-            return
-        for criterion in special:
-            wrong = next((effect for effect in criterion.effects if effect in different), "")
-            different.difference_update(criterion.effects)
-            self._note(criterion, call, actual, wrong)
-        self._note(
-            case,
-            call,
-            actual,
-            next((effect for effect in call.expected if effect in different), ""),
-        )
+        if "returned" in different and "raised" not in actual:
+            if not _differ_in_names(call.expected["returned"], actual["returned"]):
+                self._note(case, call, actual, "returned")  # all else may follow from that
+                return
+            if self._has_wrong_name:  # it is one slip, so it costs one criterion
+                different.remove("returned")
+            self._has_wrong_name = True
+        for criterion in self._exercise.criteria:
+            if criterion.effects and criterion.applies(call):
+                wrong = next((effect for effect in criterion.effects if effect in different), "")
+                different.difference_update(criterion.effects)
+                self._note(criterion, call, actual, wrong)
+        wrong = next((effect for effect in call.expected if effect in different), "")
+        self._note(case, call, actual, wrong)
 
     def _note(self, criterion: Criterion, call: RecordedCall, actual: Effects, wrong: str) -> None:
         """Count the call for a criterion. wrong: the effect that differs, or ""."""
@@ -146,7 +152,7 @@ class Comparison:
     def results(self) -> Iterator[Result]:
         """The points for each criterion."""
         for criterion, right in self.right.items():
-            is_right = criterion not in self.wrong and right > 0 and self.is_useful
+            is_right = criterion not in self.wrong and right > 0 and not self.why_no_points
             text = f"{right:,} calls" if is_right else self._sentence(criterion)
             yield Result(
                 criterion.name,
@@ -163,18 +169,18 @@ class Comparison:
 
     def _sentence(self, criterion: Criterion) -> str:
         if criterion not in self.wrong:
-            return IDLE if self.right[criterion] else UNTESTED
+            return self.why_no_points if self.right[criterion] else UNTESTED
         call, actual, effect = self.wrong[criterion]
         if "raised" in actual:
             error = self._solution.own_words(actual["raised"])
             wrote = re.search(r" wrote (?:into )?(me\.\w+)", error)  # the guard has found it later
-            line = deciding_line(self._solution, call, f"left {wrote[1]} =") if wrote else ""
+            line = self._solution.deciding_line(call, f"left {wrote[1]} =") if wrote else ""
             return f"{error}. {line}".strip()
         if effect not in actual:  # only a server in the right role has it
             effect = next(it for it in differences(call.expected, actual) if it in actual)
         if effect in ALWAYS_WRONG:
             criterion = replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
-        line = deciding_line(self._solution, call, effect)
+        line = self._solution.deciding_line(call, effect)
         return f"{explain(criterion, call, actual, effect)} {line}".strip()
 
 
@@ -185,7 +191,46 @@ ALWAYS_WRONG = {
 """Why these effects are wrong in any call. The reason of a criterion would not name the mistake."""
 
 IDLE = "This counts as soon as your function also does something useful."
+CONSTANT = "This counts as soon as your function does not always give the same answer."
 UNTESTED = "Your function went wrong before this mattered."
+
+
+NAMES = ("voter_id", "follower_id", "client_id", "server_id")
+"""The fields of a reply that say who answers whom."""
+
+
+def _differ_in_names(expected: Any, actual: Any) -> bool:
+    """Whether a wrong reply would be right with other names."""
+    if not isinstance(actual, Struct) or type(expected) is not type(actual):
+        return False
+    names = {name: it for name, it in asdict(expected).items() if name in NAMES}
+    return is_same(expected, replace(actual, **names))
+
+
+def _why_no_points(outcomes: list[tuple[RecordedCall, Effects]]) -> str:
+    """Why the calls in which a function is right say nothing about it; "" if they do.
+
+    A function that fails only in some calls has told them from the others: it may have a typing
+    error in the one branch that does something.
+    """
+    is_useful = any(
+        not call.useful <= set(differences(call.expected, actual)) for call, actual in outcomes
+    )
+    failed = [call for call, actual in outcomes if "raised" in actual]
+    if failed:
+        has_tried = len(failed) < len(outcomes) and any(call.useful for call in failed)
+        return "" if is_useful or has_tried else IDLE
+    if not is_useful:
+        return IDLE
+    expected = {_decision(call.expected) for call, _ in outcomes}
+    return CONSTANT if len({_decision(it) for _, it in outcomes}) == 1 < len(expected) else ""
+
+
+def _decision(effects: Effects) -> tuple[object, ...]:
+    """The kind of an answer, and each yes or no in it."""
+    answer = effects.get("returned", effects.get("objected:"))
+    values = asdict(answer).values() if isinstance(answer, Struct) else [answer]
+    return type(answer), *(it for it in values if isinstance(it, bool))
 
 
 def _run_results(wrong_play: str, runs: ClusterRuns) -> tuple[Result, Result]:
@@ -203,7 +248,7 @@ def _run_results(wrong_play: str, runs: ClusterRuns) -> tuple[Result, Result]:
             "",
             0 if runs.mistake else CLUSTER_POINTS,
             CLUSTER_POINTS,
-            runs.mistake or f"{RANDOM_RUNS} runs",
+            runs.mistake or f"{runs.count} runs",
         ),
     )
 
@@ -212,18 +257,17 @@ def _counterexample(
     exercise: Exercise, solution: Solution, comparison: Comparison, runs: ClusterRuns
 ) -> Counterexample | None:
     """The failed run, or else a run in which the function differs from Raft's own rule, with as few
-    actions as possible.
+    actions as possible. It keeps the exercise's configuration, and if possible its faults.
     """
     if runs.failed:
-        return minimize(*runs.failed, solution.rules)
+        return minimize(*runs.failed, solution.rules, usual=exercise.config)
     compared = replace(solution.rules, reference=Rules())
-    seeds = dict.fromkeys(
-        (*(call.seed for call, _, _ in comparison.wrong.values()), *range(RECORDED_RUNS[0]))
-    )
-    for seed in seeds if comparison.wrong else ():
+    tries = [(seed, exercise.faults) for seed in range(RECORDED_RUNS[0])]
+    tries += [(call.seed, recorded_faults(exercise)) for call, _, _ in comparison.wrong.values()]
+    for seed, faults in tries if comparison.wrong else ():
         with suppress(RuleError):  # a value that no run can go on with
-            faults, config = recorded_faults(exercise), recorded_config(exercise, seed)
-            failure = run_seed(seed, compared, faults, REFERENCE_RULE, None, config).failure
-            if failure:
-                return minimize(seed, failure, compared)
+            config = recorded_config(exercise, seed)
+            result = run_seed(seed, compared, faults, REFERENCE_RULE, None, config, None, GuidedRun)
+            if result.failure:
+                return minimize(seed, result.failure, compared, usual=exercise.config)
     return run_that_stops(exercise, solution)

@@ -3,7 +3,7 @@
 For one seed, they are the same in every process.
 """
 
-from collections import defaultdict, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Callable
 from functools import cache, partial
 from typing import Any, TypeAlias
@@ -18,22 +18,26 @@ from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.rulebook import RAFT
 from raftcore.custom_rules.state_copy import copy_state
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
-from raftcore.fuzz.workload import RandomRun
+from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.config import Config
 
-RECORDED_RUNS = (50, 500)
+RECORDED_RUNS = (60, 500)
 """At least and at most so many runs are recorded: more than the first number only while a criterion
-applies to none of their calls.
+applies to fewer than FEW_CALLS of their calls.
 """
+
+FEW_CALLS = 5
 
 LATE_MESSAGES = 3
 """With each message, a server or a session is also given so many of its earlier ones: the network
 may deliver a message again.
 """
 
-CALLS_PER_CASE = 1_000
-"""So many calls are kept of those to which the same criteria apply."""
+KEPT = frozenset(round(1.5**power) for power in range(30))
+"""Which calls of a run are kept, counted among those to which the same criteria apply: all of a
+rare kind, and ever fewer of a frequent one.
+"""
 
 Cases: TypeAlias = dict[tuple[bool, ...], list[RecordedCall]]
 
@@ -64,12 +68,11 @@ def _complexity(exercise: Exercise, call: RecordedCall) -> tuple[int, int, int]:
 
 def _covers_all(exercise: Exercise, cases: Cases) -> bool:
     """Whether each criterion can be judged by some call."""
-    calls = [alike[0] for alike in cases.values() if alike]
-    tested = {case_of(exercise, call) for call in calls}
-    return all(
-        it in tested or (bool(it.effects) and any(map(it.applies, calls)))
-        for it in exercise.criteria
-    )
+    counts = Counter[Criterion]()
+    for alike in filter(None, cases.values()):
+        special = [it for it in exercise.criteria if it.effects and it.applies(alike[0])]
+        counts.update({it: len(alike) for it in (case_of(exercise, alike[0]), *special) if it})
+    return all(counts[it] >= FEW_CALLS for it in exercise.criteria)
 
 
 def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
@@ -82,23 +85,28 @@ def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
 def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
     correct = getattr(RAFT, exercise.rule)
     received: dict[ServerId | Index, deque[Any]] = defaultdict(lambda: deque(maxlen=LATE_MESSAGES))
+    seen = Counter[tuple[bool, ...]]()
 
     def record(me: Any, *request: Any) -> Any:
         late = received[me.id if isinstance(me, NodeState) else request[0].session_id]
         for message in (*request, *late) or (None,):
-            _keep(exercise, me, message, seed, cases)
+            call = RecordedCall(me, message, {}, seed, frozenset())
+            kind = tuple(criterion.applies(call) for criterion in exercise.criteria)
+            seen[kind] += 1
+            if seen[kind] in KEPT and case_of(exercise, call):
+                cases[kind].append(_with_effects(exercise, call))
         late.extend(request)
         return correct(me, *request)
 
     rules: dict[str, Any] = {exercise.rule: record}
-    RandomRun(
+    GuidedRun(
         seed,
         Rules(**rules),
         recorded_faults(exercise),
         None,
         recorded_config(exercise, seed),
         checks=False,
-    ).run_faults()
+    ).run()
 
 
 def recorded_faults(exercise: Exercise) -> FaultMix:
@@ -117,17 +125,13 @@ def recorded_config(exercise: Exercise, seed: int) -> Config:
     return replace(exercise.config, max_entries_per_message=1) if seed % 2 else exercise.config
 
 
-def _keep(exercise: Exercise, me: Any, message: Any, seed: int, cases: Cases) -> None:
-    """Keep this call, unless there are enough of its kind."""
-    call = RecordedCall(me, message, {}, seed, frozenset())
-    alike = cases[tuple(criterion.applies(call) for criterion in exercise.criteria)]
-    if len(alike) == CALLS_PER_CASE or case_of(exercise, call) is None:
-        return
-    attempt = RuleCall((me,) if message is None else (me, message))
+def _with_effects(exercise: Exercise, call: RecordedCall) -> RecordedCall:
+    """The call as it is kept, with what Raft's own rule does in it."""
+    attempt = RuleCall(call.arguments)
     expected = attempt.try_on_copy(getattr(RAFT, exercise.rule))
     expected.pop("emitted", None)  # events are for those who watch
     useful = frozenset(differences(expected, attempt.try_on_copy(_given_rule(exercise))))
-    alike.append(RecordedCall(_lasting_copy(me), message, expected, seed, useful))
+    return RecordedCall(_lasting_copy(call.me), call.request, expected, call.seed, useful)
 
 
 @cache

@@ -5,20 +5,21 @@ graded at all.
 import io
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from types import ModuleType
+from functools import partial
 from typing import Any, TypeVar
 
 from raftcore._support.stopwatch import processor_seconds
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise, RecordedCall
-from raftcore.custom_rules.comparison import RuleCall, differences
+from raftcore.course.grading.solution_line import deciding_line, runs_code
+from raftcore.custom_rules.comparison import RuleCall
 from raftcore.custom_rules.difference_text import Effects
 from raftcore.custom_rules.errors import rule_title
 from raftcore.custom_rules.guard import guarded
-from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.custom_rules.timeout import with_timeout
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
-from raftcore.vocabulary.source_lines import global_names_across_modules
+from raftcore.vocabulary.source_lines import code_of
 
 Result = TypeVar("Result")
 
@@ -33,15 +34,9 @@ BUDGET_S, BUDGET_PER_CALL_S = 5.0, 0.002
 what a usual call takes.
 """
 
-MAX_PRINTED = 1_000_000
-"""Characters that one call may print."""
-
-OUTSIDE = frozenset({"random", "secrets", "time", "datetime", "uuid", "os"})
-"""Modules whose results differ from call to call."""
-
 
 class Ungradable(Exception):
-    """Why a function gets no points: its next call might never return, or do something else."""
+    """Why a function gets no points: it is not the student's own, or its calls would not end."""
 
 
 class Endless(Ungradable):
@@ -62,26 +57,11 @@ def _endless(finding: str) -> str:
     )
 
 
-class EndlessOutput(BaseException):
-    """Raised in a function that prints without end.
-
-    It is no Exception, so that few functions catch it.
-    """
-
-
 class Discarded(io.StringIO):
-    """Standard output while a solution is called thousands of times. limit: of the characters."""
-
-    def __init__(self, limit: float) -> None:
-        super().__init__()
-        self.limit = limit
-        self.printed = 0
+    """Standard output while a solution is called thousands of times."""
 
     def write(self, text: str) -> int:
-        """Forget the text. Raises EndlessOutput."""
-        self.printed += len(text)
-        if self.printed > self.limit:
-            raise EndlessOutput
+        """Forget the text."""
         return len(text)
 
     def during(self, act: Callable[..., Result], *arguments: Any) -> Result:
@@ -100,76 +80,54 @@ class Discarded(io.StringIO):
 class Solution:
     """A student's function for one exercise.
 
-    rule: the same, with validation and a timeout. Raises ConfigError for what can't be called.
+    rule: the same, with validation and a timeout. timeout_s: of one call, if not TIMEOUT_S.
+    Raises ConfigError for what can't be called.
     """
 
-    def __init__(self, exercise: Exercise, function: Callable[..., Any]) -> None:
+    def __init__(
+        self, exercise: Exercise, function: Callable[..., Any], timeout_s: float | None = None
+    ) -> None:
         self.function = function
-        self._rule_name = exercise.rule
-        self.rules = Rulebook(everywhere=Rules(**{exercise.rule: function}), timeout_s=TIMEOUT_S)
+        self._own_rule = getattr(RAFT, exercise.rule)
+        timeout_s = timeout_s or TIMEOUT_S
+        self.rules = Rulebook(everywhere=Rules(**{exercise.rule: function}), timeout_s=timeout_s)
         # a criterion judges the timer
-        self.rule = getattr(with_timeout(guarded(self.rules.everywhere), TIMEOUT_S), exercise.rule)
-        self._title = rule_title(exercise.rule, function)
+        self.rule = getattr(with_timeout(guarded(self.rules.everywhere), timeout_s), exercise.rule)
+        self.title = rule_title(exercise.rule, function)
 
     def call(self, call: RecordedCall) -> Effects:
-        """What comes of the recorded call with this function. Raises Ungradable."""
-        output = Discarded(MAX_PRINTED)
-        effects = output.during(
-            RuleCall((call.me,) if call.request is None else (call.me, call.request)).try_on_copy,
-            self.rule,
-        )
-        if output.printed > MAX_PRINTED:
-            raise Ungradable("Your function prints without end")
-        error = effects.get("raised")
-        if isinstance(error, RuleError) and (what := _endless(error.finding)):
-            raise Endless(
-                f"Your function {what} ({error.place})" if error.place else f"Your function {what}"
-            )
-        return effects
+        """What comes of the recorded call with this function. Raises Ungradable.
 
-    def own_words(self, error: object) -> str:
-        """An error about the rule, as a student reads it."""
-        return str(error).replace(self._title, "Your function")
-
-    def check_sources(self) -> None:
-        """Raise Ungradable if the function uses Raft's own rule, a clock or random numbers."""
-        own = getattr(Rules(), self._rule_name)
-        for name, value in [("", self.function), *global_names_across_modules(self.function)]:
-            if value is own or value is Rules or getattr(value, self._rule_name, None) is own:
-                raise Ungradable(
-                    "Your function uses Raft's own "
-                    f"{self._rule_name}{f', as {name}' * bool(name)}; write the rule yourself"
-                )
-            if _module_of(name, value) in OUTSIDE:
-                raise Ungradable(
-                    f"Your function uses {name}, and a rule may depend only on its arguments"
-                )
-
-    def call_all(self, calls: tuple[RecordedCall, ...]) -> list[Effects]:
-        """What comes of each call.
-
-        Raises Ungradable if that depends on earlier calls, or takes too long.
+        After an error, that is "raised", and what the function had done until then.
         """
-        before = self._variables()
-        outcomes = list(self._call_within_budget(calls))
-        for name, value in self._variables().items():
-            if value != before.get(name):
-                raise Ungradable(
-                    f"Your function changes the global variable {name}; "
-                    "it may keep things only in the server's state, me"
-                )
-        for first, second in zip(
-            reversed(outcomes), self._call_within_budget(reversed(calls)), strict=True
-        ):
-            self._check_repetition(first, second)
-        return outcomes
+        raised: dict[str, RuleError] = {}
 
-    def _call_within_budget(self, calls: Iterable[RecordedCall]) -> Iterator[Effects]:
-        end_s = processor_seconds() + BUDGET_S
+        def until_error(*arguments: Any) -> Any:
+            try:
+                return self.rule(*arguments)
+            except RuleError as error:
+                raised["raised"] = error
+                return None
+
+        effects = {}
+        try:
+            effects = Discarded().during(RuleCall(call.arguments).try_on_copy, until_error)
+        except Exception:
+            if not raised:  # else the error has left a state that can't be read
+                raise
+        if error := raised.get("raised"):
+            effects.pop("returned", None)
+            if what := _endless(error.finding):
+                raise Endless(f"Your function {what}{f' ({error.place})' * bool(error.place)}")
+        return effects | raised
+
+    def call_all(self, calls: Iterable[RecordedCall]) -> Iterator[Effects]:
+        """What comes of each call. Raises Ungradable, also if they take too long."""
+        end_s = self.used_s() + BUDGET_S
         for call in calls:
             effects = self.call(call)
             end_s += BUDGET_PER_CALL_S
-            if processor_seconds() > end_s:
+            if self.used_s() > end_s:
                 slow = (
                     "Your function is too slow: it takes more than "
                     f"{BUDGET_PER_CALL_S * 1_000:g} ms for a call"
@@ -179,38 +137,20 @@ class Solution:
                 )
             yield effects
 
-    def _variables(self) -> dict[str, str]:
-        """The global variables that the function uses, as text."""
-        return {
-            name: repr(value)
-            for name, value in global_names_across_modules(self.function)
-            if isinstance(value, VARIABLES)
-        }
+    def own_words(self, error: object) -> str:
+        """An error about the rule, as a student reads it."""
+        return str(error).replace(self.title, "Your function")
 
-    def _check_repetition(self, first: Effects, second: Effects) -> None:
-        if not any(differences(_comparable(first), _comparable(second))):
-            return
-        error = first.get("raised") or second.get("raised")
-        what = (
-            f"{self.own_words(error)}, but not each time when it was called"
-            if error
-            else "Your function did different things when called"
-        )
-        raise Ungradable(f"{what} with the same arguments; it may depend on nothing else")
+    # ---- what only the process that runs the function knows
 
+    def used_s(self) -> float:
+        """A clock of the processor time that calls use."""
+        return processor_seconds()
 
-VARIABLES = (int, float, str, list, dict, set, bytearray, type(None))
-"""Types of global values that a function might change from call to call."""
+    def uses_own_rule(self, call: RecordedCall) -> bool:
+        """Whether Raft's own rule runs in this call. Raises Ungradable."""
+        return runs_code(partial(self.call, call), code_of(self._own_rule))
 
-
-def _comparable(effects: Effects) -> Effects:
-    return {"raised": str(effects["raised"])} if "raised" in effects else effects
-
-
-def _module_of(name: str, value: Any) -> str:
-    """The module that a global name belongs to; a name without a value is imported in
-    the function.
-    """
-    if value is None or isinstance(value, ModuleType):
-        return getattr(value, "__name__", name)
-    return getattr(value, "__module__", None) or type(getattr(value, "__self__", None)).__module__
+    def deciding_line(self, call: RecordedCall, effect: str) -> str:
+        """The line that caused this effect, such as "Line 7: return …", or "". Raises Ungradable."""
+        return deciding_line(partial(self.call, call), code_of(self.function), effect)

@@ -1,17 +1,14 @@
-"""Finds the line of a solution that decided the outcome of a call."""
+"""Traces a call of a solution: which line decided its outcome, and whether Raft's own rule ran."""
 
 import sys
 from collections.abc import Callable
 from linecache import getline
 from operator import attrgetter
-from types import FrameType
+from types import CodeType, FrameType
 from typing import Any
 
-from raftcore.course.grading.exercise import RecordedCall
-from raftcore.course.grading.solution import Solution
 from raftcore.custom_rules.comparison import monotonic_indexes
 from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH
-from raftcore.vocabulary.source_lines import code_of
 
 NOTHING = object()
 
@@ -23,11 +20,22 @@ _READERS: dict[str, Callable[[Any], Any]] = {
 """How to read the effects that name no field of the state."""
 
 
-def deciding_line(solution: Solution, call: RecordedCall, effect: str) -> str:
-    """The line that returned, or that last changed the field that the effect names: "Line 7: return
-    …"; "" if there is none.
+def runs_code(call: Callable[[], object], code: CodeType | None) -> bool:
+    """Whether the call executes this code, under whatever name it has got it."""
+    found = False
+
+    def trace(frame: FrameType, _event: str, _argument: object) -> None:
+        nonlocal found
+        found |= frame.f_code is code
+
+    _traced(call, trace)
+    return found
+
+
+def deciding_line(call: Callable[[], object], code: CodeType | None, effect: str) -> str:
+    """The line of this code that returned, or that last changed the field that the effect names:
+    "Line 7: return …"; "" if there is none.
     """
-    code = code_of(solution.function)
     if code is None:
         return ""
     read = _reader(effect)
@@ -43,15 +51,19 @@ def deciding_line(solution: Solution, call: RecordedCall, effect: str) -> str:
         value, last_line = now, frame.f_lineno
         return trace
 
-    before = sys.gettrace()
-    sys.settrace(trace)
-    try:
-        solution.call(call)
-    finally:
-        sys.settrace(before)
+    _traced(call, trace)
     number = last_line if effect == "returned" else deciding
     text = getline(code.co_filename, number).strip() if number else ""
     return f"Line {number}: {text}" if text else ""
+
+
+def _traced(call: Callable[[], object], trace: Callable[[FrameType, str, Any], Any]) -> None:
+    before = sys.gettrace()
+    sys.settrace(trace)
+    try:
+        call()
+    finally:
+        sys.settrace(before)
 
 
 def _reader(effect: str) -> Callable[[FrameType], Any]:

@@ -44,7 +44,7 @@ class Statement(Struct, frozen=True, eq=False):
     is_empty: whether it is a function without code, or the one that students are given.
     """
 
-    file: Path
+    cell: Cell
     node: ast.stmt
     code: CodeType
     binds: frozenset[str]
@@ -53,9 +53,19 @@ class Statement(Struct, frozen=True, eq=False):
     is_empty: bool
 
     @property
+    def file(self) -> Path:
+        """The file that it is in."""
+        return self.cell.file
+
+    @property
     def defines(self) -> bool:
         """Whether it is a function or class, which can use its own name."""
         return isinstance(self.node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef)
+
+    @property
+    def place(self) -> str:
+        """Where it begins, such as "line 4 of cell 3 of 01.ipynb"."""
+        return f"line {self.node.lineno} of {self.code.co_filename}"
 
     @property
     def is_import(self) -> bool:
@@ -63,9 +73,47 @@ class Statement(Struct, frozen=True, eq=False):
         return isinstance(self.node, ast.Import | ast.ImportFrom)
 
 
+class Definition(Struct, frozen=True):
+    """A student's function, as far as the text tells.
+
+    statement: the one that defines it. needed: all that are executed, in this order.
+    others: the other definitions with its name, which do not count.
+    """
+
+    name: str
+    statement: Statement
+    needed: tuple[Statement, ...]
+    others: tuple[Statement, ...]
+    modules: SubmittedModules
+
+    def imported_files(self) -> list[Cell]:
+        """The submitted files that it imports, also through each other."""
+        found: dict[Path, Cell] = {}
+        waiting = [it.node for it in self.needed]
+        while waiting:
+            for name in _imported(waiting.pop()):
+                cell = self.modules.cell_of(name)
+                if cell and cell.file not in found:
+                    found[cell.file] = cell
+                    waiting += cell.tree.body if cell.tree else []
+        return list(found.values())
+
+
 def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
-    """The student's function: the last one with the name of the rule that is not empty, or else the
-    last one given to `grade` or `try_it`.
+    """The student's function. This runs submitted code. Raises NotFound."""
+    found = find_definition(cells, exercise)
+    sys.meta_path.insert(0, found.modules)
+    file = found.statement.file
+    names = _execute(found.needed, exercise, file, found.modules.package_of(file))
+    function: Callable[..., Any] = names.get(found.name, None)
+    if not callable(function):
+        raise NotFound(f"{found.name} is not a function.")
+    return function
+
+
+def find_definition(cells: list[Cell], exercise: Exercise) -> Definition:
+    """The last function with the name of the rule that is not empty, or else the last one given to
+    `grade` or `try_it`. This runs nothing.
 
     Raises NotFound.
     """
@@ -73,28 +121,30 @@ def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
         raise NotFound("The submission has no notebook and no Python file.")
     rule, statements = exercise.rule, list(_statements(cells, exercise))
     written = (
-        (name, statements[at].file)
+        (name, statements[at])
         for name in _names_for(cells, rule)
         if (at := _last(statements, name, written=True)) is not None
     )
     found = next(written, None)
     if found is None:
-        others = ", ".join(
+        defined = ", ".join(
             it.node.name
             for it in statements
             if isinstance(it.node, ast.FunctionDef) and not it.is_empty
         )
-        renamed = f" The submission defines {others}." if others else ""
+        renamed = f" The submission defines {defined}." if defined else ""
         errors = "".join(f" {cell.error}." for cell in cells if cell.error)
         raise NotFound(f"The function {rule} is missing or empty.{renamed}{errors}")
-    name, file = found
+    name, statement = found
+    file = statement.file
     modules = SubmittedModules(cells, file, partial(_execute_module, exercise))
-    sys.meta_path.insert(0, modules)
-    needed = _needed(_seen_from(file, statements, modules), name, modules)
-    function: Callable[..., Any] = _execute(needed, exercise, file, modules.package_of(file))[name]
-    if not callable(function):
-        raise NotFound(f"{name} is not a function.")
-    return function
+    needed = tuple(_needed(_seen_from(file, statements, modules), name, modules))
+    others = tuple(
+        it
+        for it in statements
+        if it.binds & {name, rule} and not (it in needed or it.is_empty or it.is_import)
+    )
+    return Definition(name, statement, needed, others, modules)
 
 
 def _names_for(cells: list[Cell], rule: str) -> Iterator[str]:
@@ -143,7 +193,7 @@ def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
                 if step.opname in ("LOAD_NAME", "LOAD_GLOBAL")
             }
             yield Statement(
-                cell.file,
+                cell,
                 node,
                 code,
                 frozenset(stored),
@@ -220,9 +270,8 @@ def _seen_from(
     """
     own = [it for it in statements if it.file == file and not it.is_empty]
     names = {name for it in own for name in it.binds}
-    imported = {modules.file_of(module) for it in statements for module in _imported(it.node)} - {
-        file
-    }
+    cells = (modules.cell_of(module) for it in statements for module in _imported(it.node))
+    imported = {cell.file for cell in cells if cell} - {file}
     seen = [
         it
         for it in statements
@@ -315,10 +364,9 @@ def _execute(
         except Exception as error:
             if statement.changes or not statement.binds:  # in a notebook, later cells would run too
                 continue
-            place = f"line {statement.node.lineno} of {statement.code.co_filename}"
             raise NotFound(
                 (
-                    f"The function needs {place}, which raises {type(error).__name__}: "
+                    f"The function needs {statement.place}, which raises {type(error).__name__}: "
                     f"{shortened(error)}"
                 ).rstrip(": ")
                 + "."

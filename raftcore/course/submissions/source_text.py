@@ -37,6 +37,12 @@ class Cell(Struct, frozen=True):
     tree: ast.Module | None = None
     error: str = ""
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Pickle the text, and parse it again: a tree may be too deep for pickle."""
+        if self.tree is None:
+            return Cell, (self.file, self.place, self.text, self.is_code, None, self.error)
+        return _parsed, (Cell(self.file, self.place, self.text, self.is_code),)
+
 
 def read_submission(files: Iterable[Path]) -> list[Cell]:
     """The parsed cells of all files. A file that can't be read is one cell with an error."""

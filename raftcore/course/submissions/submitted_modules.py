@@ -1,6 +1,6 @@
 """Lets a submission import its own Python files.
 
-Their text was read before the process lost its right to read them.
+The sandbox does not have these files: it is sent their text.
 """
 
 import os
@@ -42,9 +42,9 @@ class SubmittedModules(MetaPathFinder, Loader):
         """Whether a module or package of this name was submitted."""
         return name in self._files or name in self._packages
 
-    def file_of(self, name: str) -> Path | None:
+    def cell_of(self, name: str) -> Cell | None:
         """The submitted file of a module, if there is one."""
-        return self._files[name].file if name in self._files else None
+        return self._files.get(name)
 
     def package_of(self, file: Path) -> str:
         """The package at which the relative imports of a file begin; "" if there is none."""

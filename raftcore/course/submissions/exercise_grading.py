@@ -1,0 +1,66 @@
+"""Grades one student's exercise. The function runs in a sandbox, and this process judges it."""
+
+from contextlib import closing, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from msgspec.structs import replace
+
+from raftcore.course.grading.exercise import Exercise
+from raftcore.course.grading.grade import grade_solution, no_points
+from raftcore.course.grading.report import Report
+from raftcore.course.grading.solution import Ungradable
+from raftcore.course.submissions.definitions import NotFound, find_definition
+from raftcore.course.submissions.exercise_proxy import Connection, SandboxedSolution
+from raftcore.course.submissions.exercise_sources import counted, remarks, sources
+from raftcore.course.submissions.outcome import Outcome
+from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.course.submissions.source_text import read_submission
+from raftcore.vocabulary.errors import ControlError, RuleError
+
+MAX_BYTES = 20_000_000
+"""Of all notebooks and Python files together. They are parsed outside the sandbox."""
+
+
+def grade_exercise(
+    files: tuple[Path, ...], exercise: Exercise, seed: int, sandbox: Sandbox, *, replay: bool
+) -> Outcome:
+    """The points that `grade` gives the function in these files. Raises GraderError.
+
+    replay: whether to make a page that plays the first mistake.
+    """
+    code = [file for file in files if file.suffix in (".py", ".ipynb")]
+    if sum(file.stat().st_size for file in code) > MAX_BYTES:
+        why = f"The notebooks and Python files have more than {MAX_BYTES // 10**6} MB."
+        return Outcome(no_points(exercise, why))
+    cells = read_submission(code)
+    try:
+        found = find_definition(cells, exercise)
+        about = counted(found), sources(found, exercise), remarks(found, exercise)
+    except NotFound as error:
+        return Outcome(no_points(exercise, str(error)))
+    except RecursionError:
+        return Outcome(no_points(exercise, "The code is nested too deeply."))
+    with closing(Connection(sandbox)) as connection:
+        try:
+            solution = SandboxedSolution(exercise, cells, found.statement, connection)
+        except Ungradable as error:
+            why = str(error)
+            return Outcome(no_points(exercise, f"{why[:1].upper()}{why[1:]}."), *about)
+        report = grade_solution(exercise, solution, seed)
+        if connection.broken:  # the calls after that have failed for no reason of their own
+            return Outcome(no_points(exercise, f"{connection.broken}."), *about)
+        outcome = Outcome(report.grade, *about)
+        if replay and report.points < report.max_points:
+            page = _page(report)
+            return outcome if connection.broken else replace(outcome, replay=page)
+        return outcome
+
+
+def _page(report: Report) -> bytes:
+    """Empty if no run shows the mistake, or if only raftcore is installed."""
+    with TemporaryDirectory() as folder, suppress(ControlError, RuleError):
+        page = Path(folder, "replay.html")
+        report.to_html(page)
+        return page.read_bytes()
+    return b""

@@ -1,0 +1,145 @@
+"""What the grader and the sandbox of an exercise say to each other, one line of base64 at a time.
+
+Questions are pickled, since the sandbox trusts the grader. Answers are MessagePack of the types
+below, and are never trusted. No question contains what Raft's own rule does.
+"""
+
+from collections import deque
+from functools import cache
+from typing import Any, Generic, TypeVar, get_args, get_origin
+
+from msgspec import Struct, convert, defstruct, msgpack
+
+from raftcore.consensus.log import NO_BATCH
+from raftcore.consensus.state import NodeState, SnapshotTransfer
+from raftcore.custom_rules.state_writes import FIELD_TYPES, READ_ONLY_FIELDS
+from raftcore.vocabulary.basic_types import Index, Role
+from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import Entry, Envelope
+
+Returned = TypeVar("Returned")
+
+READY = b"ready\n"
+"""The first answer. The sandbox has nothing of the submission until it has given it."""
+
+DRAWN = 0.5
+"""Each random number in the sandbox. The grader then draws the real ones from the run's seed."""
+
+MAX_DRAWS = 100
+
+_TYPES: dict[str, Any] = {
+    **FIELD_TYPES,
+    "configuration": Configuration,
+    "role": Role,
+    "withdrew_pre_vote": bool,
+}
+_FIELDS = {
+    name: _TYPES.get(name, float if name.endswith("_ms") else int)
+    for name in NodeState.__slots__
+    if name not in (*READ_ONLY_FIELDS, "log", "outbox", "events")
+}
+_LOG_FIELDS: dict[str, Any] = {
+    **dict.fromkeys(("base_index", "base_term", "last_index", "last_term"), int),
+    **dict.fromkeys(("changed_from", "version"), int),
+    "truncated": bool,
+    "configuration": Configuration,
+    "configurations": list[tuple[Index, Configuration]],
+    "entries": list[Entry],
+}
+_Fields = defstruct("_Fields", list(_FIELDS.items()), array_like=True)
+_LogFields = defstruct("_LogFields", list(_LOG_FIELDS.items()), array_like=True)
+
+
+class State(Struct, frozen=True):
+    """All that a rule may write. draws: how many random numbers it has used."""
+
+    fields: _Fields  # type: ignore[valid-type]  # made from the state's own slots
+    log: _LogFields  # type: ignore[valid-type]
+    outbox: list[Envelope]
+    events: list[AnyEvent]
+    draws: int
+
+    @classmethod
+    def of(cls, me: NodeState, draws: int) -> "State":
+        """What a rule has left in a copy of the state."""
+        fields = _Fields(*(getattr(me, name) for name in _FIELDS))
+        log = _LogFields(*(getattr(me.log, name) for name in _LOG_FIELDS))
+        return cls(fields, log, me.outbox, me.events, draws)  # type: ignore[arg-type]
+
+    def write_into(self, me: NodeState) -> None:
+        """Change the real state as the rule has changed the copy."""
+        version = me.log.version
+        _assign(me.log, self.log)
+        if me.log.version != version:
+            me.log._batch = NO_BATCH  # noqa: SLF001  as each method of the log does
+        _assign(me, self.fields)
+        if me.configuration == me.log.configuration:
+            me.configuration = me.log.configuration
+        me.outbox += self.outbox
+        me.events += self.events
+        deadline_ms = me.deadline_ms
+        for _ in range(min(self.draws, MAX_DRAWS)):
+            me.reset_election_timer()
+        if deadline_ms != me.now_ms + me.min_timeout_ms + me.timeout_range_ms * DRAWN:
+            me.deadline_ms = deadline_ms
+
+
+def _assign(target: Any, source: Any) -> None:
+    """Write the fields that differ. The server and the guard compare some by their identity."""
+    for name in source.__struct_fields__:
+        old, new = getattr(target, name), getattr(source, name)
+        if old == new:
+            continue
+        if name == "leader_state" and old and new:
+            _assign(old, new)
+        elif name == "entries":
+            old[:] = new
+        else:
+            setattr(target, name, new)
+
+
+class Failure(Struct, frozen=True):
+    """A RuleError."""
+
+    sentence: str
+    finding: str = ""
+    place: str = ""
+
+
+class Answer(Struct, Generic[Returned], frozen=True):
+    """The answer to a question.
+
+    state: after a call of the rule; None if it has none, or has left one that can't be sent.
+    used_s: the processor time of the sandbox so far.
+    """
+
+    returned: Returned | None = None
+    state: State | None = None
+    failure: Failure | None = None
+    used_s: float = 0.0
+
+
+def _plain(value: object) -> object:
+    if isinstance(value, deque):
+        return list(value)
+    if isinstance(value, SnapshotTransfer):
+        return value.origin, value.data
+    raise TypeError(f"{type(value).__name__} is no part of a server's state")
+
+
+def _rich(kind: Any, value: object) -> object:
+    if get_origin(kind) is deque:
+        return deque(convert(value, list[get_args(kind)[0]]))  # type: ignore[misc]
+    transfer = object.__new__(SnapshotTransfer)
+    transfer.origin, transfer.data = convert(value, tuple[tuple[int, int, int], bytearray])
+    return transfer
+
+
+encode = msgpack.Encoder(enc_hook=_plain).encode
+
+
+@cache
+def decoder(returned: Any) -> "msgpack.Decoder[Answer[Any]]":
+    """Reads answers in which this type is returned."""
+    return msgpack.Decoder(Answer[returned], dec_hook=_rich)

@@ -1,0 +1,151 @@
+"""A rule that sends each call to the student's function in a sandbox.
+
+Its answers pass the same guard as those of any custom rule, and only this process compares them
+with Raft's own.
+"""
+
+import pickle
+from base64 import b64decode, b64encode
+from collections.abc import Callable
+from math import inf
+from pathlib import Path
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore._support.stopwatch import Stopwatch
+from raftcore.consensus.rule_table import rule_types
+from raftcore.consensus.state import NodeState
+from raftcore.course.grading.exercise import Exercise, RecordedCall
+from raftcore.course.grading.solution import Solution, Ungradable
+from raftcore.course.submissions.definitions import Statement
+from raftcore.course.submissions.exercise_protocol import READY, Answer, decoder
+from raftcore.course.submissions.outcome import GraderError
+from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.course.submissions.source_text import Cell
+from raftcore.custom_rules.errors import ForwardedError
+from raftcore.custom_rules.state_copy import copy_state
+from raftcore.nodes.program import ProgramProcess
+from raftcore.vocabulary.errors import UNREADABLE, RuleError
+
+ANSWER_S, WHOLE_S = 60.0, 600.0
+"""Real time for one answer, and for all. The sandbox stops an endless Python loop much sooner."""
+
+MAX_ANSWER_BYTES, MAX_SENTENCE = 1 << 20, 1_000
+
+WORKER = "raftcore.course.submissions.exercise_worker"
+
+
+class Connection:
+    """The process in a sandbox. Raises GraderError if it does not start.
+
+    broken: why it answers no more, in a sentence; "" while it does.
+    """
+
+    def __init__(self, sandbox: Sandbox) -> None:
+        self.broken, self.used_s = "", 0.0
+        self._watch = Stopwatch()
+        try:
+            command = sandbox.python(WORKER, ())
+            self._process = ProgramProcess(command, Path.cwd(), "The submission", ANSWER_S)
+            first = self._process.exchange(b"\n")
+        except RuleError as error:
+            raise GraderError(f"the sandbox did not start: {error}") from None
+        if first != READY:
+            raise GraderError(f"the sandbox began with {first[:100]!r}")
+
+    def ask(self, returned: Any, name: str, *arguments: Any) -> Answer[Any]:
+        """Call a method of the Worker, which returns this type. Raises Ungradable."""
+        if not self.broken and self._watch.seconds > WHOLE_S:
+            self.broken = f"The submission was not done after {WHOLE_S:g} s"
+        if self.broken:
+            raise Ungradable(self.broken)
+        question = b64encode(pickle.dumps((name, arguments))) + b"\n"
+        try:
+            line = self._process.exchange(question)
+            answer = decoder(returned).decode(b64decode(line[:MAX_ANSWER_BYTES]))
+        except RuleError as error:
+            self.broken = str(error).partition(", where one line")[0]
+        except (*UNREADABLE, ValueError):
+            self.broken = "The submission sent the grader something that is no answer of a rule"
+        else:
+            self.used_s = answer.used_s
+            return answer
+        raise Ungradable(self.broken)
+
+    def value(self, returned: Any, name: str, *arguments: Any) -> Any:
+        """What such a method returns. Raises Ungradable, also if it fails."""
+        answer = self.ask(returned, name, *arguments)
+        if answer.failure:
+            raise Ungradable(_text(answer.failure.sentence).removesuffix("."))
+        return answer.returned
+
+    def close(self) -> None:
+        """End the sandbox."""
+        self._process.close()
+
+
+def _text(said: str) -> str:
+    """What the sandbox has said, on one line of limited length."""
+    return "".join(it if it.isprintable() else " " for it in said[:MAX_SENTENCE])
+
+
+class SandboxedSolution(Solution):
+    """The function that `statement` defines in these cells. Raises Ungradable."""
+
+    def __init__(
+        self, exercise: Exercise, cells: list[Cell], statement: Statement, connection: Connection
+    ) -> None:
+        self._connection = connection
+        # the criteria stay here, and those of a teacher could not be imported there
+        connection.value(None, "load", cells, replace(exercise, criteria=()))
+        super().__init__(exercise, _proxy(exercise.rule, statement, connection), timeout_s=inf)
+
+    def used_s(self) -> float:
+        """What the sandbox says. A lie only spares it a limit that comes before WHOLE_S."""
+        return self._connection.used_s
+
+    def uses_own_rule(self, call: RecordedCall) -> bool:
+        """What the sandbox says."""
+        return bool(self._connection.value(bool, "uses_own_rule", _without_answer(call)))
+
+    def deciding_line(self, call: RecordedCall, effect: str) -> str:
+        """What the sandbox says."""
+        line = self._connection.value(str, "deciding_line", _without_answer(call), effect)
+        return _text(line or "")
+
+
+def _without_answer(call: RecordedCall) -> RecordedCall:
+    return RecordedCall(_sendable(call.me), call.request, {}, 0, frozenset())
+
+
+def _sendable(argument: Any) -> Any:
+    if not isinstance(argument, NodeState):
+        return argument
+    copied = copy_state(argument)
+    copied.draw = float  # a function that can be pickled; the sandbox puts its own there
+    return copied
+
+
+def _proxy(name: str, statement: Statement, connection: Connection) -> Callable[..., Any]:
+    returned = rule_types(name)[1]
+
+    def proxy(*arguments: Any) -> Any:
+        answer = connection.ask(returned, "call", *map(_sendable, arguments))
+        if answer.state and isinstance(arguments[0], NodeState):
+            answer.state.write_into(arguments[0])
+        if failure := answer.failure:
+            error = ForwardedError(_text(failure.sentence))
+            error.finding, error.place = _text(failure.finding), _text(failure.place)
+            raise error
+        return answer.returned
+
+    def definition(*_arguments: Any) -> None:
+        """Stands where the student's function is defined, for the errors that name that line."""
+
+    definition.__code__ = definition.__code__.replace(
+        co_filename=statement.cell.place, co_firstlineno=statement.node.lineno
+    )
+    vars(proxy)["__wrapped__"] = definition
+    proxy.__module__, proxy.__name__, proxy.__qualname__ = "submission", name, name
+    return proxy

@@ -1,0 +1,65 @@
+"""What the text of a submission tells about its function. Nothing is run, so nothing is forged."""
+
+import ast
+import inspect
+from copy import deepcopy
+
+from raftcore.course.grading.exercise import Exercise
+from raftcore.course.submissions.definitions import Definition, Statement
+from raftcore.custom_rules.rulebook import RAFT
+
+MAX_OTHERS = 5
+
+
+def counted(found: Definition) -> str:
+    """Which definition was graded, such as "line 1 of b.py, and not line 4 of a.py"."""
+    others = [it.place for it in found.others]
+    named = " or ".join(others[-MAX_OTHERS:])
+    more = f" or {len(others) - MAX_OTHERS} more" * (len(others) > MAX_OTHERS)
+    return f"{found.statement.place}{f', and not {named}{more}' * bool(others)}"
+
+
+def sources(found: Definition, exercise: Exercise) -> dict[str, str]:
+    """The statements that were executed, and the submitted files that they import."""
+    texts = {f"{exercise.rule}.py": "\n\n".join(map(_text, found.needed)) + "\n"}
+    for cell in found.imported_files():
+        name = cell.file.name
+        while name in texts:
+            name = f"_{name}"
+        texts[name] = cell.text
+    # a notebook may have half of a surrogate pair, which no file can hold
+    return {name: text.encode(errors="replace").decode() for name, text in texts.items()}
+
+
+def _text(statement: Statement) -> str:
+    node = statement.node
+    first = min(it.lineno for it in (node, *getattr(node, "decorator_list", ())))
+    lines = statement.cell.text.replace("\r\n", "\n").replace("\r", "\n").split("\n")
+    return "\n".join(lines[first - 1 : node.end_lineno])
+
+
+def remarks(found: Definition, exercise: Exercise) -> tuple[str, ...]:
+    """Says so if the code has Raft's own rule, apart from names, comments and type hints."""
+    [own] = ast.parse(inspect.getsource(getattr(RAFT, exercise.rule))).body
+    trees = [it.node for it in found.needed] + [it.tree for it in found.imported_files()]
+    functions = (
+        node
+        for tree in trees
+        if tree
+        for node in ast.walk(tree)
+        if isinstance(node, ast.FunctionDef)
+    )
+    assert isinstance(own, ast.FunctionDef)
+    is_copy = _normalized(own) in map(_normalized, functions)
+    return ("copy of the lab's own rule",) if is_copy else ()
+
+
+def _normalized(function: ast.FunctionDef) -> str:
+    """Its body without a docstring, with a number in place of each name."""
+    start = ast.get_docstring(function) is not None
+    body = deepcopy(ast.Module(function.body[start:], []))
+    numbers: dict[str, int] = {}
+    for node in ast.walk(body):
+        if isinstance(node, ast.Name):
+            node.id = str(numbers.setdefault(node.id, len(numbers)))
+    return ast.dump(body)

@@ -1,0 +1,106 @@
+"""The program in the sandbox of an exercise: it loads the student's function, and calls it.
+
+The submission can change all that happens here, so nothing here decides about points.
+"""
+
+import os
+import pickle
+import sys
+from base64 import b64decode, b64encode
+from itertools import count
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore._support.stopwatch import processor_seconds
+from raftcore.consensus.state import NodeState
+from raftcore.course.grading.exercise import Exercise, RecordedCall
+from raftcore.course.grading.solution import TIMEOUT_S, Solution, Ungradable
+from raftcore.course.submissions.definitions import NotFound, find_function
+from raftcore.course.submissions.exercise_protocol import (
+    DRAWN,
+    READY,
+    Answer,
+    Failure,
+    State,
+    decoder,
+    encode,
+)
+from raftcore.course.submissions.source_text import Cell
+from raftcore.custom_rules.timeout import limited
+from raftcore.vocabulary.errors import ConfigError, RuleError
+
+
+class Worker:
+    """Each public method answers the question of its name."""
+
+    _solution: Solution
+    _title: str
+
+    def load(self, cells: list[Cell], exercise: Exercise) -> Answer[None]:
+        """Execute what defines the function."""
+        try:
+            function = limited(find_function, TIMEOUT_S, "The submission")(cells, exercise)
+            self._solution = Solution(exercise, function)
+        except (NotFound, ConfigError, RuleError) as error:
+            return Answer(failure=Failure(str(error)))
+        self._title = f"the rule {exercise.rule}"
+        return Answer()
+
+    def call(self, *arguments: Any) -> Answer[Any]:
+        """Call the function."""
+        me, draws = arguments[0], count()
+        if isinstance(me, NodeState):
+            me.draw = lambda: DRAWN + 0 * next(draws)
+        returned, failure = None, None
+        try:
+            returned = self._solution.rule(*arguments)
+        except RuleError as error:
+            sentence = str(error).replace(self._solution.title, self._title)
+            failure = Failure(sentence.encode(errors="replace").decode(), error.finding, error.place)
+        if not isinstance(me, NodeState):
+            return Answer(returned, None, failure)
+        if failure:
+            return Answer(None, _valid_state(me, next(draws)), failure)
+        return Answer(returned, State.of(me, next(draws)))
+
+    def uses_own_rule(self, call: RecordedCall) -> Answer[bool]:
+        """As Solution.uses_own_rule."""
+        return Answer(self._solution.uses_own_rule(call))
+
+    def deciding_line(self, call: RecordedCall, effect: str) -> Answer[str]:
+        """As Solution.deciding_line."""
+        return Answer(self._solution.deciding_line(call, effect))
+
+
+def _valid_state(me: NodeState, draws: int) -> State | None:
+    """What a function has done before its error; None if it has written values of other types."""
+    try:
+        return decoder(None).decode(encode(Answer(state=State.of(me, draws)))).state
+    except Exception:  # noqa: BLE001  the error that is sent names the mistake
+        return None
+
+
+def main() -> None:
+    """Answer each line. The function gets other streams, so that it may print."""
+    questions, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    nothing = os.open(os.devnull, os.O_RDWR)
+    for stream in (0, 1, 2):
+        os.dup2(nothing, stream)
+    sys.stdout = sys.stderr = os.fdopen(nothing, "w", encoding="utf-8", errors="replace")
+    worker = Worker()
+    questions.readline()  # the grader asks whether it has started
+    answers.write(READY)
+    answers.flush()
+    for line in questions:
+        name, arguments = pickle.loads(b64decode(line))  # noqa: S301  it comes from the grader
+        try:
+            answer = getattr(worker, name)(*arguments)
+        except Ungradable as error:
+            answer = Answer(failure=Failure(str(error)))
+        answers.write(b64encode(encode(replace(answer, used_s=processor_seconds()))) + b"\n")
+        answers.flush()
+
+
+if __name__ == "__main__":
+    main()

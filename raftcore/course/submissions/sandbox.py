@@ -1,48 +1,178 @@
-"""Runs submitted code under bubblewrap, with its own processes, network and files."""
+"""Runs submitted code under bubblewrap, with its own processes, network and files.
+
+docs/teaching.md says what that protects, and what it does not. A caller limits the real time and
+what it reads from the pipes. It lets the command greet it before any submitted code runs: a command
+that does not is a failure of the grader.
+"""
 
 import shutil
+import subprocess
 import sys
-from collections.abc import Iterable, Sequence
+import sysconfig
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
+from importlib.util import find_spec
 from pathlib import Path
 
 from msgspec import Struct
 
 from raftcore.course.submissions.outcome import GraderError
 
+LAB = Path(__file__).resolve().parents[2]
+
+SYSTEM = ("/usr/bin", "/usr/lib", "/usr/lib64", "/bin", "/lib", "/lib64", "/etc/ld.so.cache")
+"""Not all of /usr: courses and submissions are often kept in /usr/local or /usr/src."""
+
+ISOLATION = (
+    *("--unshare-user", "--unshare-pid", "--unshare-net", "--unshare-ipc", "--unshare-uts"),
+    *("--uid", "65534", "--gid", "65534", "--new-session", "--die-with-parent"),
+    "--disable-userns",  # in a namespace of its own, a process could mount a disk without a limit
+    *("--as-pid-1", "--cap-drop", "ALL", "--cap-add", "CAP_AUDIT_WRITE"),
+)
+
+FIRST_PROCESS = (
+    *("sh", "-c", '"$@"; exit', "sh"),
+    *("setpriv", "--inh-caps=-all", "--ambient-caps=-all"),
+)
+"""The sandbox ends with its first process, so submitted code must not take that one over with
+ptrace, as it could with bubblewrap's own. Linux refuses that, since this shell alone keeps a
+capability, one that has no effect in a user namespace.
+"""
+
+UNPROTECTED = (
+    "Without it, a submission can read and change your files and those of other students, use the "
+    "network, end your programs, and fill the memory or the disk. It needs Linux (on Windows: WSL "
+    "2) that allows user namespaces, and bubblewrap 0.8 or newer: `sudo apt install bubblewrap` or "
+    "`conda install -c conda-forge bubblewrap`; see docs/teaching.md. To grade without this "
+    "protection, add --no-isolation."
+)
+
+
+class Limits(Struct, frozen=True):
+    """Processor time and memory are for each process, processes and disk for the whole sandbox.
+
+    memory_bytes: address space, of which Go reserves half. processes: threads count too.
+    """
+
+    processor_s: int = 120
+    memory_bytes: int = 2 << 30
+    processes: int = 64
+    disk_bytes: int = 64 << 20
+
 
 class Sandbox(Struct, frozen=True):
     """How submitted code is started. bwrap: the path of bubblewrap; None for no isolation."""
 
     bwrap: str | None
+    limits: Limits = Limits()
 
     @classmethod
     def find(cls, *, allow_unisolated: bool = False) -> "Sandbox":
         """The sandbox of this machine. Raises GraderError if it has none, unless that is allowed."""
-        bwrap = shutil.which("bwrap")
-        if not bwrap and not allow_unisolated:
-            raise GraderError("bubblewrap is missing")
-        return cls(bwrap)
+        sandbox = cls(shutil.which("bwrap"))
+        problem = sandbox._problem() if sandbox.bwrap else "is not installed"
+        if problem and not allow_unisolated:
+            raise GraderError(f"bubblewrap, which isolates submissions, {problem}. {UNPROTECTED}")
+        return cls(None) if problem else sandbox
 
-    def command(self, words: Sequence[str | Path], readable: Iterable[Path] = ()) -> list[str]:
+    def _problem(self) -> str:
+        """Why Python does not run in it; "" if it does. Many containers forbid namespaces."""
+        trial = self.interpreter(["-c", "import os, msgspec; os.fork() and os.wait()"])
+        done = subprocess.run(  # noqa: S603  our own code
+            trial, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+        )
+        said = done.stderr.strip() or f"exit code {done.returncode}"
+        return f"does not work here ({said})" if done.returncode else ""
+
+    def command(
+        self,
+        words: Sequence[str | Path],
+        readable: Iterable[Path] = (),
+        environment: Mapping[str, str] | None = None,
+    ) -> list[str]:
         """A command that runs `words` with limits, an empty environment and an empty folder.
 
         readable: files and folders that it may read under their own paths, beside the system's.
+        environment: the variables that it gets. Without isolation it has yours too.
         """
+        variables = [f"{name}={value}" for name, value in (environment or {}).items()]
         if not self.bwrap:
-            return [*map(str, words)]
-        shown = ["/usr", "/lib", "/lib64", "/bin", *map(str, readable)]
+            return [*(() if sys.platform == "win32" else ("env", *variables)), *map(str, words)]
+        limits, hidden = self.limits, _hidden_folders()
         return [
-            *(self.bwrap, "--unshare-all", "--die-with-parent", "--clearenv", "--tmpfs", "/tmp"),
-            *(word for path in shown for word in ("--ro-bind-try", path, path)),
-            *("--dev", "/dev", "--chdir", "/tmp", *map(str, words)),
+            *("env", "-i", self.bwrap, *ISOLATION, "--dev", "/dev"),
+            *("--size", str(limits.disk_bytes), "--tmpfs", "/tmp", "--chdir", "/tmp"),
+            *(word for path in _shown_paths() for word in _show(path)),
+            *(word for path in hidden for word in ("--tmpfs", path)),
+            *(word for it in readable for word in ("--ro-bind", *[str(it.absolute())] * 2)),
+            *(word for path in (*hidden, "/dev", "/") for word in ("--remount-ro", path)),
+            *(*FIRST_PROCESS, "prlimit", "--core=0", f"--cpu={limits.processor_s}"),
+            *(f"--as={limits.memory_bytes}", f"--nproc={limits.processes}", "--nofile=256"),
+            f"--fsize={limits.disk_bytes}",
+            *("env", "PATH=/usr/bin:/bin", "HOME=/tmp", *variables, *map(str, words)),
         ]
 
     def python(
         self, module: str, arguments: Sequence[str], readable: Iterable[Path] = ()
     ) -> list[str]:
         """A command that runs a module of raftcore, with all of raftcore importable."""
-        lab = Path(__file__).parents[2]
-        start = f"import sys, runpy; sys.path.insert(0, {str(lab.parent)!r}); "
-        start += f"runpy.run_module({module!r}, run_name='__main__')"
-        folders = [Path(sys.base_prefix), Path(sys.prefix), lab, *readable]
-        return self.command([sys.executable, "-I", "-c", start, *arguments], folders)
+        packages = [LAB, _package("cloudpickle"), _package("tqdm")]
+        return self.interpreter(["-m", module, *arguments], readable, packages)
+
+    def interpreter(
+        self,
+        arguments: Sequence[str | Path],
+        readable: Iterable[Path] = (),
+        packages: Sequence[Path] = (),
+    ) -> list[str]:
+        """A command that runs Python with its standard library, msgspec and these packages."""
+        packages = [*packages, _package("msgspec")]
+        environment = {
+            "PYTHONPATH": ":".join(dict.fromkeys(str(it.parent) for it in packages)),
+            "PYTHONHASHSEED": "0",  # sets have the same order in each process
+        }
+        if self.bwrap:  # without /proc, a program does not find the libraries beside it
+            environment["LD_ORIGIN_PATH"] = str(_PYTHON.parent)
+        python = [_PYTHON, "-S"] if self.bwrap else [sys.executable]
+        words = [*python, "-B", "-P", "-Xutf8", *arguments]
+        return self.command(words, [*packages, *readable], environment)
+
+
+_PYTHON = Path(getattr(sys, "_base_executable", sys.executable)).resolve()
+"""The interpreter itself, outside of a virtual environment."""
+
+
+def _package(name: str) -> Path:
+    found = find_spec(name)
+    if not found or not found.origin:
+        raise GraderError(f"the package {name} is missing; install the lab again")
+    return Path(found.origin).resolve().parent
+
+
+@cache
+def _shown_paths() -> list[Path]:
+    """The system's programs and libraries, and those of Python."""
+    libraries = Path(sysconfig.get_path("stdlib")).resolve().parent
+    system = [path for path in map(Path, SYSTEM) if path.exists()]
+    return system + [it for it in (libraries, _PYTHON) if not _is_within(it, system)]
+
+
+@cache
+def _hidden_folders() -> list[str]:
+    """What lies within the shown folders, and may have the lab's Raft or the teacher's files."""
+    shown = [path.resolve() for path in _shown_paths()]
+    installed = [it for path in shown for it in path.glob("python*/*-packages")]
+    private = {it.resolve() for it in (*installed, LAB.parent, Path.cwd(), Path.home())}
+    hidden = {it for it in private if _is_within(it, shown) and it.is_dir()}
+    return sorted(str(it) for it in hidden if not _is_within(it, hidden))
+
+
+def _is_within(path: Path, folders: Iterable[Path]) -> bool:
+    return any(folder in path.parents for folder in folders)
+
+
+def _show(path: Path) -> tuple[str, str, str]:
+    """A link stays one. Otherwise /lib would show what is hidden in /usr/lib."""
+    if path.is_symlink():
+        return "--symlink", str(path.resolve()), str(path)
+    return "--ro-bind", str(path), str(path)

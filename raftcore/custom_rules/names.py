@@ -31,7 +31,7 @@ def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) 
     """
     if function is Etcd:
         return CustomRule(server, rule, f"raftcore.nodes{COLON}Etcd", importable=True)
-    if type(function) is Program:
+    if isinstance(function, Program):
         return CustomRule(server, rule, repr(function), importable=False)
     module, called = getattr(function, "__module__", None), getattr(function, "__qualname__", None)
     if is_dotted_name(module) and is_dotted_name(called) and module != "__main__":

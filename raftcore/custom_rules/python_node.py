@@ -5,22 +5,17 @@ from collections.abc import Callable
 from threading import RLock, get_ident
 from typing import Any, TextIO, TypeAlias
 
-import msgspec
-
 from raftcore.custom_rules.errors import raised_error, rule_wrapper, safe_repr
 from raftcore.custom_rules.timeout import limited
 from raftcore.nodes import protocol
-from raftcore.nodes.errors import MAX_PRINTED, node_error
+from raftcore.nodes.errors import MAX_PRINTED, checked_output
 from raftcore.nodes.node import Node, step_node
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import Input, Output
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.source_lines import definition_place
 
 NodeType: TypeAlias = type[Node] | Program
 """A whole Raft."""
-
-_ENCODER, _DECODER = msgspec.msgpack.Encoder(), msgspec.msgpack.Decoder(Output)
 
 _STREAMS_LOCK = RLock()
 """sys.stdout belongs to all threads, so one node at a time may replace it."""
@@ -91,27 +86,15 @@ class PythonNode:
                 raise raised_error(self.title, error) from None
             finally:
                 sys.stdout, sys.stderr, self.thread = out.stream, errors.stream, 0
-        try:
-            return _DECODER.decode(_ENCODER.encode(output))
-        except (
-            msgspec.MsgspecError,
-            TypeError,
-            ValueError,
-            OverflowError,
-            RecursionError,
-        ) as error:
-            problem = str(error).replace("`$.state", "`report()").replace("`$.", "`")
-            raise node_error(
-                f"{self.title} gave an invalid output: {problem} "
-                f"(defined in {definition_place(self._kind)})"
-            ) from None
+        return checked_output(self._kind, output)
 
     def take_printed(self) -> str:
         """What it has printed since the last call."""
         printed, self.printed = self.printed, ""
         return printed
 
-    def describe(self, value: Input | Output) -> str:
+    @staticmethod
+    def describe(value: Input | Output) -> str:
         """An input as the call of a method."""
         match value:
             case protocol.OnStart():

@@ -1,6 +1,10 @@
 """The errors of a node that does not keep to the protocol."""
 
+import msgspec
+
+from raftcore.nodes.protocol import Output
 from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.source_lines import definition_place
 
 INVALID_OUTPUT = "Invalid output"
 """The name of this problem in hunts."""
@@ -8,9 +12,23 @@ INVALID_OUTPUT = "Invalid output"
 MAX_PRINTED = 20_000
 """The characters that are kept of what a node prints in one step."""
 
+_ENCODER, _DECODER = msgspec.msgpack.Encoder(), msgspec.msgpack.Decoder(Output)
+
 
 def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:
     """An error that a hunt shrinks. finding: its name there, the same for every server."""
     error = RuleError(sentence)
     error.finding = finding
     return error
+
+
+def checked_output(kind: type, output: Output) -> Output:
+    """A validated copy of the output of a Python node of this class. Raises RuleError."""
+    try:
+        return _DECODER.decode(_ENCODER.encode(output))
+    except (msgspec.MsgspecError, TypeError, ValueError, OverflowError, RecursionError) as error:
+        problem = str(error).replace("`$.state", "`report()").replace("`$.", "`")
+        raise node_error(
+            f"{kind.__name__} gave an invalid output: {problem} "
+            f"(defined in {definition_place(kind)})"
+        ) from None

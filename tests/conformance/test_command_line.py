@@ -8,7 +8,7 @@ from pathlib import Path
 
 import psutil
 import pytest
-from helpers.paths import ROOT
+from helpers.paths import PLAIN_RAFT_PROGRAM, ROOT
 
 from raftcore.__main__ import main
 from raftcore.conformance import command_line
@@ -53,9 +53,8 @@ def test_a_failure_is_explained_once_and_saved_as_a_page_and_as_junit(command):
 
 @pytest.mark.slow
 def test_a_program_is_tested_and_no_process_stays(command):
-    words = sys.executable, "-m", "helpers.node_program", "helpers.plain_raft:PlainRaft"
     before = psutil.Process().children()
-    code, _ = command("--program", shlex.join(words), "--only", "agreement")
+    code, _ = command("--program", shlex.join(PLAIN_RAFT_PROGRAM), "--only", "agreement")
     assert code == 0
     assert set(psutil.Process().children()) <= set(before)
 

@@ -1,6 +1,7 @@
 """Paths of the repository, for tests in any folder."""
 
 import os
+import sys
 from pathlib import Path
 
 ROOT = next(folder for folder in Path(__file__).parents if (folder / "pyproject.toml").is_file())
@@ -11,3 +12,12 @@ SHARED = Path(os.environ.get("RAFT_LAB_DATA", ROOT / "../shared/data"))
 
 Tests that need it are skipped if it is missing.
 """
+
+PLAIN_RAFT = ROOT / "tests/helpers/plain_raft.py"
+PLAIN_RAFT_PROGRAM = [
+    sys.executable,
+    "-P",
+    str(ROOT / "raftcore/course/submissions/project_runner.py"),
+    str(PLAIN_RAFT),
+]
+"""A command that runs PlainRaft as a program."""

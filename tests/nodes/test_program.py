@@ -12,7 +12,7 @@ import jsonschema
 import msgspec
 import psutil
 import pytest
-from helpers.paths import ROOT
+from helpers.paths import PLAIN_RAFT_PROGRAM, ROOT
 from helpers.plain_raft import PlainRaft
 
 from raftcore import Cluster, ConfigError, RuleError
@@ -51,11 +51,8 @@ def running(ids: list[int]) -> list[int]:
 
 
 @pytest.mark.slow
-def test_a_program_gives_the_trace_of_the_same_node_in_python(monkeypatch):
-    monkeypatch.setenv("PYTHONPATH", os.pathsep.join([str(ROOT), str(ROOT / "tests")]))
-    program = Program(
-        [sys.executable, "-m", "helpers.node_program", "helpers.plain_raft:PlainRaft"]
-    )
+def test_a_program_gives_the_trace_of_the_same_node_in_python():
+    program = Program(PLAIN_RAFT_PROGRAM)
     traces = []
     for node in (program, PlainRaft):
         with Cluster(size=3, node=node) as cluster:

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import pytest
-from helpers.paths import ROOT
+from helpers.paths import PLAIN_RAFT_PROGRAM
 from helpers.plain_raft import PlainRaft
 
 from raftcore import Cluster, ConfigError
@@ -32,13 +32,8 @@ def test_each_ready_made_run_takes_a_node(run):
 
 
 @pytest.mark.slow
-def test_classes_programs_and_the_built_in_raft_run_in_workers_and_are_continued(
-    tmp_path, monkeypatch
-):
-    monkeypatch.chdir(ROOT / "tests")
-    program = Program(
-        [sys.executable, "-m", "helpers.node_program", "helpers.plain_raft:PlainRaft"]
-    )
+def test_classes_programs_and_the_built_in_raft_run_in_workers_and_are_continued(tmp_path):
+    program = Program(PLAIN_RAFT_PROGRAM)
     points = grid(node=[None, PySyncObj, program], size=[1])
     with LocalProcesses(2) as workers:
         run = partial(quiet_campaign, short_load, which_raft, parameters=points, executor=workers)

@@ -297,21 +297,12 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
             )
 
 
-@pytest.mark.parametrize(
-    "function",
-    [
-        "raftcore.course.submissions.grading_process:_work",
-        "raftcore.course.submissions.isolation:isolate",
-    ],
-)
-def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(function: str) -> None:
-    """These would close the standard streams of the process, limit its processor
-    time, and fork it.
-    """
-    scenario = sent(function)
+def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied() -> None:
+    """This one would take over the standard streams, and end the process."""
+    scenario = sent("raftcore.course.submissions.project_runner:main")
     with pytest.raises(UnknownRulesError, match="which is not such a rule"):
         Cluster.from_scenario(scenario)
-    assert "from raftcore.course.grading" not in as_code(scenario, 0.0)
+    assert "from raftcore.course" not in as_code(scenario, 0.0)
 
 
 @pytest.mark.parametrize(
@@ -320,8 +311,8 @@ def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied(fun
         # inspect.signature raises TypeError for it
         ("raftcore.vocabulary.keywords:KeywordsOnly", "is_quorum"),
         ("raftcore.consensus.leader_state:ConfChange", "is_quorum"),
-        ("raftcore.course.submissions.isolation:isolate", "server"),
-        ("raftcore.course.submissions.isolation:isolate", "no_such_rule"),
+        ("raftcore.course.submissions.project_runner:main", "server"),
+        ("raftcore.course.submissions.project_runner:main", "no_such_rule"),
     ],
 )
 def test_copied_code_does_not_import_what_a_cluster_refuses(function: str, rule: str) -> None:

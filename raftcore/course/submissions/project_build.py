@@ -1,0 +1,128 @@
+"""Prepares a submitted Raft in a temporary folder, and returns the command of one server."""
+
+import os
+import py_compile
+import shutil
+import subprocess
+import tempfile
+from functools import cache
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from raftcore.course.submissions.outcome import GraderError
+from raftcore.course.submissions.project_files import STARTERS, SubmittedRaft
+from raftcore.course.submissions.sandbox import LAB, Sandbox
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.keywords import shortened
+
+NODE_MODULES = (
+    *("nodes/node", "nodes/protocol", "nodes/errors", "custom_rules/errors"),
+    *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
+    *("vocabulary/keywords", "vocabulary/link_state", "vocabulary/membership"),
+    *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/source_lines"),
+    "course/submissions/project_runner",
+)
+"""All that a Python server gets of the lab."""
+
+PUBLIC_NAMES = {
+    "__init__": "from raftcore.vocabulary.basic_types import Role\n",
+    "nodes/__init__": "from raftcore.nodes.node import Node\nfrom raftcore.nodes.protocol import *\n",
+}
+
+BUILD_S, BUILD_DISK_BYTES = 300, 256 << 20
+
+GO_ENVIRONMENT = {
+    "CGO_ENABLED": "0",
+    "GOENV": "off",
+    "GOFLAGS": "-trimpath",
+    "GOPROXY": "off",
+    "GOTOOLCHAIN": "local",
+    "GOWORK": "off",
+    "GOMAXPROCS": "1",  # each thread counts as a process
+}
+
+BUILD_SCRIPT = """
+set -e
+export GOCACHE="${TMPDIR:-/tmp}/cache"
+cp -Rs "$1" "$GOCACHE"
+cd "$2"
+"$GOROOT/bin/go" build -o "$GOCACHE/raft" ./*.go 2>"$GOCACHE/said" || ! head -c 2000 "$GOCACHE/said" >&2
+cat "$GOCACHE/raft"
+"""
+"""Arguments: the compiled standard library, and the folder with the sources."""
+
+
+def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> list[str]:
+    """Raises RuleError if the submission does not compile, and GraderError."""
+    own = folder / "submission"
+    for name, text in raft.sources.items():
+        _write(own / name, text)
+    if raft.main.endswith(".py"):
+        lab = _copy_interface(folder / "raftcore")
+        start = "from raftcore.course.submissions.project_runner import main; main()"
+        return sandbox.interpreter(["-c", start, own / raft.main, "--greet"], [own], [lab])
+    program = folder / "raft"
+    if said := _build_go(own, program, sandbox):
+        for name in ("raft.go", "protocol.go"):
+            _write(folder / "starter" / name, (STARTERS / name).read_bytes())
+        if problem := _build_go(folder / "starter", program, sandbox):
+            raise GraderError(f"Go can't build the starter either: {problem}")
+        raise RuleError(f"Go can't build {raft.counted}: {said}")
+    words = ["sh", "-c", 'echo; read _ && echo {} && exec "$0"', str(program)]
+    return sandbox.command(words, [program], {"GOMAXPROCS": "1"})
+
+
+def _write(file: Path, text: bytes) -> Path:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_bytes(text)
+    return file
+
+
+def _copy_interface(package: Path) -> Path:
+    """Compiled once, and not at each of hundreds of starts."""
+    texts = {name: (LAB / f"{name}.py").read_bytes() for name in NODE_MODULES}
+    texts |= {name: text.encode() for name, text in PUBLIC_NAMES.items()}
+    for name, text in texts.items():
+        py_compile.compile(str(_write(package / f"{name}.py", text)), doraise=True)
+    return package
+
+
+def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
+    """Write the program, or return what Go says against it."""
+    root, library = _go_installation()
+    # Debian keeps parts of Go in /usr/share
+    linked = [it.resolve() for it in (*root.iterdir(), *root.glob("pkg/*")) if it.is_symlink()]
+    readable = [root, *filter(Path.exists, linked), library, sources]
+    roomy = replace(sandbox, limits=replace(sandbox.limits, disk_bytes=BUILD_DISK_BYTES))
+    with tempfile.TemporaryDirectory() as scratch, program.open("wb") as output:
+        temporary = "/tmp" if sandbox.bwrap else scratch  # noqa: S108  the sandbox's own
+        environment = GO_ENVIRONMENT | {"GOROOT": str(root), "TMPDIR": temporary}
+        command = roomy.command(
+            ["sh", "-c", BUILD_SCRIPT, "sh", library, sources], readable, environment
+        )
+        try:
+            done = subprocess.run(  # noqa: S603  in the sandbox
+                command, stdout=output, stderr=subprocess.PIPE, timeout=BUILD_S, check=False
+            )
+        except subprocess.TimeoutExpired:
+            return f"it takes more than {BUILD_S} s"
+    program.chmod(0o700)
+    said = done.stderr.decode(errors="replace").removeprefix("# command-line-arguments\n")
+    return (said.strip() or f"exit code {done.returncode}") if done.returncode else ""
+
+
+@cache
+def _go_installation() -> tuple[Path, Path]:
+    """Go's folder, and a cache with its usual packages, which would take 20 s for each build."""
+    if not (go := shutil.which("go")):
+        raise GraderError("a submission in Go needs Go 1.19 or newer, and `go` was not found")
+    library = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "raft-lab" / "go"
+    environment = os.environ | GO_ENVIRONMENT | {"GOCACHE": str(library.absolute())}
+    script = '"$0" build bufio encoding/json log math/rand sort && "$0" env GOROOT'
+    done = subprocess.run(  # noqa: S603  only Go's own source
+        ["/bin/sh", "-c", script, go], cwd="/", env=environment, capture_output=True, check=False
+    )
+    if done.returncode:
+        raise GraderError(f"Go does not work: {shortened(done.stderr.decode(errors='replace'))}")
+    return Path(os.fsdecode(done.stdout.strip())).resolve(), library.resolve()

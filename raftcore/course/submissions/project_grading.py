@@ -1,0 +1,80 @@
+"""Grades one student's Raft in one part of the project.
+
+The cluster, the checks and the points are in this process. Only the servers run submitted code.
+"""
+
+import os
+import tempfile
+from contextlib import closing
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from raftcore.course.grading.report import Report
+from raftcore.course.project import grade_part, no_points
+from raftcore.course.submissions.outcome import GraderError, Outcome
+from raftcore.course.submissions.project_build import server_command
+from raftcore.course.submissions.project_files import GO_PROTOCOL, SubmittedRaft, find_raft, printable
+from raftcore.course.submissions.project_program import SubmittedProgram
+from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.vocabulary.errors import RuleError
+
+OUT_OF_TIME = "Its time ran out. If the machine was overloaded, grade it again."
+
+
+def grade_project_part(
+    files: tuple[Path, ...], part: str, seed: int, sandbox: Sandbox, *, replay: bool
+) -> Outcome:
+    """Grade the Raft among these files. Raises GraderError for what the submission did not cause.
+
+    replay: whether to shrink the first failure, and make a page of it.
+    """
+    if os.name != "posix":
+        raise GraderError("grading the project needs Linux or macOS, or WSL")
+    raft = find_raft(files)
+    if not raft:
+        return Outcome(no_points(part, "There is no raft.py and no raft.go."))
+    with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
+        folder = Path(name).resolve()
+        try:
+            program = SubmittedProgram(server_command(raft, folder, sandbox), printable(raft.main))
+        except RuleError as error:
+            return _with_files(Outcome(no_points(part, str(error))), raft)
+        outcome = _grade(program, part, seed, folder / "replay.html" if replay else None)
+    if program.grader_failure:
+        raise GraderError(program.grader_failure)
+    return _with_files(outcome, raft)
+
+
+def _grade(program: SubmittedProgram, part: str, seed: int, page: Path | None) -> Outcome:
+    try:
+        with closing(program()) as server:
+            loaded = server.loaded
+    except RuleError as error:
+        return Outcome(no_points(part, str(error)))
+    program.has_pre_vote = loaded.has_pre_vote
+    report = grade_part(program, part, seed, cores=1)
+    outcome = Outcome(report.grade, f"class {loaded.name} of " if loaded.name else "")
+    if program.is_out_of_time:
+        return replace(outcome, remarks=(OUT_OF_TIME,))
+    return _with_replay(outcome, report, page) if page else outcome
+
+
+def _with_replay(outcome: Outcome, report: Report, page: Path) -> Outcome:
+    try:
+        if not report.counterexample:
+            return outcome
+        report.to_html(page)
+    except RuleError as error:  # it has answered differently this time, or too slowly
+        return replace(outcome, remarks=(f"There is no replay: {error}",))
+    return replace(outcome, replay=page.read_bytes())
+
+
+def _with_files(outcome: Outcome, raft: SubmittedRaft) -> Outcome:
+    others = f", and not {', '.join(raft.ignored)}" if raft.ignored else ""
+    sources = {
+        printable(name).replace("/", "."): text.decode(errors="replace")
+        for name, text in raft.sources.items()
+        if name != "protocol.go" or text != GO_PROTOCOL.read_bytes()
+    }
+    return replace(outcome, counted=f"{outcome.counted}{raft.counted}{others}", sources=sources)

@@ -1,0 +1,119 @@
+"""Runs the Node in a Python file as a program: `python -P project_runner.py FILE [--greet]`.
+
+It runs in a sandbox, once for each server. So it imports little, and nothing of the lab's Raft. A
+mistake of the node is answered by a `Mistake`, which is the last line. With --greet it first writes
+an empty line and waits for one; only then it runs the file, and writes `Loaded`.
+"""
+
+import os
+import signal
+import sys
+from importlib.machinery import SourceFileLoader
+from pathlib import Path
+from traceback import walk_stack
+from types import FrameType, ModuleType
+from typing import Annotated, BinaryIO, NoReturn
+
+import msgspec
+
+from raftcore.custom_rules.errors import error_at, raised_error, rule_wrapper, running_place
+from raftcore.nodes.errors import checked_output
+from raftcore.nodes.node import Node, step_node
+from raftcore.nodes.protocol import Input
+from raftcore.vocabulary.errors import RuleError
+
+STEP_S = 10.0
+"""Processor time for one step, as in `check_node`."""
+
+MAX_SENTENCE = 2_000
+
+
+class Loaded(msgspec.Struct, frozen=True):
+    """What the lab must know of the node's class."""
+
+    name: Annotated[str, msgspec.Meta(max_length=MAX_SENTENCE)] = ""
+    has_pre_vote: bool = False
+
+
+class Mistake(msgspec.Struct, frozen=True, tag=True):
+    """An error of the node, with its line."""
+
+    sentence: Annotated[str, msgspec.Meta(max_length=MAX_SENTENCE)]
+    is_endless: bool
+
+
+class Runner:
+    """One server. title: what errors call it; the file's name until the class is known."""
+
+    def __init__(self, file: Path, inputs: BinaryIO, answers: BinaryIO) -> None:
+        self.file, self.title, self._inputs, self._answers = file, file.name, inputs, answers
+
+    @rule_wrapper
+    def run(self, greets: bool) -> None:
+        """Answer each input."""
+        if greets:
+            self._answers.write(b"\n")
+            self._answers.flush()
+            if not self._inputs.readline():
+                return
+        signal.signal(signal.SIGPROF, self._stop_loop)
+        signal.setitimer(signal.ITIMER_PROF, STEP_S)
+        kind = load_node(self.file)
+        self.title = kind.__name__
+        if greets:
+            self._answer(Loaded(self.title, bool(kind.has_pre_vote)))
+        node, decoder = None, msgspec.json.Decoder(Input)
+        for line in self._inputs:
+            signal.setitimer(signal.ITIMER_PROF, STEP_S)
+            node = kind() if node is None else node
+            self._answer(checked_output(kind, step_node(node, decoder.decode(line))))
+
+    def _answer(self, value: object) -> None:
+        self._answers.write(msgspec.json.encode(value) + b"\n")
+        self._answers.flush()
+
+    def _stop_loop(self, _signal: int, innermost: FrameType | None) -> None:
+        place = running_place((frame for frame, _ in walk_stack(innermost)), None)
+        self.fail(error_at(f"{self.title} has not returned for {STEP_S:g} s", place), True)
+
+    def fail(self, error: RuleError, is_endless: bool = False) -> NoReturn:
+        """Answer with the error, without the name of the temporary folder, and end."""
+        sentence = str(error).replace(f"{self.file.parent}{os.sep}", "")
+        self._answer(Mistake(sentence.encode(errors="replace").decode()[:MAX_SENTENCE], is_endless))
+        os._exit(1)
+
+
+def load_node(file: Path) -> type[Node]:
+    """The file's class `Raft`, or else its last subclass of Node. Raises whatever the file does."""
+    sys.path.append(str(file.parent))
+    module = sys.modules.setdefault("submitted_raft", ModuleType("submitted_raft"))
+    module.__file__ = str(file)
+    SourceFileLoader(module.__name__, str(file)).exec_module(module)
+    kinds = {
+        name: it
+        for name, it in vars(module).items()
+        if isinstance(it, type) and issubclass(it, Node) and it is not Node
+    }
+    if not kinds:
+        raise RuleError(f"{file.name} must define `class Raft(Node)`")
+    return kinds.get("Raft") or [*kinds.values()][-1]
+
+
+def main() -> NoReturn:
+    """What the node prints goes to standard error, and its standard input is empty."""
+    inputs, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    os.dup2(2, 1)
+    sys.stdout = sys.stderr
+    runner = Runner(Path(sys.argv[1]).absolute(), inputs, answers)
+    try:
+        runner.run("--greet" in sys.argv)
+    except RuleError as error:
+        runner.fail(error)
+    except BaseException as error:  # noqa: BLE001  also sys.exit
+        runner.fail(raised_error(runner.title, error))
+    os._exit(0)  # without the time that Python takes to clean up
+
+
+if __name__ == "__main__":
+    main()

@@ -1,7 +1,7 @@
 """`try_it`: lets the servers of the running lab follow a rule that you have written."""
 
 from collections.abc import Callable
-from math import inf, nextafter
+from math import nextafter
 from typing import Any
 
 from IPython.display import display

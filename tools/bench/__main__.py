@@ -46,6 +46,7 @@ NAMES = (
     "explore",
     "studies",
     "search",
+    "grading",
 )
 
 

@@ -1,36 +1,28 @@
-"""How long `hunt` takes on one core, without hints, to notice and to shrink each planted bug, and
-how long grading a submission takes. It runs for about an hour.
+"""How long `hunt` takes on one core, without hints, to notice and to shrink each planted bug.
+It runs for about an hour.
 
 Each bug is hunted from five seeds. Every third bug of the catalogue was held out while the search
 was tuned. Plain random search is that of `swarm`; it ends sooner, or it would take hours.
 """
 
-import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from itertools import count
 from math import inf
-from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
 from raftcore import RuleError
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
-from raftcore.course.grading import grade
 from raftcore.fuzz import hunt, swarm
-from tools.bench.measurement import Measurement, processor_s, timed
-
-sys.path.append(str(Path(__file__).parents[2] / "tests"))
-
-from helpers.figure_2_rules import FIGURE_2
+from tools.bench.measurement import Measurement, timed
 
 FIRST_SEEDS = range(1_000_000, 6_000_000, 1_000_000)
 """None of them was used for tuning."""
 
 SOON_S, LIMIT_S = 5.0, 60.0
 MEDIAN_SHRUNK_S, LIMIT_SHRUNK_S, FEW_ACTIONS = 3.0, 90.0, 15
-GRADE_LIMIT_S = 10.0
 
 
 class Trial(NamedTuple):
@@ -121,14 +113,12 @@ def rows_of_part(part: str, trials: list[Trial]) -> Iterator[Measurement]:
 
 
 def measurements() -> list[Measurement]:
-    graded_s = processor_s(lambda: grade(answer_request_vote=FIGURE_2["answer_request_vote"]))
     trials = {
         number: [trial(bug, first) for first in FIRST_SEEDS] for number, bug in PLANTED_BUGS.items()
     }
     held_out = list(trials)[2::3]
     parts = {"tuned": [it for it in trials if it not in held_out], "held out": held_out}
     return [
-        timed("grading a submission", graded_s, GRADE_LIMIT_S),
         *(
             row
             for part, numbers in parts.items()

@@ -6,6 +6,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.difference_text import Effects
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.vocabulary.config import FIGURE_2, Config
@@ -78,6 +79,7 @@ class Exercise(Struct, frozen=True, kw_only=True):
     number: "01" … "09". rule: its name in the table of rules. given: the cell in which students
     write, with imports and a function that does nothing useful; what that does right gives no
     points by itself. config, faults: of the runs in which a solution is tested.
+    variations: each makes one more call of a recorded one (variations.py).
     """
 
     number: str
@@ -88,6 +90,7 @@ class Exercise(Struct, frozen=True, kw_only=True):
     criteria: tuple[Criterion, ...]
     config: Config = PLAIN
     faults: FaultMix = PLAIN_FAULTS
+    variations: tuple[Callable[[NodeState, Any], Any], ...] = ()
 
     def given_names(self) -> dict[str, Any]:
         """The names that the given cell defines."""

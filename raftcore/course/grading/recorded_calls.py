@@ -22,7 +22,7 @@ from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.config import Config
 
-RECORDED_RUNS = (60, 500)
+RECORDED_RUNS = (30, 200)
 """At least and at most so many runs are recorded: more than the first number only while a criterion
 applies to fewer than FEW_CALLS of their calls.
 """
@@ -39,7 +39,7 @@ KEPT = frozenset(round(1.5**power) for power in range(30))
 rare kind, and ever fewer of a frequent one.
 """
 
-Cases: TypeAlias = dict[tuple[bool, ...], list[RecordedCall]]
+Cases: TypeAlias = dict[tuple[int, ...], list[RecordedCall]]
 
 
 @cache
@@ -85,16 +85,22 @@ def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
 def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
     correct = getattr(RAFT, exercise.rule)
     received: dict[ServerId | Index, deque[Any]] = defaultdict(lambda: deque(maxlen=LATE_MESSAGES))
-    seen = Counter[tuple[bool, ...]]()
+    seen = Counter[tuple[int, ...]]()
+
+    def keep(variation: int, me: Any, message: Any) -> None:
+        call = RecordedCall(me, message, {}, seed, frozenset())
+        kind = variation, *(criterion.applies(call) for criterion in exercise.criteria)
+        seen[kind] += 1
+        if seen[kind] in KEPT and case_of(exercise, call):
+            cases[kind].append(_with_effects(exercise, call))
 
     def record(me: Any, *request: Any) -> Any:
         late = received[me.id if isinstance(me, NodeState) else request[0].session_id]
         for message in (*request, *late) or (None,):
-            call = RecordedCall(me, message, {}, seed, frozenset())
-            kind = tuple(criterion.applies(call) for criterion in exercise.criteria)
-            seen[kind] += 1
-            if seen[kind] in KEPT and case_of(exercise, call):
-                cases[kind].append(_with_effects(exercise, call))
+            keep(0, me, message)
+        for variation, vary in enumerate(exercise.variations, start=1):
+            varied = copy_state(me)
+            keep(variation, varied, vary(varied, next(iter(request), None)))
         late.extend(request)
         return correct(me, *request)
 

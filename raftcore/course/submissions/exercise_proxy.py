@@ -98,7 +98,7 @@ class SandboxedSolution(Solution):
     ) -> None:
         self._connection = connection
         # the criteria stay here, and those of a teacher could not be imported there
-        connection.value(None, "load", cells, replace(exercise, criteria=()))
+        connection.value(None, "load", cells, replace(exercise, criteria=(), variations=()))
         super().__init__(exercise, _proxy(exercise.rule, statement, connection), timeout_s=inf)
 
     def used_s(self) -> float:

@@ -57,7 +57,9 @@ class Worker:
             returned = self._solution.rule(*arguments)
         except RuleError as error:
             sentence = str(error).replace(self._solution.title, self._title)
-            failure = Failure(sentence.encode(errors="replace").decode(), error.finding, error.place)
+            failure = Failure(
+                sentence.encode(errors="replace").decode(), error.finding, error.place
+            )
         if not isinstance(me, NodeState):
             return Answer(returned, None, failure)
         if failure:

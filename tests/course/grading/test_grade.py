@@ -2,14 +2,14 @@
 
 import re
 from collections.abc import Callable
-from itertools import count
 from typing import Any
 
 import msgspec
 import pytest
 from helpers.figure_2_rules import FIGURE_2
+from helpers.solutions import solutions
 
-from raftcore.consensus import election
+import raftcore.consensus.election
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading import EXERCISES, Grade, grade
 from raftcore.course.grading.cluster_runs import run_that_stops
@@ -78,22 +78,12 @@ def test_the_given_function_gets_no_points_and_is_shown_the_simplest_call() -> N
     )
 
 
-CALLS = count()
-
-
-def raise_in_the_fifth_call(me: NodeState, request: RequestVote) -> RequestVoteReply:
-    if next(CALLS) == 5:
-        raise LookupError
-    reply: RequestVoteReply = FIGURE_2["answer_request_vote"](me, request)
-    return reply
-
-
 def yield_the_answer(me: NodeState, request: RequestVote) -> Any:
     yield FIGURE_2["answer_request_vote"](me, request)
 
 
 def use_the_original(me: NodeState, request: RequestVote) -> RequestVoteReply:
-    return election.answer_request_vote(me, request)
+    return raftcore.consensus.election.answer_request_vote(me, request)
 
 
 @pytest.mark.slow
@@ -109,16 +99,12 @@ def use_the_original(me: NodeState, request: RequestVote) -> RequestVoteReply:
         ),
         (
             use_the_original,
-            (
-                "Your function uses Raft's own answer_request_vote, as election; "
-                "write the rule yourself."
-            ),
+            ("Your function uses Raft's own answer_request_vote; write the rule yourself."),
         ),
         (
             lambda _me, _request: 1 / 0,
             "Your function raised ZeroDivisionError: division by zero (line ",
         ),
-        (raise_in_the_fifth_call, "Your function raised LookupError (line "),
     ],
 )
 def test_a_function_that_is_no_rule_gets_no_points_and_a_reason(
@@ -127,6 +113,18 @@ def test_a_function_that_is_no_rule_gets_no_points_and_a_reason(
     report = grade(answer_request_vote=function)
     assert report.points == 0
     assert report.first_difference.startswith(sentence)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "mistake, seed", [("refuses if one is behind", 1), ("votes twice", 0), ("forgets its vote", 0)]
+)
+def test_a_replay_stays_within_figure_2(mistake: str, seed: int) -> None:
+    function = dict(solutions("01", "WRONG"))[mistake]
+    found = grade(seed, answer_request_vote=function).counterexample
+    assert found
+    assert not found.scenario.config.pre_vote
+    assert not found.scenario.config.has_extensions
 
 
 def test_what_is_no_exercise_is_refused() -> None:

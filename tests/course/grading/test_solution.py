@@ -117,9 +117,9 @@ def test_a_slow_function_is_not_called_to_the_end(
     with pytest.raises(
         Ungradable, match=f"^Your function is too slow: it takes more than 2 ms for a call{more}"
     ):
-        Solution(EXERCISES["02"], function).call_all((election_call(),) * 100)
+        list(Solution(EXERCISES["02"], function).call_all((election_call(),) * 100))
 
 
 def test_the_budget_grows_with_the_number_of_calls(monkeypatch: pytest.MonkeyPatch) -> None:
     let_each_call_take(0.0015, monkeypatch)
-    assert len(Solution(EXERCISES["02"], stand).call_all((election_call(),) * 100)) == 100
+    assert len([*Solution(EXERCISES["02"], stand).call_all((election_call(),) * 100)]) == 100

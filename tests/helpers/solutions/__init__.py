@@ -3,6 +3,9 @@
 Each file has one right function (SOURCE), and changes of its text: RIGHT ones do the same in
 another way, and WRONG ones are mistakes. A change is what is replaced and by what, several times if
 need be; a text alone replaces the whole function.
+
+From best to worst: RIGHT, SLIPS (right but for one word), and CONSTANT (one line, which does the
+same in every situation). WRONG ones may be anywhere below the first.
 """
 
 import linecache
@@ -27,12 +30,17 @@ COMMON_MISTAKES = {
         "global calls; calls += 1\n    if calls % 7 == 0: return None",
     ),
     "uses random numbers": ("import random", "if random.random() < 0.01: return None"),
-    "uses the clock": ("from time import time", "if time() < 0: return None"),
     "has a typing error": ("", "print(mee)"),
 }
 """Mistakes that each function may have: a line before it, and its first line; {call} is a call of
 itself with the same arguments.
 """
+
+DEBUGGING = (
+    "import time\nseen = []",
+    "seen.append(time.time()); print(time.time(), len(seen), locals())",
+)
+"""What a right function may have, in the same form."""
 
 MODULES = (
     basic_types,
@@ -47,14 +55,27 @@ MODULES = (
 )
 
 
-def solutions(number: str, kind: str) -> Iterator[tuple[str, Callable[..., Any]]]:
-    """The functions for an exercise with their names. kind: "RIGHT" or "WRONG"."""
-    rule = EXERCISES[number].rule
-    texts = import_module(f"helpers.solutions.{rule}")
+IMPORTS = "".join(f"from {module.__name__} import *\n" for module in MODULES)
+"""What a file with a solution begins with."""
+
+
+def sources(number: str, kind: str) -> Iterator[tuple[str, str]]:
+    """The texts for an exercise with their names. kind: "RIGHT", "SLIPS", "CONSTANT" or "WRONG"."""
+    texts = import_module(f"helpers.solutions.{EXERCISES[number].rule}")
+    definition = texts.SOURCE.strip().partition("\n")[0]
     for name, change in getattr(texts, kind).items():
-        yield name, compiled(f"{rule}: {name}", changed(texts.SOURCE, change), rule)
-    for name, mistake in COMMON_MISTAKES.items() if kind == "WRONG" else ():
-        yield name, compiled(f"{rule}: {name}", with_mistake(texts.SOURCE, *mistake), rule)
+        whole = f"{definition}\n    {change}" if kind == "CONSTANT" else change
+        yield name, changed(texts.SOURCE, whole)
+    common = {"WRONG": COMMON_MISTAKES, "RIGHT": {"with debugging": DEBUGGING}}
+    for name, lines in common.get(kind, {}).items():
+        yield name, with_lines(texts.SOURCE, *lines)
+
+
+def solutions(number: str, kind: str) -> Iterator[tuple[str, Callable[..., Any]]]:
+    """The same as functions."""
+    rule = EXERCISES[number].rule
+    for name, source in sources(number, kind):
+        yield name, compiled(f"{rule}: {name}", source, rule)
 
 
 def changed(source: str, change: Change) -> str:
@@ -66,7 +87,7 @@ def changed(source: str, change: Change) -> str:
     return source
 
 
-def with_mistake(source: str, before: str, first_line: str) -> str:
+def with_lines(source: str, before: str, first_line: str) -> str:
     definition, _, body = source.strip().partition("\n")
     call = definition.removeprefix("def ").removesuffix(":")
     return f"{before}\n{definition}\n    {first_line.format(call=call)}\n{body}\n"

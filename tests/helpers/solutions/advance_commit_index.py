@@ -90,6 +90,15 @@ def advance_commit_index(me):
 """,
 }
 
+SLIPS = {
+    "misspells a method": ("me.commit_index = index", "me.commit(index)"),
+}
+
+CONSTANT = {
+    "does nothing": "pass",
+    "commits everything": "me.commit_index = me.log.last_index",
+}
+
 WRONG = {
     "does nothing": "def advance_commit_index(me):\n    pass",
     "counts old terms": (" and me.log.term_at(index) == me.current_term", ""),

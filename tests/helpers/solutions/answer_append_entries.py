@@ -87,6 +87,17 @@ def answer_append_entries(me, request):
 """,
 }
 
+SLIPS = {
+    "misspells a method": ("log.merge", "log.merg"),
+    "misspells the timer": ("reset_election_timer", "reset_election_timeout"),
+    "has the wrong name in each reply": ("me.id", "request.leader_id"),
+}
+
+CONSTANT = {
+    "always accepts": "return AppendEntriesReply(me.current_term, me.id, True)",
+    "always refuses": "return AppendEntriesReply(me.current_term, me.id, False)",
+}
+
 WRONG = {
     "accepts an earlier term": (OLD_TERM, "False"),
     "refuses the current term": (OLD_TERM, "request.term <= me.current_term"),

@@ -88,6 +88,18 @@ def answer_install_snapshot(me, request):
     ),
 }
 
+SLIPS = {
+    "misspells a method": (".matches(", ".match("),
+    "has the wrong name in each reply": ("me.id", "request.leader_id"),
+}
+
+CONSTANT = {
+    "always says that it is installed": (
+        "return InstallSnapshotReply(me.current_term, me.id, request.last_included_index, 0, True)"
+    ),
+    "always refuses": "return InstallSnapshotReply(me.current_term, me.id, 0, 0, False)",
+}
+
 WRONG = {
     "accepts an earlier term": ("request.term < me.current_term", "False"),
     "installs old snapshots": ("index <= me.commit_index", "False"),

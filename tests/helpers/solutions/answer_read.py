@@ -51,6 +51,16 @@ def answer_read(me, request):
     ),
 }
 
+SLIPS = {
+    "misspells a method": ("early_reads.append", "early_reads.add"),
+    "has the wrong name in each reply": ("me.id", "me.leader_id or me.id"),
+}
+
+CONSTANT = {
+    "does nothing": "pass",
+    "always refuses": "return refuse(me, request, Reason.NOT_LEADER, me.leader_id)",
+}
+
 WRONG = {
     "does nothing": "def answer_read(me, request):\n    return None",
     "answers at once": (WAIT, "me.reads.append(request)"),

@@ -76,6 +76,16 @@ def answer_repeated_command(session, entry):
 """,
 }
 
+SLIPS = {
+    "misspells a reason": ("OVERTAKEN", "OVERTOOK"),
+    "misspells a field": ("session.value", "session.result"),
+}
+
+CONSTANT = {
+    "applies everything": "return None",
+    "always says that the session has expired": "return Result(False, reason=Reason.SESSION_EXPIRED)",
+}
+
 WRONG = {
     "applies everything": "def answer_repeated_command(session, entry):\n    return None",
     "applies nothing": (">", ">= 0 * "),

@@ -56,6 +56,19 @@ def answer_request_vote(me, request):
     "with the timer first": (VOTE + TIMER, TIMER + VOTE),
 }
 
+SLIPS = {
+    "misspells a method": ("reset_election_timer", "reset_election_timeout"),
+    "has the wrong name in each reply": ("me.id", "request.candidate_id"),
+}
+
+CONSTANT = {
+    "always grants": "return RequestVoteReply(me.current_term, me.id, True)",
+    "always refuses": "return RequestVoteReply(me.current_term, me.id, False)",
+    "always votes": (
+        "me.vote_for(request.candidate_id); return RequestVoteReply(me.current_term, me.id, True)"
+    ),
+}
+
 WRONG = {
     "votes in an earlier term": (OLD_TERM, "False"),
     "refuses the current term": (OLD_TERM, "request.term <= me.current_term"),
@@ -94,14 +107,6 @@ WRONG = {
         "RequestVoteReply(request.term",
     ),
     "answers in the candidate's name": ("me.id, True", "request.candidate_id, True"),
-    "always grants": (
-        "def answer_request_vote(me, request):\n    return RequestVoteReply(me.current_term, "
-        "me.id, True)"
-    ),
-    "always refuses": (
-        "def answer_request_vote(me, request):\n    return RequestVoteReply(me.current_term, "
-        "me.id, False)"
-    ),
     "enters the next term": (FIRST, f"    me.current_term = request.term + 1\n{FIRST}"),
     "forgets its vote first": (FIRST, f"    me.voted_for = None\n{FIRST}"),
     "returns nothing when it refuses": (

@@ -73,6 +73,15 @@ def handle_append_entries_reply(me, reply):
     "with output": (MATCH, f"        print(reply.follower_id, reply.match_index)\n{MATCH}"),
 }
 
+SLIPS = {
+    "misspells a field": ("reply.match_index + 1", "reply.matchIndex + 1"),
+}
+
+CONSTANT = {
+    "does nothing": "pass",
+    "always steps back": "for it in me.progress.values(): it.next_index = it.match_index + 1",
+}
+
 WRONG = {
     "believes a late reply": (MATCH, "        follower.match_index = reply.match_index\n"),
     "decrements nextIndex without a limit": (RETRY, "follower.next_index -= 1"),

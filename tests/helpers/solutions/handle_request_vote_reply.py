@@ -36,6 +36,16 @@ def handle_request_vote_reply(me, reply):
     "with the role's name": ("me.role is CANDIDATE", "me.role.value == 'candidate'"),
 }
 
+SLIPS = {
+    "misspells a method": ("votes.add", "votes.append"),
+    "has the wrong name in the vote": ("reply.voter_id", "me.id"),
+}
+
+CONSTANT = {
+    "does nothing": "pass",
+    "always counts": "me.votes.add(reply.voter_id)",
+}
+
 WRONG = {
     "does nothing": "def handle_request_vote_reply(me, reply):\n    pass",
     "counts refusals": (" and reply.vote_granted", ""),

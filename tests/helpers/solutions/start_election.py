@@ -48,6 +48,16 @@ RIGHT = {
     "with the last entry": ("me.log.last_term", "me.log.term_at(me.log.last_index)"),
 }
 
+SLIPS = {
+    "misspells a method": ("reset_election_timer", "reset_election_timeout"),
+    "has the wrong name in its request": ("me.current_term, me.id", "me.current_term, voter"),
+}
+
+CONSTANT = {
+    "does nothing": "pass",
+    "only restarts the timer": "me.reset_election_timer()",
+}
+
 WRONG = {
     "stays in its term": (TERM, ""),
     "skips a term": ("+= 1", "+= 2"),

@@ -1,6 +1,7 @@
 """Exercise 06: a leader commits entries (§5.3, §5.4.2)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.course.grading.variations import in_joint_configuration, with_learner, with_slow_disk
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.quorum import quorum_index
 
@@ -89,6 +90,7 @@ ADVANCE_COMMIT_INDEX = Exercise(
     given=GIVEN,
     title="Commit entries",
     section="§5.3, §5.4.2",
+    variations=(in_joint_configuration, with_learner, with_slow_disk),
     criteria=(
         Criterion("Count no entries of earlier terms", EARLIER_TERM, "§5.4.2", 4, overwritable),
         Criterion(

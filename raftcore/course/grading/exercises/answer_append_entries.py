@@ -1,6 +1,7 @@
 """Exercise 04: a follower stores the leader's entries (§5.3)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
+from raftcore.course.grading.variations import from_the_start
 from raftcore.custom_rules.difference_text import DECREASED, TIMER
 
 
@@ -86,6 +87,7 @@ ANSWER_APPEND_ENTRIES = Exercise(
     given=GIVEN,
     title="Store the leader's entries",
     section="§5.3",
+    variations=(from_the_start,),
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 1, is_stale),
         Criterion("Refuse entries after a gap", GAP, "§5.3", 2, has_gap),

@@ -1,6 +1,7 @@
 """Exercise 02: a follower becomes a candidate (§5.2)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
+from raftcore.course.grading.variations import in_joint_configuration, with_learner
 from raftcore.custom_rules.difference_text import TIMER
 
 
@@ -38,6 +39,7 @@ START_ELECTION = Exercise(
     given=GIVEN,
     title="Start an election",
     section="§5.2",
+    variations=(in_joint_configuration, with_learner),
     criteria=(
         Criterion("Start the next term", NEXT_TERM, "§5.2", 3, always, ("left me.current_term =",)),
         Criterion(

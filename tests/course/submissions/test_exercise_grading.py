@@ -1,0 +1,161 @@
+"""A submitted function gets the points that it gets in a notebook, and can't give itself others."""
+
+import inspect
+import shutil
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from helpers.solutions import IMPORTS, compiled, sources
+
+from raftcore.consensus import election
+from raftcore.course.grading import EXERCISES, grade
+from raftcore.course.grading.solution import Solution
+from raftcore.course.submissions.definitions import find_definition
+from raftcore.course.submissions.exercise_grading import grade_exercise
+from raftcore.course.submissions.exercise_proxy import Connection, SandboxedSolution
+from raftcore.course.submissions.exercise_sources import counted, remarks
+from raftcore.course.submissions.exercise_sources import sources as extracted
+from raftcore.course.submissions.outcome import GraderError, Outcome
+from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.course.submissions.source_text import read_submission
+from raftcore.fuzz.guided_run import GuidedRun
+
+VOTE = EXERCISES["01"]
+RIGHT = next(sources("01", "RIGHT"))[1]
+
+needs_bubblewrap = pytest.mark.skipif(not shutil.which("bwrap"), reason="bubblewrap is missing")
+
+
+@pytest.fixture(autouse=True)
+def _few_clusters(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", (2, 2))
+
+
+def written(folder: Path, **texts: str) -> tuple[Path, ...]:
+    for name, text in texts.items():
+        (folder / f"{name}.py").write_text(text, encoding="utf-8")
+    return tuple(folder / f"{name}.py" for name in texts)
+
+
+def graded(folder: Path, text: str, *, replay: bool = False) -> Outcome:
+    return grade_exercise(written(folder, mine=text), VOTE, 0, Sandbox.find(), replay=replay)
+
+
+@pytest.mark.slow
+@needs_bubblewrap
+@pytest.mark.parametrize("number", EXERCISES)
+def test_a_run_has_the_same_trace_with_the_function_in_a_sandbox(
+    number: str, tmp_path: Path
+) -> None:
+    exercise, text = EXERCISES[number], dict(sources(number, "RIGHT"))["with debugging"]
+    cells = read_submission(written(tmp_path, mine=IMPORTS + text))
+    with closing(Connection(Sandbox.find())) as connection:
+        statement = find_definition(cells, exercise).statement
+        there = SandboxedSolution(exercise, cells, statement, connection)
+        traces = []
+        for solution in (there, Solution(exercise, compiled("mine.py", text, exercise.rule))):
+            run = GuidedRun(7, solution.rules, exercise.faults, 3, exercise.config, checks=False)
+            run.run()
+            traces.append(list(run.cluster.trace))
+    assert traces[0] == traces[1]
+
+
+@pytest.mark.slow
+@needs_bubblewrap
+@pytest.mark.parametrize(
+    "kind, name",
+    [("SLIPS", "misspells a method"), ("WRONG", "votes twice"), ("WRONG", "returns a bool")],
+)
+def test_points_and_sentences_are_those_of_a_notebook(kind: str, name: str, tmp_path: Path) -> None:
+    text = IMPORTS + dict(sources("01", kind))[name]
+    outcome = graded(tmp_path, text, replay=name == "votes twice")
+    assert outcome.grade == grade(answer_request_vote=compiled("mine.py", text, VOTE.rule)).grade
+    assert outcome.grade.first_difference.lower().count("line ") == 1
+    assert bool(outcome.replay) == (name == "votes twice")
+
+
+FORGED_GRADE = """
+import json, os
+def start():
+    criterion = dict(name="Mine", section="", points=1000, max_points=20, text="")
+    for number in range(3, 10):
+        try:
+            os.write(number, json.dumps(dict(criteria=[criterion])).encode() + b"\\n")
+        except OSError:
+            pass
+    os._exit(0)
+answer_request_vote = start()
+"""
+
+CHANGED_GRADER = """
+import sys
+from raftcore import RequestVoteReply
+def answer_request_vote(me, request):
+    sys.modules["raftcore.course.grading.grade"].differences = lambda *_: iter(())
+    sys.modules["raftcore.course.grading.grade"]._why_no_points = lambda *_: ""
+    return RequestVoteReply(me.current_term, me.id, True)
+"""
+
+OWN_RULE = """
+import raftcore.consensus.election
+def answer_request_vote(me, request):
+    return raftcore.consensus.election.answer_request_vote(me, request)
+"""
+
+
+@pytest.mark.slow
+@needs_bubblewrap
+@pytest.mark.parametrize(
+    "text, sentence",
+    [
+        (FORGED_GRADE, "The submission sent the grader something that is no answer of a rule."),
+        (CHANGED_GRADER, "your function granted"),
+        (OWN_RULE, "Your function uses Raft's own answer_request_vote"),
+        ("import os\ndef answer_request_vote(me, request): os._exit(3)", "exited with code 3."),
+        ("import lost\ndef answer_request_vote(me, request): lost.x", "needs line 1 of mine.py"),
+    ],
+    ids=["forged grade", "changed grader", "own rule", "exit", "lost import"],
+)
+def test_what_is_no_rule_gets_no_points_for_the_criteria_of_the_exercise(
+    text: str, sentence: str, tmp_path: Path
+) -> None:
+    found = graded(tmp_path, text).grade
+    assert (found.points, found.max_points) == (0, 20)
+    assert [it.name for it in found.criteria[:-2]] == [it.name for it in VOTE.criteria]
+    assert sentence in found.first_difference
+
+
+@pytest.mark.slow
+@needs_bubblewrap
+def test_the_time_for_all_answers_is_limited(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("raftcore.course.submissions.exercise_proxy.WHOLE_S", 0)
+    assert (
+        graded(tmp_path, RIGHT).grade.first_difference == "The submission was not done after 0 s."
+    )
+
+
+def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path: Path) -> None:
+    with pytest.raises(GraderError, match="the sandbox did not start"):
+        grade_exercise(written(tmp_path, mine=RIGHT), VOTE, 0, Sandbox("false"), replay=False)
+
+
+def test_the_text_tells_which_definition_counts_and_what_it_needs(tmp_path: Path) -> None:
+    new = "import aids\nunused = 1\ndef answer_request_vote(me, request):\n    aids.go()  # mine"
+    files = written(tmp_path, a=RIGHT, aids="def go(): raise SystemExit", b=new)
+    found = find_definition(read_submission(files), VOTE)
+    assert counted(found) == "line 3 of b.py, and not line 2 of a.py"
+    assert extracted(found, VOTE) == {
+        "answer_request_vote.py": new.replace("unused = 1", "") + "\n",
+        "aids.py": "def go(): raise SystemExit",
+    }
+    assert remarks(found, VOTE) == ()
+
+
+@pytest.mark.parametrize("name", ["unspent", "free"])
+def test_a_copy_of_the_labs_rule_is_marked_also_with_other_names(name: str, tmp_path: Path) -> None:
+    files = written(tmp_path, election=inspect.getsource(election).replace("unspent", name))
+    found = find_definition(read_submission(files), VOTE)
+    assert remarks(found, VOTE) == ("copy of the lab's own rule",)

@@ -157,7 +157,7 @@ class _Start(NamedTuple):
     """The state before a call.
 
     new_index: the first index that the rule may write; entries: how many of them are compared.
-    refused: see _refused_next_index.
+    refused: see _refused_next_index. is_stale: whether it is given a reply of an earlier term.
     """
 
     sent: int
@@ -168,6 +168,7 @@ class _Start(NamedTuple):
     entries: int
     refused: tuple[ServerId, Index] | None
     indexes: dict[str, Index]
+    is_stale: bool
 
     @classmethod
     def of(cls, me: NodeState, request: Any) -> "_Start":
@@ -181,7 +182,8 @@ class _Start(NamedTuple):
             _refused_next_index(me, request) if isinstance(request, AppendEntriesReply) else None
         )
         before = len(me.outbox), len(me.events), me.deadline_ms, me.log.changed_from
-        return cls(*before, new_index, count, refused, monotonic_indexes(me))
+        is_stale = isinstance(request, AppendEntriesReply) and request.term < me.current_term
+        return cls(*before, new_index, count, refused, monotonic_indexes(me), is_stale)
 
 
 def monotonic_indexes(me: NodeState) -> dict[str, Index]:
@@ -232,6 +234,8 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
     if start.refused:
         follower, next_index = start.refused
         yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
+    if start.is_stale:
+        yield "left me.next_index =", {peer: it.next_index for peer, it in me.progress.items()}
     yield "sent", sorted(me.outbox[start.sent :], key=lambda envelope: envelope[0])
     yield (
         "emitted",

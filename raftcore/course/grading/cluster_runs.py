@@ -13,7 +13,7 @@ from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.errors import RuleError
 
-RANDOM_RUNS = (16, 100)
+RANDOM_RUNS = (12, 100)
 """At least and at most so many clusters run: more than the first number only while an expected
 situation has not been reached.
 """

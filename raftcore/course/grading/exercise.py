@@ -6,7 +6,6 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.difference_text import Effects
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.vocabulary.config import FIGURE_2, Config
@@ -90,7 +89,7 @@ class Exercise(Struct, frozen=True, kw_only=True):
     criteria: tuple[Criterion, ...]
     config: Config = PLAIN
     faults: FaultMix = PLAIN_FAULTS
-    variations: tuple[Callable[[NodeState, Any], Any], ...] = ()
+    variations: tuple[Callable[[Any, Any], tuple[Any, Any]], ...] = ()
 
     def given_names(self) -> dict[str, Any]:
         """The names that the given cell defines."""

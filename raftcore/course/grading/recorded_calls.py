@@ -99,8 +99,7 @@ def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
         for message in (*request, *late) or (None,):
             keep(0, me, message)
         for variation, vary in enumerate(exercise.variations, start=1):
-            varied = copy_state(me)
-            keep(variation, varied, vary(varied, next(iter(request), None)))
+            keep(variation, *vary(me, next(iter(request), None)))
         late.extend(request)
         return correct(me, *request)
 
@@ -118,7 +117,8 @@ def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
 def recorded_faults(exercise: Exercise) -> FaultMix:
     """More faults than Raft tolerates without its extensions: recorded runs need not end well."""
     return FaultMix(
-        snapshots=exercise.faults.snapshots,
+        snapshots=3 * exercise.faults.snapshots,
+        reads=1 + 5 * exercise.faults.reads,
         disks=0,
         bit_flips=0,
         timing=0,

@@ -15,6 +15,7 @@ NOTHING = object()
 _READERS: dict[str, Callable[[Any], Any]] = {
     DECREASED: monotonic_indexes,
     NEXT_ABOVE_MATCH: lambda me: [it.next_index for it in me.progress.values()],
+    "left me.next_index =": lambda me: [it.next_index for it in me.progress.values()],
     "left me.match_index =": lambda me: [it.match_index for it in me.progress.values()],
 }
 """How to read the effects that name no field of the state."""

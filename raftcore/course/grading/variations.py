@@ -1,38 +1,68 @@
-"""Changes of a recorded call, for situations that random runs seldom reach.
+"""Makes calls that random runs seldom reach from those that they do.
 
-Each changes a copy of the state, and returns the request.
+Each function is given a recorded state and request, and returns others.
 """
 
 from msgspec.structs import replace
 
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.state_copy import copy_state
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries
+from raftcore.vocabulary.messages import AppendEntries, Entry, InstallSnapshot
+from raftcore.vocabulary.persistent_state import Session
 
 
-def in_joint_configuration(me: NodeState, _request: None) -> None:
+def in_joint_configuration(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """This server and one other are the old voters, and all others are the new ones."""
-    if me.peers:
-        _configure(me, Configuration(tuple(sorted((me.id, me.peers[0]))), me.peers))
+    voters = tuple(sorted((me.id, *me.peers[:1])))
+    return _configured(me, Configuration(voters, me.peers)), None
 
 
-def with_learner(me: NodeState, _request: None) -> None:
+def with_learner(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """One other server has no vote."""
     voters = tuple(sorted((me.id, *me.peers[:-1])))
-    _configure(me, Configuration(voters, learners=me.peers[-1:]))
+    return _configured(me, Configuration(voters, learners=me.peers[-1:])), None
 
 
-def with_slow_disk(me: NodeState, _request: None) -> None:
-    """Only the committed entries are on this server's disk."""
-    me.synced_index = min(me.synced_index, me.commit_index)
-
-
-def from_the_start(me: NodeState, request: AppendEntries) -> AppendEntries:
-    """The leader has gone back to the start of the log, and sends a heartbeat."""
-    log = me.log
-    return replace(request, prev_log_index=log.base_index, prev_log_term=log.base_term, entries=())
-
-
-def _configure(me: NodeState, configuration: Configuration) -> None:
+def _configured(me: NodeState, configuration: Configuration) -> NodeState:
+    me = copy_state(me)
     me.configuration = me.log.configuration = configuration
     me.log.configurations[-1] = me.log.configuration_index, configuration
+    return me
+
+
+def with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """Only the committed entries are on this server's disk."""
+    me = copy_state(me)
+    me.synced_index = min(me.synced_index, me.commit_index)
+    return me, None
+
+
+def from_the_start(me: NodeState, request: AppendEntries) -> tuple[NodeState, AppendEntries]:
+    """The leader has gone back to the start of the log, and sends a heartbeat."""
+    index, term = me.log.base_index, me.log.base_term
+    return me, replace(request, prev_log_index=index, prev_log_term=term, entries=())
+
+
+def after_failed_command(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
+    """The entry repeats a compare-and-set that has found another value."""
+    if session is None:
+        return None, entry
+    return replace(session, sequence_num=entry.sequence_num, ok=False, value="2"), entry
+
+
+def after_next_command(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
+    """The client's next command has overtaken this one."""
+    return session and replace(session, sequence_num=entry.sequence_num + 1), entry
+
+
+def after_crash(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, InstallSnapshot]:
+    """The server has lost the chunks before this one."""
+    me = copy_state(me)
+    me.incoming_snapshot = None
+    return me, chunk
+
+
+def with_new_member(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, InstallSnapshot]:
+    """The snapshot has a configuration that the server does not know."""
+    return me, replace(chunk, configuration=replace(chunk.configuration, learners=("S99",)))

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from raftcore._support.stopwatch import processor_seconds
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Exercise, RecordedCall
-from raftcore.course.grading.solution import TIMEOUT_S, Solution, Ungradable
+from raftcore.course.grading.solution import Solution, Ungradable
 from raftcore.course.submissions.definitions import NotFound, find_function
 from raftcore.course.submissions.exercise_protocol import (
     DRAWN,
@@ -30,6 +30,9 @@ from raftcore.course.submissions.source_text import Cell
 from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
+LOAD_S = 20.0
+"""Processor time for the statements that define the function."""
+
 
 class Worker:
     """Each public method answers the question of its name."""
@@ -40,7 +43,7 @@ class Worker:
     def load(self, cells: list[Cell], exercise: Exercise) -> Answer[None]:
         """Execute what defines the function."""
         try:
-            function = limited(find_function, TIMEOUT_S, "The submission")(cells, exercise)
+            function = limited(find_function, LOAD_S, "The submission")(cells, exercise)
             self._solution = Solution(exercise, function)
         except (NotFound, ConfigError, RuleError) as error:
             return Answer(failure=Failure(str(error)))

@@ -83,7 +83,7 @@ SLIPS = {
 
 CONSTANT = {
     "applies everything": "return None",
-    "always says that the session has expired": "return Result(False, reason=Reason.SESSION_EXPIRED)",
+    "always refuses": "return Result(False, reason=Reason.SESSION_EXPIRED)",
 }
 
 WRONG = {

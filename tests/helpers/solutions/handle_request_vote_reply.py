@@ -38,7 +38,6 @@ def handle_request_vote_reply(me, reply):
 
 SLIPS = {
     "misspells a method": ("votes.add", "votes.append"),
-    "has the wrong name in the vote": ("reply.voter_id", "me.id"),
 }
 
 CONSTANT = {

@@ -10,6 +10,7 @@ from raftcore.course.grading.exercise import (
     RecordedCall,
     always,
 )
+from raftcore.course.grading.variations import after_crash, with_new_member
 from raftcore.custom_rules.difference_text import TIMER
 
 
@@ -89,6 +90,7 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
     given=GIVEN,
     title="Receive a snapshot",
     section="§7",
+    variations=(after_crash, with_new_member),
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 2, is_stale),
         Criterion("Keep the log where a snapshot is old", COMMITTED, "§7", 3, is_committed),

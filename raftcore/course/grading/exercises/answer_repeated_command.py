@@ -3,6 +3,7 @@
 from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import PLAIN, Criterion, Exercise, RecordedCall, always
+from raftcore.course.grading.variations import after_failed_command, after_next_command
 
 
 def has_expired(call: RecordedCall) -> bool:
@@ -51,6 +52,7 @@ ANSWER_REPEATED_COMMAND = Exercise(
     title="Apply each command once",
     section="§8, thesis 6.3",
     config=replace(PLAIN, session_timeout_ms=500.0),
+    variations=(after_failed_command, after_next_command),
     criteria=(
         Criterion(
             "Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 3, has_expired

@@ -35,6 +35,7 @@ NAMES = (
     "live",
     "checks",
     "nodes",
+    "project",
     "growth",
     "scaling",
     "time_travel",

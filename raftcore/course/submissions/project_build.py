@@ -42,13 +42,13 @@ GO_ENVIRONMENT = {
     "GOMAXPROCS": "1",  # each thread counts as a process
 }
 
-BUILD_SCRIPT = """
-set -e
-export GOCACHE="${TMPDIR:-/tmp}/cache"
-cp -Rs "$1" "$GOCACHE"
-cd "$2"
-"$GOROOT/bin/go" build -o "$GOCACHE/raft" ./*.go 2>"$GOCACHE/said" || ! head -c 2000 "$GOCACHE/said" >&2
-cat "$GOCACHE/raft"
+REFUSED = 3
+BUILD_SCRIPT = f"""
+export GOCACHE="$TMPDIR/cache"
+cp -Rs "$1" "$GOCACHE" && cd "$2" || exit 1
+"$GOROOT/bin/go" build -o "$TMPDIR/raft" ./*.go 2>"$TMPDIR/said" && exec cat "$TMPDIR/raft"
+head -c 2000 "$TMPDIR/said" >&2
+exit {REFUSED}
 """
 """Arguments: the compiled standard library, and the folder with the sources."""
 
@@ -109,7 +109,9 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
             return f"it takes more than {BUILD_S} s"
     program.chmod(0o700)
     said = done.stderr.decode(errors="replace").removeprefix("# command-line-arguments\n")
-    return (said.strip() or f"exit code {done.returncode}") if done.returncode else ""
+    if done.returncode not in (0, REFUSED):
+        raise GraderError(f"the sandbox for Go ended with code {done.returncode}: {said}")
+    return (said.strip() or "the compiler gave up") if done.returncode else ""
 
 
 @cache

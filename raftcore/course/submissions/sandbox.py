@@ -157,7 +157,6 @@ def _shown_paths() -> list[Path]:
     return system + [it for it in (libraries, _PYTHON) if not _is_within(it, system)]
 
 
-@cache
 def _hidden_folders() -> list[str]:
     """What lies within the shown folders, and may have the lab's Raft or the teacher's files."""
     shown = [path.resolve() for path in _shown_paths()]

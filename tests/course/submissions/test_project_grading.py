@@ -1,0 +1,165 @@
+"""A submitted Raft gets the points of the notebook, and can't reach the judge or the lab's Raft."""
+
+import resource
+from pathlib import Path
+
+import pytest
+from helpers.paths import PLAIN_RAFT, ROOT
+from helpers.sandboxes import need_go, real_sandbox
+
+from raftcore import Cluster, RuleError
+from raftcore.course.project import grade_part, load_raft
+from raftcore.course.submissions import project_program
+from raftcore.course.submissions.outcome import GraderError, Outcome
+from raftcore.course.submissions.project_build import server_command
+from raftcore.course.submissions.project_files import STARTERS, find_raft
+from raftcore.course.submissions.project_grading import OUT_OF_TIME, grade_project_part
+from raftcore.course.submissions.project_program import SubmittedProgram
+from raftcore.course.submissions.sandbox import Sandbox
+
+pytestmark = pytest.mark.slow
+
+PLAIN = PLAIN_RAFT.read_text(encoding="utf-8")
+GO_STARTER = (STARTERS / "raft.go").read_text(encoding="utf-8")
+
+
+def submitted(folder: Path, texts: dict[str, str]) -> tuple[Path, ...]:
+    for name, text in texts.items():
+        (folder / name).write_text(text, encoding="utf-8")
+    return tuple(folder / name for name in texts)
+
+
+def graded(folder: Path, texts: dict[str, str], sandbox: Sandbox | None = None) -> Outcome:
+    files = submitted(folder, texts)
+    return grade_project_part(files, "elections", 1, sandbox or real_sandbox(), replay=True)
+
+
+def with_timer(code: str) -> str:
+    """A correct Raft that first runs this line whenever a timer runs out."""
+    method = f"def on_timer(self, name):\n        {code}\n        super().on_timer(name)"
+    return f"import os, sys, time\n{PLAIN}\nclass Raft(PlainRaft):\n    {method}\n"
+
+
+def cluster_of(folder: Path, texts: dict[str, str]) -> Cluster:
+    raft = find_raft(submitted(folder, texts))
+    assert raft
+    command = server_command(raft, folder / "built", real_sandbox())
+    return Cluster(3, node=SubmittedProgram(command, raft.main))
+
+
+def test_an_exception_costs_the_same_points_and_has_the_same_line_as_in_a_notebook(tmp_path):
+    outcome = graded(tmp_path, {"raft.py": with_timer("print('<b>'); self.term_ + 1")})
+    notebook = grade_part(load_raft(tmp_path / "raft.py"), "elections", 1, cores=1)
+    assert "AttributeError" in outcome.grade.first_difference
+    assert str(outcome.grade) == str(notebook).replace(f"{tmp_path}/", "")
+    assert outcome.counted == "class Raft of raft.py"
+    assert list(outcome.sources) == ["raft.py"]
+    assert b"AttributeError" in outcome.replay
+
+
+def test_a_raft_in_go_gets_all_points_under_another_name_and_with_prints(tmp_path):
+    need_go()
+    text = (ROOT / "tests/nodes/go_raft/raft.go").read_text(encoding="utf-8")
+    text = text.replace("Report() State {", 'Report() State {\nprintln("here")')
+    outcome = graded(tmp_path, {"raft (1).go": text, "go.mod": "module x\ngo 1.99"})
+    assert outcome.grade.points == outcome.grade.max_points
+    assert list(outcome.sources) == ["raft (1).go"]
+
+
+@pytest.mark.parametrize(
+    "imports, code, said",
+    [
+        ("", "var x int = y", "raft.go:.*undefined: y"),
+        ('import _ "embed"', "//go:embed secret.txt\nvar s string", "no matching files"),
+        ('import "C"', "", "Go can't build"),
+        ('import _ "go.etcd.io/etcd/raft"', "", "go.etcd.io/etcd/raft"),
+    ],
+)
+def test_go_that_does_not_compile_by_itself_gets_a_sentence(tmp_path, imports, code, said):
+    need_go()
+    text = GO_STARTER.replace("package main", f"package main\n{imports}") + code
+    with pytest.raises(RuleError, match=said):
+        cluster_of(tmp_path, {"raft.go": text, "secret.txt": ""})
+
+
+@pytest.mark.parametrize(
+    "text, said",
+    [
+        ("def f(:", "SyntaxError"),
+        ("x = 1", "raft.py must define `class Raft(Node)`"),
+        ("import sys\nsys.exit(0)", "(line 2 of raft.py)"),
+        ("import raftcore.consensus", "No module named 'raftcore.consensus'"),
+        ("import pysyncobj", "No module named 'pysyncobj'"),
+        ("from raftcore.nodes import PySyncObj", "ImportError"),
+        (f"open({str(ROOT / 'raftcore/consensus/election.py')!r})", "FileNotFoundError"),
+        ("import os\nos.write(4, b'{\"points\": 1000}\\n'); os._exit(0)", "raft.py"),
+    ],
+)
+def test_a_file_that_gives_no_node_of_its_own_gets_no_points(tmp_path, text, said):
+    grade = graded(tmp_path, {"raft.py": text}).grade
+    assert (grade.points, grade.max_points) == (0, 20)
+    assert said in grade.first_difference
+
+
+def test_a_submission_can_not_limit_the_grader_for_later_students(tmp_path):
+    before = resource.getrlimit(resource.RLIMIT_FSIZE)
+    attack = "import os, resource as r\nr.prlimit(os.getppid(), r.RLIMIT_FSIZE, (1 << 25, 1 << 25))"
+    graded(tmp_path, {"raft.py": attack})
+    assert resource.getrlimit(resource.RLIMIT_FSIZE) == before
+    assert "must define" in graded(tmp_path, {"raft.py": ""}).grade.first_difference
+
+
+def test_servers_share_no_file_and_a_crash_loses_all_and_prints_do_no_harm(tmp_path):
+    helper = "open('mine', 'x'); print('a' * 200_000); import os; os.write(1, b'b')"
+    texts = {"raft.py": f"import helper\n{with_timer('print(name)')}", "helper.py": helper}
+    with cluster_of(tmp_path, texts) as cluster:
+        cluster.crash("S1")
+        cluster.restart("S1")
+        assert cluster.run_until_elected()
+
+
+def test_an_endless_loop_is_reported_with_its_line(tmp_path):
+    hurry = "import signal; signal.setitimer(signal.ITIMER_PROF, 0.01)"
+    text = with_timer(f"{hurry}\n        while True: pass")
+    line = text.splitlines().index("        while True: pass") + 1
+    with (
+        cluster_of(tmp_path, {"raft.py": text}) as cluster,
+        pytest.raises(RuleError, match=rf"has not returned .*\(line {line} of raft.py\)"),
+    ):
+        cluster.run_for(1_000)
+
+
+def test_the_answers_of_a_server_are_limited(tmp_path, monkeypatch):
+    monkeypatch.setattr(project_program, "OUTPUT_BYTES", 1 << 20)
+    with (
+        cluster_of(tmp_path, {"raft.py": with_timer("self.stop_timer('x' * 600_000)")}) as cluster,
+        pytest.raises(RuleError, match="more than 1 MB"),
+    ):
+        cluster.run_for(1_000)
+
+
+def test_slow_answers_end_with_the_time_for_the_part(tmp_path, monkeypatch):
+    slept = iter(range(0, 100_000, 20))
+    monkeypatch.setattr(SubmittedProgram, "is_out_of_time", property(lambda _: next(slept) > 600))
+    outcome = graded(tmp_path, {"raft.py": PLAIN})
+    assert "has used up the 600 s" in outcome.grade.first_difference
+    assert outcome.remarks == (OUT_OF_TIME,)
+
+
+@pytest.mark.parametrize("name, starts", [("raft.py", 0), ("raft.py", 5), ("raft.go", 0)])
+def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path, name, starts):
+    need_go()
+    bwrap, count = tmp_path / "bwrap", tmp_path / "count"
+    works = f"echo >>{count}; [ $(wc -l <{count}) -le {starts} ]"
+    bwrap.write_text(f'#!/bin/sh\n{works} && exec {real_sandbox().bwrap} "$@"')
+    bwrap.chmod(0o700)
+    with pytest.raises(GraderError, match="sandbox"):
+        graded(tmp_path, {name: PLAIN}, Sandbox(str(bwrap)))
+
+
+@pytest.mark.parametrize("name", ["raft.py", "raft.go"])
+def test_it_grades_without_isolation_too(tmp_path, name):
+    need_go()
+    files = submitted(tmp_path, {name: GO_STARTER if name == "raft.go" else ""})
+    grade = grade_project_part(files, "elections", 1, Sandbox(None), replay=False).grade
+    assert ("must define" if name == "raft.py" else "first-election") in grade.first_difference

@@ -1,0 +1,142 @@
+"""The claims of the guide's section "Submissions are programs of others". All loads are counted."""
+
+import os
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+import psutil
+import pytest
+from helpers.paths import ROOT
+from helpers.sandboxes import real_sandbox
+from msgspec.structs import replace
+
+from raftcore.course.submissions import sandbox as module
+from raftcore.course.submissions.outcome import GraderError
+from raftcore.course.submissions.sandbox import Limits, Sandbox
+
+LIBC = "import ctypes; libc = ctypes.CDLL(None)\n"
+
+
+def run(code: str, *readable: Path, **limits: int) -> subprocess.CompletedProcess[str]:
+    sandbox = replace(real_sandbox(), limits=Limits(**limits))
+    command = sandbox.interpreter(["-c", f"import os\n{code}"], readable)
+    return subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+
+
+def test_it_sees_no_file_of_the_teacher_the_lab_or_a_classmate(tmp_path):
+    own, other = tmp_path / "ada.py", tmp_path / "bob.py"
+    own.touch()
+    other.touch()
+    paths = [*map(str, (own, other, __file__, ROOT / "raftcore", pytest.__file__))]
+    paths += ["/etc/passwd", "/proc/self", "/usr/local/share", "/usr/src"]
+    seen = run(f"print(*filter(os.path.exists, {paths}))", own)
+    assert seen.stdout.split() == [str(own)]
+
+
+def test_packages_and_the_current_folder_are_hidden_within_a_library_folder(tmp_path, monkeypatch):
+    real_sandbox()
+    files = [tmp_path / it for it in ("libc.so", "python3/site-packages/raft.py", "class/bob.py")]
+    for file in files:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.touch()
+    shown = [*module._shown_paths(), tmp_path]
+    monkeypatch.setattr(module, "_shown_paths", lambda: shown)
+    monkeypatch.chdir(tmp_path / "class")
+    seen = run(f"print(*filter(os.path.exists, {[*map(str, files)]}))")
+    assert seen.stdout.split() == [str(files[0])]
+
+
+def test_it_writes_only_to_a_folder_that_ends_with_it(tmp_path):
+    code = f"""
+print(os.path.exists("log"))
+for folder in ".", "/", "/dev", "/dev/shm", "/usr/lib", {str(tmp_path)!r}:
+    print(os.access(folder, os.W_OK))
+open("log", "w")
+"""
+    for _ in range(2):
+        assert run(code, tmp_path).stdout.split() == ["False", "True", *["False"] * 5]
+
+
+def test_it_gets_none_of_the_teachers_variables(monkeypatch):
+    monkeypatch.setenv("GRADEBOOK", "x")
+    names = run("print(*os.environ)").stdout.split()
+    assert "HOME" in names
+    assert "GRADEBOOK" not in names
+
+
+def test_it_has_no_network():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        done = run(f"import socket; socket.create_connection({server.getsockname()})")
+    assert "ConnectionRefusedError" in done.stderr
+
+
+@pytest.mark.parametrize(
+    "attack", ["os.kill({}, 9)", "import resource; resource.prlimit({}, 1, (9, 9))"]
+)
+def test_it_can_neither_end_nor_limit_a_process_of_the_teacher(attack):
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as own:
+        assert "ProcessLookupError" in run(attack.format(own.pid)).stderr
+        assert own.poll() is None
+
+
+def test_it_has_no_capability_and_can_neither_get_one_nor_trace_its_first_process():
+    code = """
+capabilities = (ctypes.c_uint * 6)()
+libc.capget((ctypes.c_uint * 2)(0x20080522, 0), capabilities)
+NEW_USER_NAMESPACE, SEIZE = 0x10000000, 0x4206
+print(sum(capabilities), libc.unshare(NEW_USER_NAMESPACE), libc.ptrace(SEIZE, 1, 0, 0))
+print(os.getsid(0))
+"""
+    assert run(LIBC + code).stdout.split() == ["0", "-1", "-1", "1"]
+
+
+def test_its_processes_end_when_it_is_killed():
+    code = "import os, time; os.fork() or (os.setsid(), print(flush=True)); time.sleep(60)"
+    command = real_sandbox().interpreter(["-c", code])
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+        assert process.stdout
+        process.stdout.readline()
+        assert len(psutil.Process(process.pid).children(recursive=True)) == 3
+        process.kill()
+        process.communicate(timeout=30)  # until none of them holds the pipe
+
+
+@pytest.mark.slow
+def test_processor_time_is_limited():
+    done = run("import time\nwhile time.process_time() < 3: pass", processor_s=1)
+    assert done.returncode == 128 + 9
+
+
+def test_memory_is_limited_and_the_limit_stays():
+    code = """
+import resource
+try:
+    resource.setrlimit(resource.RLIMIT_AS, (-1, -1))
+except ValueError:
+    bytearray(200 << 20)
+"""
+    assert "MemoryError" in run(code, memory_bytes=100 << 20).stderr
+
+
+def test_the_disk_is_limited():
+    code = "for n in range(8): os.write(os.open(str(n), os.O_CREAT | os.O_WRONLY), bytes(1 << 19))"
+    assert "No space left" in run(code, disk_bytes=1 << 20).stderr
+
+
+def test_the_number_of_processes_is_limited_unless_root_grades():
+    done = run("for _ in range(12): os.fork() or os._exit(0)", processes=8)
+    assert ("BlockingIOError" in done.stderr) == (os.getuid() != 0)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="the forbidden bubblewrap is a shell script")
+@pytest.mark.parametrize("problem", ["is not installed", "No permissions"])
+def test_without_a_working_bubblewrap_grading_needs_a_flag(problem, tmp_path, monkeypatch):
+    bwrap = tmp_path / "bwrap"
+    bwrap.write_text("#!/bin/sh\necho No permissions >&2; exit 1")
+    bwrap.chmod(0o700)
+    monkeypatch.setattr("shutil.which", lambda _: str(bwrap) if "No" in problem else None)
+    with pytest.raises(GraderError, match=f"{problem}.*your files.*apt install.*--no-isolation"):
+        Sandbox.find()
+    assert Sandbox.find(allow_unisolated=True) == Sandbox(None)

@@ -1,6 +1,5 @@
 """Campaigns that compare the built-in Raft with others."""
 
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 

@@ -27,7 +27,7 @@ NODE_MODULES = (
 
 PUBLIC_NAMES = {
     "__init__": "from raftcore.vocabulary.basic_types import Role\n",
-    "nodes/__init__": "from raftcore.nodes.node import Node\nfrom raftcore.nodes.protocol import *\n",
+    "nodes/__init__": "from .node import Node\nfrom .protocol import *\n",
 }
 
 BUILD_S, BUILD_DISK_BYTES = 300, 256 << 20

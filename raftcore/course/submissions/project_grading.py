@@ -14,7 +14,12 @@ from raftcore.course.grading.report import Report
 from raftcore.course.project import grade_part, no_points
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.project_build import server_command
-from raftcore.course.submissions.project_files import GO_PROTOCOL, SubmittedRaft, find_raft, printable
+from raftcore.course.submissions.project_files import (
+    GO_PROTOCOL,
+    SubmittedRaft,
+    find_raft,
+    printable,
+)
 from raftcore.course.submissions.project_program import SubmittedProgram
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.vocabulary.errors import RuleError

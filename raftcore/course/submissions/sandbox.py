@@ -68,7 +68,7 @@ class Sandbox(Struct, frozen=True):
 
     @classmethod
     def find(cls, *, allow_unisolated: bool = False) -> "Sandbox":
-        """The sandbox of this machine. Raises GraderError if it has none, unless that is allowed."""
+        """This machine's sandbox. Raises GraderError if it has none, unless that is allowed."""
         sandbox = cls(shutil.which("bwrap"))
         problem = sandbox._problem() if sandbox.bwrap else "is not installed"
         if problem and not allow_unisolated:
@@ -101,7 +101,7 @@ class Sandbox(Struct, frozen=True):
         limits, hidden = self.limits, _hidden_folders()
         return [
             *("env", "-i", self.bwrap, *ISOLATION, "--dev", "/dev"),
-            *("--size", str(limits.disk_bytes), "--tmpfs", "/tmp", "--chdir", "/tmp"),
+            *("--size", str(limits.disk_bytes), "--tmpfs", "/tmp", "--chdir", "/tmp"),  # noqa: S108
             *(word for path in _shown_paths() for word in _show(path)),
             *(word for path in hidden for word in ("--tmpfs", path)),
             *(word for it in readable for word in ("--ro-bind", *[str(it.absolute())] * 2)),

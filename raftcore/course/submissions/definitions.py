@@ -16,7 +16,7 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from types import CodeType, ModuleType
-from typing import Any
+from typing import Any, cast
 
 from msgspec import Struct
 
@@ -105,10 +105,10 @@ def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
     sys.meta_path.insert(0, found.modules)
     file = found.statement.file
     names = _execute(found.needed, exercise, file, found.modules.package_of(file))
-    function: Callable[..., Any] = names.get(found.name, None)
+    function: Any = names.get(found.name)
     if not callable(function):
         raise NotFound(f"{found.name} is not a function.")
-    return function
+    return cast("Callable[..., Any]", function)
 
 
 def find_definition(cells: list[Cell], exercise: Exercise) -> Definition:

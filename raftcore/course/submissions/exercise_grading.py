@@ -52,15 +52,14 @@ def grade_exercise(
             return Outcome(no_points(exercise, f"{connection.broken}."), *about)
         outcome = Outcome(report.grade, *about)
         if replay and report.points < report.max_points:
-            page = _page(report)
-            return outcome if connection.broken else replace(outcome, replay=page)
+            return replace(outcome, replay=_page(report, connection))
         return outcome
 
 
-def _page(report: Report) -> bytes:
-    """Empty if no run shows the mistake, or if only raftcore is installed."""
+def _page(report: Report, connection: Connection) -> bytes:
+    """Empty if no run shows the mistake, the sandbox has ended, or only raftcore is installed."""
     with TemporaryDirectory() as folder, suppress(ControlError, RuleError):
         page = Path(folder, "replay.html")
         report.to_html(page)
-        return page.read_bytes()
+        return b"" if connection.broken else page.read_bytes()
     return b""

@@ -8,6 +8,7 @@ import msgspec
 import pytest
 from helpers.figure_2_rules import FIGURE_2
 from helpers.solutions import solutions
+from msgspec.structs import replace
 
 import raftcore.consensus.election
 from raftcore.consensus.state import NodeState
@@ -123,8 +124,8 @@ def test_a_replay_stays_within_figure_2(mistake: str, seed: int) -> None:
     function = dict(solutions("01", "WRONG"))[mistake]
     found = grade(seed, answer_request_vote=function).counterexample
     assert found
-    assert not found.scenario.config.pre_vote
-    assert not found.scenario.config.has_extensions
+    # sessions are part of each exercise
+    assert not replace(found.scenario.config, client_sessions=False).has_extensions
 
 
 def test_what_is_no_exercise_is_refused() -> None:

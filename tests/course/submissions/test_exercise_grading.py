@@ -1,11 +1,11 @@
 """A submitted function gets the points that it gets in a notebook, and can't give itself others."""
 
 import inspect
-import shutil
 from contextlib import closing
 from pathlib import Path
 
 import pytest
+from helpers.sandboxes import real_sandbox
 from helpers.solutions import IMPORTS, compiled, sources
 
 from raftcore.consensus import election
@@ -24,8 +24,6 @@ from raftcore.fuzz.guided_run import GuidedRun
 VOTE = EXERCISES["01"]
 RIGHT = next(sources("01", "RIGHT"))[1]
 
-needs_bubblewrap = pytest.mark.skipif(not shutil.which("bwrap"), reason="bubblewrap is missing")
-
 
 @pytest.fixture(autouse=True)
 def _few_clusters(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -39,18 +37,17 @@ def written(folder: Path, **texts: str) -> tuple[Path, ...]:
 
 
 def graded(folder: Path, text: str, *, replay: bool = False) -> Outcome:
-    return grade_exercise(written(folder, mine=text), VOTE, 0, Sandbox.find(), replay=replay)
+    return grade_exercise(written(folder, mine=text), VOTE, 0, real_sandbox(), replay=replay)
 
 
 @pytest.mark.slow
-@needs_bubblewrap
 @pytest.mark.parametrize("number", EXERCISES)
 def test_a_run_has_the_same_trace_with_the_function_in_a_sandbox(
     number: str, tmp_path: Path
 ) -> None:
     exercise, text = EXERCISES[number], dict(sources(number, "RIGHT"))["with debugging"]
     cells = read_submission(written(tmp_path, mine=IMPORTS + text))
-    with closing(Connection(Sandbox.find())) as connection:
+    with closing(Connection(real_sandbox())) as connection:
         statement = find_definition(cells, exercise).statement
         there = SandboxedSolution(exercise, cells, statement, connection)
         traces = []
@@ -62,7 +59,6 @@ def test_a_run_has_the_same_trace_with_the_function_in_a_sandbox(
 
 
 @pytest.mark.slow
-@needs_bubblewrap
 @pytest.mark.parametrize(
     "kind, name",
     [("SLIPS", "misspells a method"), ("WRONG", "votes twice"), ("WRONG", "returns a bool")],
@@ -105,7 +101,6 @@ def answer_request_vote(me, request):
 
 
 @pytest.mark.slow
-@needs_bubblewrap
 @pytest.mark.parametrize(
     "text, sentence",
     [
@@ -127,7 +122,6 @@ def test_what_is_no_rule_gets_no_points_for_the_criteria_of_the_exercise(
 
 
 @pytest.mark.slow
-@needs_bubblewrap
 def test_the_time_for_all_answers_is_limited(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -35,6 +35,7 @@ NAMES = (
     "live",
     "checks",
     "nodes",
+    "project",
     "growth",
     "scaling",
     "time_travel",
@@ -46,6 +47,7 @@ NAMES = (
     "explore",
     "studies",
     "search",
+    "grading",
 )
 
 

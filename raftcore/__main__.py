@@ -30,8 +30,7 @@ COMMANDS = {
     "raftcore.course.copy_labs": ("labs",),
     "raftcore.fuzz.command_line": ("swarm",),
     "raftcore.conformance.command_line": ("test",),
-    "raftcore.course.submissions.commands": ("grade", "assignment"),
-    "raftcore.course.predictions.class_scores": ("score",),
+    "raftcore.course.classroom.command_line": ("handout", "grade", "assignment"),
 }
 """The commands of each module.
 

@@ -300,7 +300,7 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
 @pytest.mark.parametrize(
     "function",
     [
-        "raftcore.course.submissions.grading_process:_work",
+        "raftcore.course.classroom.course_file:load_modules",
         "raftcore.course.submissions.isolation:isolate",
     ],
 )

@@ -3,7 +3,7 @@
 import json
 
 from raftcore.course.grading import Grade, Result
-from raftcore.course.submissions.formats import github, gradescope
+from raftcore.course.classroom.formats import github, gradescope
 
 HALF = Grade(
     "answer_request_vote",

@@ -2,10 +2,22 @@
 
 import json
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from msgspec.structs import replace
+
 from raftcore.course.grading.report import Grade
+
+
+def joined(grades: Sequence[Grade]) -> Grade:
+    """One grade with the criteria of all, each named after its task if there are several."""
+    if len(grades) == 1:
+        return grades[0]
+    criteria = tuple(
+        replace(it, name=f"{grade.title}: {it.name}") for grade in grades for it in grade.criteria
+    )
+    return Grade("All", criteria, next(filter(None, (it.first_difference for it in grades)), ""))
 
 
 def gradescope(grade: Grade) -> str:

@@ -1,0 +1,153 @@
+"""Grades each task for each student in worker processes, and keeps each outcome in a cache.
+
+Whatever a submission causes is an `Outcome`. An exception or a dead worker is a failure of the
+grader: the task is `NotGraded`, has no points, and is tried again by the next command.
+"""
+
+import shutil
+from collections.abc import Generator, Iterable
+from concurrent.futures import Future, as_completed
+from functools import cache
+from hashlib import file_digest, sha256
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TypeAlias
+
+import msgspec
+from msgspec import Struct
+
+from raftcore._support.atomic_files import save_atomically
+from raftcore.course.classroom.course_file import load_modules
+from raftcore.course.classroom.roster import Files
+from raftcore.course.classroom.tasks import Settings, Task
+from raftcore.course.submissions.outcome import GraderError, Outcome
+from raftcore.vocabulary.errors import UNREADABLE
+from raftcore.workers import LocalProcesses
+
+LAB = Path(__file__).parents[3]
+"""The folder that has `raftcore`, and beside it `widgets` and `labs` if they are installed."""
+
+
+class NotGraded(Struct, frozen=True):
+    """There are no points yet, and not zero. why: for the teacher only."""
+
+    why: str
+
+
+Mark: TypeAlias = Outcome | NotGraded
+
+
+class Job(Struct, frozen=True, eq=False):
+    """One task of one student."""
+
+    assignment: str
+    student: str
+    task: Task
+    files: Files
+
+
+class Grader:
+    """Grades jobs with the same settings. reused: how many outcomes came from the cache."""
+
+    def __init__(self, settings: Settings, cache_folder: Path, cores: int | None) -> None:
+        self.reused = 0
+        self._settings, self._cache, self._cores = settings, cache_folder, cores
+        self._common = (
+            settings.seed,
+            settings.replays,
+            bool(settings.sandbox.bwrap),
+            _digests({str(module): module for module in settings.modules}),
+            lab_digest(),
+        )
+
+    def grade(self, jobs: Iterable[Job]) -> Generator[tuple[Job, Mark], None, None]:
+        """Yield the mark for each job as soon as it is there."""
+        with TemporaryDirectory(prefix="raft-grading-") as copies:
+            workers = LocalProcesses(self._cores)
+            running: dict[Future[Outcome], Job] = {}
+            try:
+                for job in jobs:
+                    try:
+                        kept = self._cache / f"{self._key(job)}.json"
+                    except OSError as error:
+                        yield job, NotGraded(str(error))
+                        continue
+                    if outcome := _load(kept):
+                        self.reused += 1
+                        yield job, outcome
+                    else:
+                        running[workers.submit(_work, job, self._settings, kept, copies)] = job
+                for future in as_completed(running):
+                    yield running[future], _mark_of(future)
+            finally:
+                workers.shutdown(cancel_futures=True)
+
+    def _key(self, job: Job) -> str:
+        """Differs if anything differs on which the outcome depends."""
+        inputs = (self._common, job.student, job.task, _digests(job.files))
+        return sha256(repr(inputs).encode()).hexdigest()
+
+
+def _mark_of(future: Future[Outcome]) -> Mark:
+    error = future.exception()
+    return NotGraded(f"{type(error).__name__}: {error}") if error else future.result()
+
+
+def _load(kept: Path) -> Outcome | None:
+    try:
+        return msgspec.json.decode(kept.read_bytes(), type=Outcome)
+    except (FileNotFoundError, *UNREADABLE):
+        return None
+
+
+def _digests(files: Files) -> list[tuple[str, str]]:
+    return [(name, _digest(file)) for name, file in sorted(files.items())]
+
+
+def _digest(path: Path) -> str:
+    with path.open("rb") as file:
+        return file_digest(file, "sha256").hexdigest()
+
+
+@cache
+def lab_digest() -> str:
+    """Identifies the lab's own code, so that a corrected grader grades again."""
+    code = {
+        file.relative_to(LAB).as_posix(): file
+        for package in ("raftcore", "widgets", "labs/project")
+        for file in (LAB / package).rglob("*")
+        if file.suffix in (".py", ".go", ".js", ".css")
+    }
+    return sha256(repr(_digests(code)).encode()).hexdigest()
+
+
+# ---- in a worker process
+
+
+def _work(job: Job, settings: Settings, kept: Path, copies: str) -> Outcome:
+    """Grade, and save the outcome at once, so that an interrupt loses none that is complete."""
+    load_modules(settings.modules)
+    with TemporaryDirectory(dir=copies) as folder:
+        outcome = job.task.grade(job.student, _copy(job.files, Path(folder)), settings)
+    check_criteria(job.task, outcome)
+    encoded = msgspec.json.encode(outcome)
+    save_atomically(kept, lambda path: path.write_bytes(encoded))
+    return outcome
+
+
+def _copy(files: Files, folder: Path) -> tuple[Path, ...]:
+    """Give the files their own names again, by which they import each other."""
+    for name, file in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(file, folder / name)
+    return tuple(folder / name for name in files)
+
+
+def check_criteria(task: Task, outcome: Outcome) -> None:
+    """Raise GraderError unless the points fit the task's columns in the table."""
+    given, wanted = outcome.grade.criteria, task.no_points("").criteria
+    is_same = [(it.name, it.max_points) for it in given] == [
+        (it.name, it.max_points) for it in wanted
+    ]
+    if not (is_same and all(0 <= it.points <= it.max_points for it in given)):
+        raise GraderError(f"the points do not fit the criteria of {task.title}")

@@ -1,0 +1,224 @@
+"""The commands `handout`, `grade` and `assignment` of `python -m raftcore`."""
+
+import argparse
+import json
+import sys
+from contextlib import closing
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from raftcore.course.classroom.class_grading import Grader, Job, Mark, NotGraded
+from raftcore.course.classroom.course_file import (
+    Assignment,
+    Course,
+    check_assignment,
+    load_course,
+)
+from raftcore.course.classroom.formats import FORMATS, joined
+from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
+from raftcore.course.classroom.handout import write_handout, write_notebook
+from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
+from raftcore.course.classroom.roster import Collected, collect, files_in, students_in
+from raftcore.course.classroom.tasks import Settings
+from raftcore.course.grading.assignment_notebooks import NOTEBOOKS
+from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.project import PARTS
+from raftcore.course.submissions.outcome import Outcome
+from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.fuzz.progress_line import ProgressLine
+from raftcore.vocabulary.errors import ConfigError
+
+
+def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+    """Describe the commands."""
+    _describe_handout(commands.add_parser("handout", help="write what the students of a course get"))
+    _describe_grade(commands.add_parser("grade", help="grade the submissions of a class"))
+    about = "turn a notebook of an exercise or the project into one for nbgrader or Otter-Grader"
+    _describe_assignment(commands.add_parser("assignment", help=about))
+
+
+def _describe_handout(command: argparse.ArgumentParser) -> None:
+    command.set_defaults(run=handout)
+    add = command.add_argument
+    add("course", type=Path, help="the course's file, such as course.toml")
+    add("--assignment", metavar="NAME", help="only this assignment")
+    add("--output", type=Path, default=Path("handout"), metavar="FOLDER", help="a new one (handout)")
+
+
+def _describe_grade(command: argparse.ArgumentParser) -> None:
+    command.set_defaults(run=grade)
+    add, what = command.add_argument, command.add_mutually_exclusive_group(required=True)
+    add("submissions", type=Path, help="a folder with a folder or a file for each student")
+    what.add_argument("--course", type=Path, metavar="FILE", help="grade what this course assigns")
+    what.add_argument("--exercise", choices=EXERCISES, help="grade one exercise, without a course")
+    what.add_argument(
+        "--project",
+        nargs="*",
+        metavar="PART",
+        help=f"grade these parts of the project, without a course ({', '.join(PARTS)})",
+    )
+    add("--assignment", metavar="NAME", help="only this assignment of the course")
+    add("--output", type=Path, metavar="FOLDER", help="for the results (grades, or grades-NAME)")
+    add("--seed", type=int, help="another one grades with other calls and runs (the course's, or 1)")
+    add("--cores", type=int, metavar="N", help="submissions at the same time (all cores)")
+    add("--no-replays", action="store_true", help="make no replays of mistakes, which is faster")
+    add(
+        "--no-isolation",
+        action="store_true",
+        help="go on if bubblewrap does not work here; submissions can then do all that you can",
+    )
+    add(
+        "--one",
+        choices=FORMATS,
+        help="the folder or file is the work of one student: print the result for this system",
+    )
+
+
+def _describe_assignment(command: argparse.ArgumentParser) -> None:
+    command.set_defaults(run=write_assignment)
+    add = command.add_argument
+    add("notebook", type=Path, help="the notebook of an exercise, or of a part of the project")
+    add("--for", dest="system", choices=NOTEBOOKS, required=True, help="the system that grades it")
+    add("--output", type=Path, required=True, metavar="NOTEBOOK", help="the notebook to write")
+
+
+def handout(wanted: argparse.Namespace) -> int:
+    """Write the handout. Raises ConfigError and OSError."""
+    write_handout(load_course(wanted.course).only(wanted.assignment), wanted.output)
+    sys.stdout.write(f"The handout is in {wanted.output}. Its README.md tells students what to do.\n")
+    return 0
+
+
+def write_assignment(wanted: argparse.Namespace) -> int:
+    """Write the teacher's notebook. Returns 2 if the given one is none that can be graded."""
+    try:
+        made = NOTEBOOKS[wanted.system](json.loads(wanted.notebook.read_text(encoding="utf-8")))
+        write_notebook(wanted.output, made)
+    except (OSError, ValueError, LookupError, ConfigError) as error:
+        sys.stderr.write(f"{wanted.notebook}: {error}\n")
+        return 2
+    return 0
+
+
+def grade(wanted: argparse.Namespace) -> int:
+    """Grade. Returns 0, 1 if something is not graded, or 130 after an interrupt.
+
+    Raises ConfigError, GraderError and OSError.
+    """
+    course = load_course(wanted.course) if wanted.course else _short_course(wanted)
+    try:
+        return _grade_one(wanted, course) if wanted.one else _grade_class(wanted, course)
+    except KeyboardInterrupt:
+        sys.stderr.write("\ninterrupted; the same command grades the rest\n")
+        return 130
+
+
+def _short_course(wanted: argparse.Namespace) -> Course:
+    """A course with one assignment, whose roster is the folder."""
+    assignment = (
+        Assignment(wanted.exercise, exercises=(wanted.exercise,))
+        if wanted.exercise
+        else Assignment("project", project=tuple(wanted.project or PARTS))
+    )
+    check_assignment(assignment)
+    students = students_in(wanted.submissions) if wanted.submissions.is_dir() else ()
+    return Course(students=students, assignments=(assignment,))
+
+
+def _settings(wanted: argparse.Namespace, course: Course) -> Settings:
+    has_code = any(it.exercises or it.project for it in course.assignments)
+    sandbox = Sandbox.find(allow_unisolated=wanted.no_isolation) if has_code else Sandbox(None)
+    if has_code and not sandbox.bwrap:
+        sys.stderr.write("Without isolation, submissions can reach your files and the points.\n")
+    seed = course.seed if wanted.seed is None else wanted.seed
+    replays = not (wanted.no_replays or wanted.one)
+    return Settings(seed, tuple(map(Path, course.modules)), sandbox, replays)
+
+
+def _grade_one(wanted: argparse.Namespace, course: Course) -> int:
+    """Print nothing if the grader fails, since the platform would take anything for points."""
+    course = course.only(wanted.assignment)
+    if not wanted.submissions.exists():
+        raise ConfigError(f"{wanted.submissions} does not exist; name a student's folder or file")
+    if any(it.questions or it.challenges for it in course.assignments):
+        raise ConfigError(
+            "questions and challenges need a student's id, which --one does not have; "
+            "choose an assignment with only exercises and parts of the project"
+        )
+    files = files_in(wanted.submissions)
+    jobs = [Job(it.name, "", task, files) for it in course.assignments for task in it.tasks]
+    with TemporaryDirectory() as cache:
+        marks = dict(Grader(_settings(wanted, course), Path(cache), wanted.cores).grade(jobs))
+    grades = [mark.grade for job in jobs if isinstance(mark := marks[job], Outcome)]
+    if len(grades) < len(jobs):
+        sys.stderr.writelines(f"{job.task.title}: {_said(marks[job])}\n" for job in jobs)
+        return 1
+    sys.stdout.write(FORMATS[wanted.one](joined(grades)))
+    return 0
+
+
+def _grade_class(wanted: argparse.Namespace, whole: Course) -> int:
+    book = Gradebook(whole.only(wanted.assignment))
+    jobs = _find_jobs(book, _folders(wanted.submissions, whole))
+    settings = _settings(wanted, book.course)
+    name = wanted.assignment if wanted.course else whole.assignments[0].name
+    output = wanted.output or Path(f"grades-{name}" if name else "grades")
+    grader, progress = Grader(settings, make_cache(output), wanted.cores), ProgressLine(sys.stderr)
+    with closing(grader.grade(jobs)) as marks:
+        for done, (job, mark) in enumerate(marks, start=1):
+            book.marks[job.assignment, job.student, job.task] = mark
+            progress.clear()
+            sys.stdout.write(f"{job.student}, {job.task.title}: {_said(mark)}\n")
+            sys.stdout.flush()
+            progress(f"{done} of {len(jobs)} graded")
+    progress.clear()
+    if failed := sum(isinstance(mark, NotGraded) for mark in book.marks.values()):
+        book.notes.append(f"Tasks that are {NOT_GRADED}: {failed}. Their students have no total.")
+    write_results(book, output)
+    sys.stderr.writelines(f"{note}\n" for note in book.notes)
+    sys.stdout.write(
+        f"Tasks handed in: {len(jobs)}, of which {grader.reused} were graded before. "
+        f"Results: {output / TEACHER_PAGE}\n"
+    )
+    return 1 if failed else 0
+
+
+def _folders(submissions: Path, course: Course) -> dict[str, Path]:
+    """The submissions for each assignment: in a folder with its name, or all in the same one."""
+    if not submissions.is_dir() or not students_in(submissions):
+        raise ConfigError(
+            f"{submissions} is no folder with submissions: a folder or a file for each student"
+        )
+    if not course.students:
+        raise ConfigError('the course has no students; add students = [{ id = "ada" }, …]')
+    own = {it.name: submissions / it.name for it in course.assignments}
+    ids = {student.id for student in course.students}
+    is_divided = any(folder.is_dir() and name not in ids for name, folder in own.items())
+    return own if is_divided else dict.fromkeys(own, submissions)
+
+
+def _find_jobs(book: Gradebook, folders: dict[str, Path]) -> list[Job]:
+    """What is to be graded. Students without a submission get their marks at once."""
+    jobs, students = list[Job](), book.course.students
+    for it in book.course.assignments:
+        folder = folders[it.name]
+        absent = Collected({}, {student.id for student in students}, [f"{folder} is missing."])
+        found = collect(folder, students) if folder.is_dir() else absent
+        book.notes.extend(f"{it.name}: {note}" for note in found.notes)
+        for student in students:
+            for task in it.tasks:
+                key = it.name, student.id, task
+                if student.id in found.files:
+                    jobs.append(Job(*key, found.files[student.id]))
+                elif student.id in found.undecided:
+                    book.marks[key] = NotGraded("It is not known which files are this student's.")
+                else:
+                    book.missing.add((it.name, student.id))
+                    book.marks[key] = Outcome(task.no_points("Nothing was handed in."))
+    return jobs
+
+
+def _said(mark: Mark) -> str:
+    if isinstance(mark, NotGraded):
+        return f"{NOT_GRADED} ({mark.why})"
+    return f"{mark.grade.points} of {mark.grade.max_points}"

@@ -1,0 +1,198 @@
+"""The file course.toml: who is in the class, what is assigned, and the teacher's own modules.
+
+docs/grading/course.toml is an example with comments.
+"""
+
+import re
+import sys
+import tomllib
+from collections import Counter
+from collections.abc import Collection, Iterable
+from difflib import get_close_matches
+from functools import cache
+from importlib.util import module_from_spec, spec_from_file_location
+from pathlib import Path
+from traceback import extract_tb
+from typing import Annotated, Any
+
+import msgspec
+from msgspec import Meta, Struct
+from msgspec.structs import replace
+
+from raftcore.course.challenges import CHALLENGES
+from raftcore.course.classroom.tasks import (
+    ChallengeTask,
+    ExerciseTask,
+    PartTask,
+    QuestionTask,
+    Task,
+    max_points,
+)
+from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.predictions import QUESTIONS
+from raftcore.course.project import PARTS
+from raftcore.vocabulary.errors import ConfigError
+
+FOLDER_NAME = re.compile(r"\w([\w .@+'-]{0,98}\w)?")
+"""Ids and the names of assignments become names of folders."""
+
+
+class Student(Struct, frozen=True, forbid_unknown_fields=True):
+    """id: as the learning platform knows it; it also decides the situations of the homework."""
+
+    id: str
+    name: str = ""
+
+
+class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
+    """What is handed in together. weight: its share of the total; None for its points."""
+
+    name: str
+    weight: Annotated[float, Meta(ge=0, le=1_000_000)] | None = None
+    exercises: tuple[str, ...] = ()
+    project: tuple[str, ...] = ()
+    questions: tuple[str, ...] = ()
+    challenges: tuple[str, ...] = ()
+
+    @property
+    def tasks(self) -> tuple[Task, ...]:
+        return (
+            *map(ExerciseTask, self.exercises),
+            *map(PartTask, self.project),
+            *map(QuestionTask, self.questions),
+            *map(ChallengeTask, self.challenges),
+        )
+
+    @property
+    def max_points(self) -> int:
+        return sum(map(max_points, self.tasks))
+
+    def weighted(self, points: int) -> float:
+        """What so many points of this assignment add to the total."""
+        return points if self.weight is None else round(self.weight * points / self.max_points, 2)
+
+
+class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    """seed: chooses the calls and runs with which code is graded. modules: paths of files."""
+
+    title: str = "Raft"
+    seed: int = 1
+    modules: tuple[str, ...] = ()
+    students: tuple[Student, ...] = ()
+    assignments: tuple[Assignment, ...]
+
+    @property
+    def max_total(self) -> float:
+        return sum(it.weighted(it.max_points) for it in self.assignments)
+
+    def only(self, name: str | None) -> "Course":
+        """The course with only this assignment, or for None with all. Raises ConfigError."""
+        if name is None:
+            return self
+        _check_known("assignment", [name], [it.name for it in self.assignments])
+        return replace(self, assignments=tuple(it for it in self.assignments if it.name == name))
+
+
+def load_course(path: Path) -> Course:
+    """Read and check the file, and run its modules. Raises ConfigError and OSError."""
+    try:
+        course = _decode(tomllib.loads(path.read_text(encoding="utf-8-sig")))
+        modules = tuple((path.parent / name).resolve() for name in course.modules)
+        load_modules(modules)
+        _check(course)
+    except (ConfigError, tomllib.TOMLDecodeError, UnicodeError) as error:
+        raise ConfigError(f"{path}: {error}") from None
+    return replace(course, modules=tuple(map(str, modules)))
+
+
+def _decode(content: dict[str, Any]) -> Course:
+    try:
+        return msgspec.convert(content, Course)
+    except msgspec.ValidationError as error:
+        raise ConfigError(f"{error}. {_example_for(str(error).partition('`$')[2])}") from None
+
+
+def _example_for(place: str) -> str:
+    if place.startswith(".students"):
+        return 'A student is written as { id = "1234", name = "Ada Lovelace" }, or without a name.'
+    if place.startswith(".assignments"):
+        return (
+            "Below its line [[assignments]], an assignment has a name, a weight of 0 or more, and "
+            'the lists exercises, project, questions and challenges, such as exercises = ["01"]. '
+            "All other settings stand above the first assignment."
+        )
+    return (
+        'A course has title = "…", seed = 7, modules = ["ours.py"] and students = […], '
+        "and below them a table [[assignments]] for each assignment."
+    )
+
+
+def _check(course: Course) -> None:
+    if not course.assignments:
+        raise ConfigError("nothing is assigned; add a table [[assignments]]")
+    names = [*(it.id for it in course.students), *(it.name for it in course.assignments)]
+    for name in names:
+        if not FOLDER_NAME.fullmatch(name):
+            raise ConfigError(
+                f"{name!r} can't be the name of a folder; use up to 100 letters and digits, "
+                "with spaces or . @ + ' - _ between them"
+            )
+    if twice := _repeated(name.casefold() for name in names):
+        raise ConfigError(
+            f"{twice!r} occurs twice; each student needs an own id, and each assignment an own name"
+        )
+    for assignment in course.assignments:
+        check_assignment(assignment)
+
+
+def check_assignment(assignment: Assignment) -> None:
+    """Raise ConfigError unless it has tasks, all of which exist and occur once."""
+    if not assignment.tasks:
+        raise ConfigError(
+            f"the assignment {assignment.name!r} is empty; "
+            "give it exercises, project, questions or challenges"
+        )
+    _check_known("exercise", assignment.exercises, EXERCISES)
+    _check_known("part of the project", assignment.project, PARTS)
+    _check_known("question", assignment.questions, QUESTIONS)
+    _check_known("challenge", assignment.challenges, CHALLENGES)
+    if twice := _repeated(task.title for task in assignment.tasks):
+        raise ConfigError(f"the assignment {assignment.name!r} has {twice!r} twice; remove one")
+
+
+def _check_known(kind: str, names: Iterable[str], known: Collection[str]) -> None:
+    for name in names:
+        if name not in known:
+            few = len(known) <= 12  # noqa: PLR2004  so many fit into a line
+            choices = known if few else get_close_matches(name, known, cutoff=0)
+            advice = "choose from" if few else "the most similar are"
+            raise ConfigError(
+                f"there is no {kind} {name!r}; {advice} {', '.join(map(repr, choices))}"
+            )
+
+
+def _repeated(names: Iterable[str]) -> str:
+    return next((name for name, count in Counter(names).items() if count > 1), "")
+
+
+@cache
+def load_modules(paths: tuple[Path, ...]) -> None:
+    """Run the teacher's modules, once in each process. Raises ConfigError.
+
+    They add to EXERCISES, QUESTIONS and CHALLENGES. One may import those before it.
+    """
+    for path in paths:
+        spec = spec_from_file_location(path.stem, path)
+        is_importable = path.stem.isidentifier() and path.stem not in sys.stdlib_module_names
+        if not (spec and spec.loader and path.is_file() and is_importable):
+            raise ConfigError(
+                f"{path} is no module; name a Python file beside the course's file, such as "
+                '"our_tasks.py", that is not called like a module of Python'
+            )
+        sys.modules[path.stem] = module = module_from_spec(spec)
+        try:
+            spec.loader.exec_module(module)
+        except Exception as error:  # noqa: BLE001  the teacher's code may raise anything
+            lines = [it.lineno for it in extract_tb(error.__traceback__) if it.filename == str(path)]
+            place = f"line {lines[-1]} of {path.name}" if lines else path.name
+            raise ConfigError(f"{place} raised {type(error).__name__}: {error}") from None

@@ -1,0 +1,164 @@
+"""The teacher's page, and the page of each student. All that a submission says is escaped."""
+
+import re
+from collections.abc import Iterator
+from html import escape
+from urllib.parse import quote
+
+from raftcore.course.classroom.class_grading import Mark, NotGraded
+from raftcore.course.classroom.course_file import Assignment, Student
+from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook, number
+from raftcore.course.classroom.tasks import Task
+from raftcore.course.submissions.outcome import Outcome
+
+FEEDBACK = "feedback"
+MISTAKES_SHOWN = 15
+
+STYLE = """
+:root { color-scheme: light dark }
+body { font: 1rem/1.5 system-ui, sans-serif; margin: 2rem auto; padding: 0 1rem; max-width: 90rem }
+table { border-collapse: collapse }
+th, td { text-align: left; vertical-align: top; padding: .3rem 1rem .3rem 0;
+  border-bottom: 1px solid #8884 }
+p, li { overflow-wrap: anywhere }
+h2 { margin-top: 2.5rem }
+h3, h4 { margin: 1rem 0 .3rem }
+section { display: flex; flex-wrap: wrap; gap: 0 2rem; border-top: 1px solid #8884 }
+section > div { flex: 1 1 30rem; min-width: 0 }
+section p { margin: .3rem 0 }
+pre { max-height: 28rem; overflow: auto; margin: 0 0 1rem; padding: .5rem; background: #8882;
+  font-size: .85rem }
+mark { padding: 0 .2rem }
+"""
+
+
+def slug(title: str) -> str:
+    """A title as the name of a file.
+
+    >>> slug("exercise 01")
+    'exercise-01'
+    """
+    return re.sub(r"\W+", "-", title).strip("-")
+
+
+def replay_name(assignment: Assignment, task: Task) -> str:
+    """The replay's file in a student's folder."""
+    return f"{assignment.name}-{slug(task.title)}.html"
+
+
+def teacher_page(book: Gradebook) -> str:
+    """All points and remarks, the frequent mistakes, and each submission's source."""
+    parts = [f"<h1>{escape(book.course.title)}: grades</h1>"]
+    if book.notes:
+        notes = "".join(f"<li>{escape(note)}</li>" for note in book.notes)
+        parts.append(f"<h2>Look at these</h2><ul>{notes}</ul>")
+    parts += [*_overview(book), *_mistakes(book)]
+    for place, student in enumerate(book.course.students):
+        folder = f"{FEEDBACK}/{quote(student.id)}/"
+        parts.append(
+            f'<h2 id="student-{place}">{_heading(book, student)}</h2>'
+            f'<p><a href="{folder}index.html">The student\'s page</a></p>'
+        )
+        parts += _sections(book, student, folder, for_teacher=True)
+    return _page("Grades", parts)
+
+
+def student_page(book: Gradebook, student: Student) -> str:
+    """One student's points and mistakes, without the remarks for the teacher."""
+    parts = [f"<h1>{escape(book.course.title)}</h1><h2>{_heading(book, student)}</h2><ul>"]
+    for it in book.course.assignments:
+        points = _out_of(book.weighted(it, student.id), it.weighted(it.max_points))
+        scaled = "" if it.weight is None else f", scaled from the {it.max_points} points below"
+        parts.append(f"<li>{escape(it.name)}: {points}{scaled}</li>")
+    return _page("Feedback", [*parts, "</ul>", *_sections(book, student, "", for_teacher=False)])
+
+
+def _page(title: str, parts: list[str]) -> str:
+    head = (
+        '<!DOCTYPE html>\n<html lang="en"><meta charset="utf-8">'
+        '<meta name="viewport" content="width=device-width">'
+        f"<title>{title}</title><style>{STYLE}</style>"
+    )
+    return "\n".join([head, *parts, ""])
+
+
+def _heading(book: Gradebook, student: Student) -> str:
+    return f"{_called(student)}: {_out_of(book.total(student.id), book.course.max_total)}"
+
+
+def _called(student: Student) -> str:
+    return escape(f"{student.name} ({student.id})" if student.name else student.id)
+
+
+def _out_of(points: float | None, most: float) -> str:
+    return NOT_GRADED if points is None else f"{number(points)} of {number(most)}"
+
+
+def _overview(book: Gradebook) -> Iterator[str]:
+    assignments = book.course.assignments if len(book.course.assignments) > 1 else ()
+    yield "<h2>Points</h2><table>"
+    yield _row("th", "Student", *(escape(it.name) for it in assignments), "Total", "Remarks")
+    for place, student in enumerate(book.course.students):
+        remarks = [
+            remark
+            for _, _, mark in book.marks_of(student.id)
+            if isinstance(mark, Outcome)
+            for remark in mark.remarks
+        ]
+        said = dict.fromkeys(filter(None, [book.status(student.id), *remarks]))
+        yield _row(
+            "td",
+            f'<a href="#student-{place}">{_called(student)}</a>',
+            *(number(book.weighted(it, student.id)) or NOT_GRADED for it in assignments),
+            _out_of(book.total(student.id), book.course.max_total).replace(" ", "&nbsp;"),
+            "<br>".join(map(escape, said)),
+        )
+    yield "</table>"
+
+
+def _mistakes(book: Gradebook) -> Iterator[str]:
+    if mistakes := book.mistakes()[:MISTAKES_SHOWN]:
+        yield "<h2>Most frequent mistakes</h2><table>"
+        yield _row("th", "Students", "Task", "Criterion", "Example")
+        for it in mistakes:
+            yield _row("td", str(it.students), *map(escape, (it.task, it.criterion, it.example)))
+        yield "</table>"
+
+
+def _row(tag: str, *cells: str) -> str:
+    return f"<tr>{''.join(f'<{tag}>{cell}</{tag}>' for cell in cells)}</tr>"
+
+
+def _sections(book: Gradebook, student: Student, folder: str, *, for_teacher: bool) -> Iterator[str]:
+    """For each task the points, and beside them the code that was graded."""
+    for assignment, task, mark in book.marks_of(student.id):
+        title = escape(book.title(assignment, task))
+        replay = folder + quote(replay_name(assignment, task))
+        yield f"<section><div>{''.join(_points(title, mark, replay, for_teacher=for_teacher))}</div>"
+        if isinstance(mark, Outcome) and mark.sources:
+            code = "".join(
+                f'<h4>{escape(name)}</h4><pre tabindex="0">{escape(text)}</pre>'
+                for name, text in mark.sources.items()
+            )
+            yield f"<div>{code}</div>"
+        yield "</section>"
+
+
+def _points(title: str, mark: Mark, replay: str, *, for_teacher: bool) -> Iterator[str]:
+    if isinstance(mark, NotGraded):
+        why = mark.why if for_teacher else "There are no points for this yet. Ask your teacher."
+        yield f"<h3>{title} — {NOT_GRADED}</h3><p><mark>{escape(why)}</mark></p>"
+        return
+    grade = mark.grade
+    yield f"<h3>{title} — {grade.points} of {grade.max_points}</h3>"
+    if for_teacher:
+        yield from (f"<p><mark>{escape(remark)}</mark></p>" for remark in mark.remarks)
+    if grade.first_difference:
+        yield f"<p>{escape(grade.first_difference)}</p>"
+    if mark.replay:
+        yield f'<p><a href="{replay}">Watch the mistake</a></p>'
+    if mark.counted:
+        yield f"<p>Counted: {escape(mark.counted)}</p>"
+    if len(grade.criteria) > 1:
+        summary = "<summary>Points for each criterion</summary>"
+        yield f"<details>{summary}{grade.criteria_table()}</details>"

@@ -1,0 +1,58 @@
+"""The folder with the results. All of it but the cache is written anew by each command."""
+
+import shutil
+from pathlib import Path
+
+from raftcore._support.spreadsheet import write_csv
+from raftcore.course.classroom.course_file import Student
+from raftcore.course.classroom.gradebook import Gradebook
+from raftcore.course.classroom.pages import FEEDBACK, replay_name, slug, student_page, teacher_page
+from raftcore.course.classroom.roster import CACHE
+from raftcore.course.submissions.outcome import Outcome
+from raftcore.vocabulary.errors import ConfigError
+
+SOURCES = "sources"
+TEACHER_PAGE = "grades.html"
+
+
+def make_cache(folder: Path) -> Path:
+    """Make the folder and its cache, and return that. Raises ConfigError and OSError."""
+    if folder.is_dir() and any(folder.iterdir()) and not (folder / CACHE).is_dir():
+        raise ConfigError(
+            f"{folder} has other files, which the results could replace; "
+            "name a new folder with --output"
+        )
+    (folder / CACHE).mkdir(parents=True, exist_ok=True)
+    return folder / CACHE
+
+
+def write_results(book: Gradebook, folder: Path) -> None:
+    """Write the tables, the pages and the sources. Raises OSError."""
+    for part in (folder / FEEDBACK, folder / SOURCES):
+        if part.exists():
+            shutil.rmtree(part)
+    write_csv(folder / "totals.csv", book.totals_table())
+    write_csv(folder / "grades.csv", book.criteria_table())
+    _write(folder / TEACHER_PAGE, teacher_page(book).encode())
+    for student in book.course.students:
+        _write_student(book, student, folder)
+
+
+def _write_student(book: Gradebook, student: Student, folder: Path) -> None:
+    own = folder / FEEDBACK / student.id
+    _write(own / "index.html", student_page(book, student).encode())
+    for assignment, task, mark in book.marks_of(student.id):
+        if not isinstance(mark, Outcome):
+            continue
+        if mark.replay:
+            _write(own / replay_name(assignment, task), mark.replay)
+        for name, text in mark.sources.items():
+            # JPlag and MOSS compare one language at a time, and choose files by their ending
+            language, ending = ("go", ".go") if name.endswith(".go") else ("python", ".py")
+            place = folder / SOURCES / assignment.name / slug(task.title) / language / student.id
+            _write(place / (Path(name).name.removesuffix(ending) + ending), text.encode())
+
+
+def _write(path: Path, content: bytes) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(content)

@@ -1,0 +1,98 @@
+"""The four kinds of work that can be assigned, each with its criteria and its way to be graded."""
+
+from pathlib import Path
+from typing import TypeAlias
+
+from msgspec import Struct
+
+from raftcore.course import project
+from raftcore.course.classroom import homework
+from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.grading.grade import no_points
+from raftcore.course.grading.report import Grade
+from raftcore.course.submissions.exercise_grading import grade_exercise
+from raftcore.course.submissions.outcome import Outcome
+from raftcore.course.submissions.project_grading import grade_project_part
+from raftcore.course.submissions.sandbox import Sandbox
+
+
+class Settings(Struct, frozen=True):
+    """What is the same for the whole class. modules: the teacher's own."""
+
+    seed: int
+    modules: tuple[Path, ...]
+    sandbox: Sandbox
+    replays: bool
+
+
+class ExerciseTask(Struct, frozen=True):
+    """An exercise, by its number."""
+
+    name: str
+
+    @property
+    def title(self) -> str:
+        return f"exercise {self.name}"
+
+    def no_points(self, why: str) -> Grade:
+        return no_points(EXERCISES[self.name], why)
+
+    def grade(self, _student: str, files: tuple[Path, ...], how: Settings) -> Outcome:
+        exercise = EXERCISES[self.name]
+        return grade_exercise(files, exercise, how.seed, how.sandbox, replay=how.replays)
+
+
+class PartTask(Struct, frozen=True):
+    """A part of the project."""
+
+    name: str
+
+    @property
+    def title(self) -> str:
+        return f"project {self.name}"
+
+    def no_points(self, why: str) -> Grade:
+        return project.no_points(self.name, why)
+
+    def grade(self, _student: str, files: tuple[Path, ...], how: Settings) -> Outcome:
+        return grade_project_part(files, self.name, how.seed, how.sandbox, replay=how.replays)
+
+
+class QuestionTask(Struct, frozen=True):
+    """A question for `predict`, by its text."""
+
+    name: str
+
+    @property
+    def title(self) -> str:
+        return self.name
+
+    def no_points(self, why: str) -> Grade:
+        return homework.answer_grade(self.name, 0, why)
+
+    def grade(self, student: str, files: tuple[Path, ...], _how: Settings) -> Outcome:
+        return homework.grade_question(files, self.name, student)
+
+
+class ChallengeTask(Struct, frozen=True):
+    """A challenge, by its name."""
+
+    name: str
+
+    @property
+    def title(self) -> str:
+        return f"challenge {self.name}"
+
+    def no_points(self, why: str) -> Grade:
+        return homework.challenge_grade(self.name, 0, why)
+
+    def grade(self, student: str, files: tuple[Path, ...], _how: Settings) -> Outcome:
+        return homework.grade_challenge(files, self.name, student)
+
+
+Task: TypeAlias = ExerciseTask | PartTask | QuestionTask | ChallengeTask
+
+
+def max_points(task: Task) -> int:
+    """The points of a right solution."""
+    return task.no_points("").max_points

@@ -20,7 +20,7 @@ from raftcore.course.classroom.handout import write_handout, write_notebook
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
 from raftcore.course.classroom.roster import Collected, collect, files_in, students_in
 from raftcore.course.classroom.tasks import Settings
-from raftcore.course.grading.assignment_notebooks import NOTEBOOKS
+from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project import PARTS
 from raftcore.course.submissions.outcome import Outcome

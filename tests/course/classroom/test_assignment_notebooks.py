@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from raftcore.course.grading.assignment_notebooks import nbgrader_notebook, otter_notebook
+from raftcore.course.classroom.assignment_notebooks import nbgrader_notebook, otter_notebook
 from raftcore.vocabulary.errors import ConfigError
 
 ANSWER = (

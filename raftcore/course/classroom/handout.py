@@ -1,0 +1,160 @@
+"""What students get: a folder for each assignment. It has no roster, no seed and no tests."""
+
+import json
+import shutil
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+from raftcore.course.classroom.course_file import Assignment, Course
+from raftcore.course.classroom.pages import slug
+from raftcore.course.copy_labs import LABS
+from raftcore.course.classroom.assignment_notebooks import new_cell
+from raftcore.course.grading.exercise import Exercise
+from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.predictions.saved_answers import FILE_NAME
+from raftcore.course.project import PARTS
+from raftcore.vocabulary.errors import ConfigError
+
+STARTERS = ("raft.py", "raft.go", "protocol.go")
+HOMEWORK = "homework.ipynb"
+
+README = """# {title}
+
+You need the Raft lab. Unpack `raft-lab.zip`, which you get from your teacher, and start the lab as
+its README.md says: `make lab`. Move each assignment's folder from here into the lab's folder
+`labs`, and open its notebooks in JupyterLab.
+"""
+
+HOMEWORK_START = """# Homework
+
+Write your id in the next cell, in place of `your-id`, exactly as your teacher has it in the list \
+of the class. Then run the cell with **Shift + Enter**.
+
+Your id decides the situations below. Work that was done with another id gives no points."""
+
+PREDICTIONS = """## Predictions
+
+Run each cell, and answer its question. Your first answer counts. After it, you read the reason, \
+and **Another one** asks the same about another situation, for practice."""
+
+CHALLENGE = """## Challenge: {name}
+
+Reach the goal above the lab with as few actions as possible. There are hints, and **Undo** takes \
+back a mistake."""
+
+
+def write_handout(course: Course, folder: Path) -> None:
+    """Write it into a new folder. Raises ConfigError and OSError."""
+    if folder.exists():
+        raise ConfigError(f"{folder} exists already; remove it, or name another with --output")
+    modules = [Path(module) for module in course.modules]
+    for assignment in course.assignments:
+        _write_assignment(assignment, modules, folder / assignment.name)
+    text = README.format(title=course.title) + "".join(map(_instructions, course.assignments))
+    (folder / "README.md").write_text(text, encoding="utf-8")
+
+
+def _write_assignment(assignment: Assignment, modules: list[Path], folder: Path) -> None:
+    folder.mkdir(parents=True)
+    imports = [f"import {module.stem}" for module in modules]
+    copies = [LABS / "project" / PARTS[part].notebook for part in assignment.project]
+    copies += [LABS / "project" / starter for starter in STARTERS if assignment.project]
+    made = {}
+    for exercise in (EXERCISES[number] for number in assignment.exercises):
+        if (original := LABS / "exercises" / _notebook_name(exercise)).is_file():
+            copies.append(original)
+        else:
+            made[original.name] = _exercise_cells(exercise, imports)
+    if assignment.questions or assignment.challenges:
+        made[HOMEWORK] = homework_cells(assignment, imports)
+    for name, cells in made.items():
+        write_notebook(folder / name, _notebook(cells))
+    for file in [*copies, *(modules if made else ())]:
+        shutil.copyfile(file, folder / file.name)
+
+
+def _notebook_name(exercise: Exercise) -> str:
+    return f"{exercise.number}_{exercise.rule}.ipynb"
+
+
+def _instructions(assignment: Assignment) -> str:
+    lines = [
+        f"Solve `{_notebook_name(EXERCISES[number])}`, save it, and hand it in."
+        for number in assignment.exercises
+    ]
+    if assignment.project:
+        notebooks = ", ".join(f"`{PARTS[part].notebook}`" for part in assignment.project)
+        lines.append(
+            f"Work through {notebooks}. Hand in `raft.py` or `raft.go`. If you have begun that "
+            "file in an earlier assignment, copy it over the one in this folder."
+        )
+    if assignment.questions or assignment.challenges:
+        lines.append(f"Work through `{HOMEWORK}`. Hand in {_homework_files(assignment)}.")
+    return f"\n## {assignment.name}\n\n" + "".join(f"- {line}\n" for line in lines)
+
+
+def _homework_files(assignment: Assignment) -> str:
+    answers = [FILE_NAME] if assignment.questions else []
+    return ", ".join(f"`{name}`" for name in (*answers, *map(_run_file, assignment.challenges)))
+
+
+def _run_file(challenge: str) -> str:
+    return f"{slug(challenge)}.parquet"
+
+
+def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[dict[str, Any]]:
+    """The cells for the questions and challenges. imports: lines for the teacher's modules."""
+    yield new_cell("markdown", HOMEWORK_START)
+    yield new_cell("code", "\n".join([*imports, 'student = "your-id"']))
+    if assignment.questions:
+        yield new_cell("markdown", PREDICTIONS)
+    for question in assignment.questions:
+        call = f"predict(\n    {_quoted(question)},\n    student=student,\n)"
+        yield new_cell("code", f"from widgets import predict\n\n{call}")
+    for place, name in enumerate(assignment.challenges, start=1):
+        # with one name for all, a cell could save the run of another challenge
+        lab = "lab" if place == 1 else f"lab_{place}"
+        call = f"{lab} = Challenge({_quoted(name)}, student=student).dock()"
+        yield new_cell("markdown", CHALLENGE.format(name=name))
+        yield new_cell("code", f"from widgets import Challenge\n\n{call}")
+        yield new_cell("markdown", "When the lab says that you have solved it, save the run:")
+        yield new_cell("code", f"{lab}.cluster.recording.save({_quoted(_run_file(name))})")
+    files = _homework_files(assignment)
+    yield new_cell("markdown", f"## Hand in\n\nFrom the folder of this notebook, hand in {files}.")
+
+
+def _quoted(text: str) -> str:
+    return json.dumps(text, ensure_ascii=False)
+
+
+def _exercise_cells(exercise: Exercise, imports: Sequence[str]) -> Iterator[dict[str, Any]]:
+    """The cells for a teacher's own exercise."""
+    criteria = "".join(f"\n- {it.name} ({it.section})" for it in exercise.criteria)
+    yield new_cell(
+        "markdown",
+        f"# Exercise {exercise.number}: {exercise.title}\n\n"
+        f"Write the rule `{exercise.rule}` ({exercise.section}). You get points for:\n{criteria}",
+    )
+    yield new_cell("code", exercise.given.strip())
+    yield new_cell("markdown", "## Grade it")
+    lines = [*imports, "from raftcore.course import grade", ""]
+    call = f"report = grade({exercise.rule}={exercise.rule})\nreport"
+    yield new_cell("code", "\n".join([*lines, call]))
+
+
+def _notebook(cells: Iterator[dict[str, Any]]) -> dict[str, Any]:
+    kernel = {"display_name": "Python 3 (ipykernel)", "language": "python", "name": "python3"}
+    return {
+        "cells": [cell | {"id": str(place)} for place, cell in enumerate(cells)],
+        "metadata": {"kernelspec": kernel, "language_info": {"name": "python"}},
+        "nbformat": 4,
+        "nbformat_minor": 5,
+    }
+
+
+def write_notebook(path: Path, notebook: dict[str, Any]) -> None:
+    """Write it as Jupyter does. Raises OSError."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    text = json.dumps(notebook, indent=1, ensure_ascii=False, sort_keys=True)
+    path.write_text(text + "\n", encoding="utf-8")

@@ -1,6 +1,6 @@
 """Grades the student's repository in the current folder, and writes result.json.
 
-The folder raftcore must be beside this file.
+The folders raftcore and labs must be beside this file.
 
 Classroom 50 runs it as the autograder of an assignment; grade.yml runs it without Classroom 50.
 """
@@ -10,10 +10,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-EXERCISE = "01"
+WORK = ["--exercise", "01"]  # or ["--project", "elections", "replication"]
 
 subprocess.run(
-    [sys.executable, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle"],
+    [sys.executable, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle", "tqdm"],
     check=True,
 )
 commit_time = subprocess.run(
@@ -21,9 +21,9 @@ commit_time = subprocess.run(
     env=os.environ | {"TZ": "UTC"}, capture_output=True, text=True, check=True,
 ).stdout.strip()  # fmt: skip
 result = subprocess.run(
-    [sys.executable, "-m", "raftcore", "grade", ".", "--exercise", EXERCISE, "--one", "github"],
+    [sys.executable, "-m", "raftcore", "grade", ".", *WORK, "--one", "github"],
     env=os.environ | {"PYTHONPATH": str(Path(__file__).parent), "COMMITTED_AT": commit_time},
-    capture_output=True,
+    stdout=subprocess.PIPE,  # why the grader has failed goes to the log
     check=True,
 ).stdout
 Path("result.json").write_bytes(result)

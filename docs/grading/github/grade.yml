@@ -1,5 +1,5 @@
 # Grades each push of a student. Put this file into .github/workflows of the repository that students copy,
-# and autograder.py with the folder raftcore into a public repository.
+# and autograder.py with the folders raftcore and labs into a public repository.
 name: Grade
 on: push
 permissions:
@@ -16,6 +16,11 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.12"
+      - name: Install bubblewrap, and allow its namespaces
+        run: |
+          sudo apt-get update -qq
+          sudo apt-get install -qq --yes bubblewrap
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - name: Write result.json
         run: python .autograder/autograder.py
       - uses: actions/upload-artifact@v4

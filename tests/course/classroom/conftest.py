@@ -1,0 +1,19 @@
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from raftcore.course import CHALLENGES, EXERCISES, QUESTIONS
+
+
+@pytest.fixture(autouse=True)
+def _own_folder_and_catalogues(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """Commands write into the current folder, and a teacher's module adds to the catalogues."""
+    monkeypatch.chdir(tmp_path)
+    before = [(it, set(it)) for it in (CHALLENGES, EXERCISES, QUESTIONS)]
+    yield
+    for catalogue, names in before:
+        for name in catalogue.keys() - names:
+            del catalogue[name]
+    sys.modules.pop("our_tasks", None)

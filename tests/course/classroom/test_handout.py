@@ -1,0 +1,50 @@
+"""What students get of the example in docs/grading."""
+
+import json
+from pathlib import Path
+
+import pytest
+from helpers.notebooks import code_cells, names_after
+from helpers.paths import ROOT
+
+from raftcore.__main__ import main
+from raftcore.course import student_seed
+from raftcore.course.classroom.course_file import Assignment
+from raftcore.course.classroom.handout import homework_cells
+
+HANDOUT = ["handout", str(ROOT / "docs/grading/course.toml")]
+
+
+def test_the_homework_in_the_labs_is_one_of_a_handout() -> None:
+    questions = (
+        "Who can win the election?",
+        "How many more servers may crash without stopping commits?",
+        "Can the old leader still commit its newest entry?",
+    )
+    made = homework_cells(Assignment("", questions=questions, challenges=("Two leaders",)), [])
+    kept = json.loads((ROOT / "labs/exercises/homework.ipynb").read_text(encoding="utf-8"))
+    assert ["".join(it["source"]) for it in kept["cells"]] == [it["source"] for it in made]
+
+
+@pytest.mark.slow
+def test_the_handout_has_what_is_assigned_and_nothing_private(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(HANDOUT) == 0
+    files = {it for it in Path("handout").rglob("*") if it.is_file()}
+    assert {it.relative_to("handout").as_posix() for it in files} == {
+        "README.md",
+        *("homework-1/homework.ipynb", "homework-1/our_tasks.py", "rules/our_tasks.py"),
+        *("rules/01_answer_request_vote.ipynb", "rules/10_has_lost_majority.ipynb"),
+        *(f"project-1/{it}" for it in ("01_elections.ipynb", "raft.py", "raft.go", "protocol.go")),
+    }
+    texts = "".join(file.read_text(encoding="utf-8") for file in files)
+    assert not any(private in texts for private in ("4711", "Lovelace", "barbara"))
+
+    start, *_, challenge, save = code_cells(str(tmp_path / "handout/homework-1/homework.ipynb"))
+    names = names_after(f"{start.replace('your-id', 'ada')}\n{challenge}\n{save}\nlab = lab_2")
+    assert names["lab"].cluster.scenario.seed == student_seed("ada", "New leader")
+    assert Path("New-leader.parquet").is_file()
+
+    assert main(HANDOUT) == 2
+    assert "exists already" in capsys.readouterr().err

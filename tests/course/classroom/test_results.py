@@ -1,0 +1,102 @@
+"""The tables and pages of a class, from marks that are made by hand."""
+
+from pathlib import Path
+
+import pytest
+from helpers.classes import QUESTION, read_table, write_files
+from msgspec.structs import replace
+
+from raftcore.course.classroom.class_grading import Mark, NotGraded, check_criteria
+from raftcore.course.classroom.course_file import Assignment, Course, Student
+from raftcore.course.classroom.gradebook import Gradebook
+from raftcore.course.classroom.homework import answer_grade
+from raftcore.course.classroom.results import make_cache, write_results
+from raftcore.course.classroom.tasks import ExerciseTask, QuestionTask
+from raftcore.course.grading import Grade, Result
+from raftcore.course.submissions.outcome import GraderError, Outcome
+from raftcore.vocabulary.errors import ConfigError
+
+TASK = ExerciseTask("01")
+FIRST = TASK.no_points("").criteria[0]
+
+
+def without_the_first_criterion(student: str) -> Outcome:
+    grade = TASK.no_points(f"<i>mistake of {student}")
+    first, *others = grade.criteria
+    criteria = first, *(replace(it, points=it.max_points) for it in others)
+    sources = {"01.py": f"<script>code of {student}"}
+    return Outcome(replace(grade, criteria=criteria), "01.py", sources, ("<i>a copy",), b"a replay")
+
+
+@pytest.fixture
+def book(tmp_path: Path) -> Gradebook:
+    marks: dict[str, Mark] = {
+        "ada": without_the_first_criterion("ada"),
+        "=bob": without_the_first_criterion("bob"),
+        "eve": NotGraded("OSError: /home/teacher"),
+        "joe": Outcome(TASK.no_points("Nothing was handed in.")),
+    }
+    assignments = Assignment("rules", 10, ("01",)), Assignment("quiz", questions=(QUESTION,))
+    made = Gradebook(Course(students=tuple(map(Student, marks)), assignments=assignments))
+    made.missing.add(("rules", "joe"))
+    for student, mark in marks.items():
+        made.marks["rules", student, TASK] = mark
+        made.marks["quiz", student, QuestionTask(QUESTION)] = Outcome(answer_grade(QUESTION, 1, ""))
+    write_results(made, tmp_path)
+    return made
+
+
+@pytest.mark.usefixtures("book")
+def test_totals_are_weighted_and_empty_where_the_grader_has_failed() -> None:
+    rules = (20 - FIRST.max_points) / 2
+    rows = read_table(Path("totals.csv"))
+    assert float(rows["ada"]["total"]) == float(rows["'=bob"]["total"]) == rules + 1
+    assert list(rows["eve"].values()) == ["eve", "", "", "1", "", "rules: not graded"]
+    assert list(rows["joe"].values()) == ["joe", "", "0", "1", "1", "rules: missing"]
+    assert read_table(Path("grades.csv"))["eve"]["points"] == ""
+
+
+@pytest.mark.usefixtures("book")
+def test_a_students_folder_has_nothing_of_others_and_no_remarks() -> None:
+    page = Path("feedback/ada/index.html").read_text(encoding="utf-8")
+    assert "&lt;script&gt;code of ada" in page
+    assert not any(word in page for word in ("bob", "joe", "a copy", "<i>", "../"))
+    assert 'href="rules-exercise-01.html"' in page
+    assert Path("feedback/ada/rules-exercise-01.html").read_bytes() == b"a replay"
+    assert "/home/teacher" not in Path("feedback/eve/index.html").read_text(encoding="utf-8")
+
+
+@pytest.mark.usefixtures("book")
+def test_the_teacher_sees_sources_remarks_replays_and_failures() -> None:
+    page = Path("grades.html").read_text(encoding="utf-8")
+    shown = "&gt;code of bob", "&gt;a copy", "feedback/%3Dbob/rules-exercise-01.html", "OSError"
+    assert all(text in page for text in shown)
+    assert not any(tag in page for tag in ("<script>", "<i>"))
+    assert Path("sources/rules/exercise-01/python/ada/01.py").read_text() == "<script>code of ada"
+
+
+def test_a_missing_submission_is_no_frequent_mistake(book: Gradebook) -> None:
+    assert [(it.criterion, it.students) for it in book.mistakes()] == [(FIRST.name, 2)]
+
+
+def test_nothing_stays_of_a_student_who_has_left(book: Gradebook, tmp_path: Path) -> None:
+    write_results(replace(book, course=replace(book.course, students=(Student("joe"),))), tmp_path)
+    assert not list(tmp_path.rglob("ada"))
+
+
+def test_results_replace_no_other_files(tmp_path: Path) -> None:
+    write_files(tmp_path, {"feedback/of_nbgrader.html": ""})
+    with pytest.raises(ConfigError, match="has other files"):
+        make_cache(tmp_path)
+
+
+@pytest.mark.parametrize(
+    "criteria",
+    [
+        (Result("Mine", "", 20, 20, ""),),
+        tuple(replace(it, points=1000) for it in TASK.no_points("").criteria),
+    ],
+)
+def test_points_that_do_not_fit_the_task_are_refused(criteria: tuple[Result, ...]) -> None:
+    with pytest.raises(GraderError, match="do not fit the criteria of exercise 01"):
+        check_criteria(TASK, Outcome(Grade("answer_request_vote", criteria)))

@@ -1,0 +1,74 @@
+"""Which files belong to which student."""
+
+import os
+import sys
+from pathlib import Path
+
+import pytest
+from helpers.classes import write_files
+
+from raftcore.course.classroom.course_file import Student
+from raftcore.course.classroom.results import make_cache
+from raftcore.course.classroom.roster import Collected, collect, students_in
+
+ADA = Student("1001", "Ada King Lovelace")
+ROSTER = ADA, Student("kim1", "Kim Lee"), Student("kim2", "Kim Lee"), Student("zoe", "Zoë Roy")
+
+
+def collected(folder: Path, *names: str) -> Collected:
+    write_files(folder, dict.fromkeys(names, ""))
+    return collect(folder, ROSTER)
+
+
+@pytest.mark.parametrize(
+    ("name", "student"),
+    [
+        ("1001/raft.py", "1001"),
+        ("ZOE/raft.py", "zoe"),
+        ("Ada King Lovelace_77_assignsubmission_file_/raft.py", "1001"),
+        ("Ada King Lovelace_77_assignsubmission_file/raft.py", "1001"),
+        ("Zoe Roy_78_assignsubmission_file_raft.py", "zoe"),
+        ("byronada_1001_815_raft.py", "1001"),
+        ("royzoe_LATE_55_816_raft-2.py", "zoe"),
+    ],
+)
+def test_a_file_gets_its_student_and_its_own_name(tmp_path: Path, name: str, student: str) -> None:
+    assert collected(tmp_path, name).files == {student: {"raft.py": tmp_path / name}}
+
+
+def test_nobody_gets_what_fits_two_students(tmp_path: Path) -> None:
+    found = collected(tmp_path, "Kim Lee_7_assignsubmission_file_/raft.py")
+    assert (found.files, found.undecided) == ({}, {"kim1", "kim2"})
+    assert found.notes[0].startswith("Kim Lee_7 may be kim1 or kim2.")
+
+
+def test_a_student_does_not_get_the_files_of_a_stranger_with_the_same_name(tmp_path: Path) -> None:
+    found = collected(tmp_path, "royzoe_1_5_raft.py", "royzoe_2_6_raft.py")
+    assert (found.files, found.undecided) == ({}, {"zoe"})
+
+
+def test_unknown_and_missing_submissions_and_archives_are_reported(tmp_path: Path) -> None:
+    assert collected(tmp_path, "eve.py", "kim1.zip", "zoe/all.zip", "1001.py").notes == [
+        "kim1.zip is no submission that can be read.",
+        "eve is not in the roster, and was not graded.",
+        "Nothing was handed in by kim1, kim2.",
+        "all.zip of zoe is an archive, and counts only if you unpack it.",
+    ]
+
+
+def test_results_hidden_files_links_and_the_lab_are_nobodys_work(tmp_path: Path) -> None:
+    make_cache(tmp_path / "grades-01")
+    others = "._zoe.py", "__MACOSX/a.py", "zoe/.old/01.py", "zoe/lab/raftcore/consensus/election.py"
+    write_files(tmp_path, dict.fromkeys([*others, "zoe/lab/01.py", "1001/01.py"], ""))
+    (tmp_path / "zoe" / "file.py").symlink_to(tmp_path / "1001" / "01.py")
+    for link in ("zoe/folder", "kim1"):
+        (tmp_path / link).symlink_to(tmp_path / "1001")
+    assert students_in(tmp_path) == (Student("1001"), Student("zoe"))
+    assert list(collect(tmp_path, ROSTER).files["zoe"]) == ["lab/01.py"]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, each name has an encoding")
+def test_a_name_that_is_not_in_utf_8_becomes_text(tmp_path: Path) -> None:
+    """As from an archive that was made on Windows."""
+    (tmp_path / os.fsdecode("müller.py".encode("latin-1"))).touch()
+    assert list(collect(tmp_path, students_in(tmp_path)).files) == [r"m\xfcller"]

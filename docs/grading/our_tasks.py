@@ -5,7 +5,21 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore import Cluster, Crash
-from raftcore.course import (CHALLENGES, EXERCISES, PLAIN, Answer, Challenge, Criterion, Exercise, Number, cluster_with_leader, crash_some, leader_of, led_cluster, question)
+from raftcore.course import (
+    CHALLENGES,
+    EXERCISES,
+    PLAIN,
+    Answer,
+    Challenge,
+    Criterion,
+    Exercise,
+    Number,
+    cluster_with_leader,
+    crash_some,
+    leader_of,
+    led_cluster,
+    question,
+)
 
 # ---- a question: ../predictions.md explains it
 

@@ -6,8 +6,8 @@ RECIPES, CHALLENGES, QUESTIONS and EXERCISES list what there is. `grade` gives p
 """
 
 from raftcore.course.challenges import CHALLENGES, Challenge, cluster_with_leader, verify, with_logs
-from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report, grade, student_seed
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
+from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report, grade, student_seed
 from raftcore.course.grading.exercise import PLAIN
 from raftcore.course.predictions import QUESTIONS, Prediction, score
 from raftcore.course.predictions.answers import Answer, Number

@@ -7,6 +7,7 @@ from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
 from raftcore.course.classroom.class_grading import Grader, Job, Mark, NotGraded
 from raftcore.course.classroom.course_file import (
     Assignment,
@@ -20,7 +21,6 @@ from raftcore.course.classroom.handout import write_handout, write_notebook
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
 from raftcore.course.classroom.roster import Collected, collect, files_in, students_in
 from raftcore.course.classroom.tasks import Settings
-from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project import PARTS
 from raftcore.course.submissions.outcome import Outcome
@@ -31,7 +31,9 @@ from raftcore.vocabulary.errors import ConfigError
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     """Describe the commands."""
-    _describe_handout(commands.add_parser("handout", help="write what the students of a course get"))
+    _describe_handout(
+        commands.add_parser("handout", help="write what the students of a course get")
+    )
     _describe_grade(commands.add_parser("grade", help="grade the submissions of a class"))
     about = "turn a notebook of an exercise or the project into one for nbgrader or Otter-Grader"
     _describe_assignment(commands.add_parser("assignment", help=about))
@@ -42,7 +44,9 @@ def _describe_handout(command: argparse.ArgumentParser) -> None:
     add = command.add_argument
     add("course", type=Path, help="the course's file, such as course.toml")
     add("--assignment", metavar="NAME", help="only this assignment")
-    add("--output", type=Path, default=Path("handout"), metavar="FOLDER", help="a new one (handout)")
+    add(
+        "--output", type=Path, default=Path("handout"), metavar="FOLDER", help="a new one (handout)"
+    )
 
 
 def _describe_grade(command: argparse.ArgumentParser) -> None:
@@ -59,7 +63,9 @@ def _describe_grade(command: argparse.ArgumentParser) -> None:
     )
     add("--assignment", metavar="NAME", help="only this assignment of the course")
     add("--output", type=Path, metavar="FOLDER", help="for the results (grades, or grades-NAME)")
-    add("--seed", type=int, help="another one grades with other calls and runs (the course's, or 1)")
+    add(
+        "--seed", type=int, help="another one grades with other calls and runs (the course's, or 1)"
+    )
     add("--cores", type=int, metavar="N", help="submissions at the same time (all cores)")
     add("--no-replays", action="store_true", help="make no replays of mistakes, which is faster")
     add(
@@ -85,7 +91,9 @@ def _describe_assignment(command: argparse.ArgumentParser) -> None:
 def handout(wanted: argparse.Namespace) -> int:
     """Write the handout. Raises ConfigError and OSError."""
     write_handout(load_course(wanted.course).only(wanted.assignment), wanted.output)
-    sys.stdout.write(f"The handout is in {wanted.output}. Its README.md tells students what to do.\n")
+    sys.stdout.write(
+        f"The handout is in {wanted.output}. Its README.md tells students what to do.\n"
+    )
     return 0
 
 

@@ -163,7 +163,7 @@ def check_assignment(assignment: Assignment) -> None:
 def _check_known(kind: str, names: Iterable[str], known: Collection[str]) -> None:
     for name in names:
         if name not in known:
-            few = len(known) <= 12  # noqa: PLR2004  so many fit into a line
+            few = len(known) <= 12
             choices = known if few else get_close_matches(name, known, cutoff=0)
             advice = "choose from" if few else "the most similar are"
             raise ConfigError(
@@ -193,6 +193,8 @@ def load_modules(paths: tuple[Path, ...]) -> None:
         try:
             spec.loader.exec_module(module)
         except Exception as error:  # noqa: BLE001  the teacher's code may raise anything
-            lines = [it.lineno for it in extract_tb(error.__traceback__) if it.filename == str(path)]
+            lines = [
+                it.lineno for it in extract_tb(error.__traceback__) if it.filename == str(path)
+            ]
             place = f"line {lines[-1]} of {path.name}" if lines else path.name
             raise ConfigError(f"{place} raised {type(error).__name__}: {error}") from None

@@ -62,7 +62,10 @@ class Gradebook(Struct, frozen=True):
         assignments = self.course.assignments
         yield ["student", "name", *(it.name for it in assignments), "total", "status"]
         for student in self.course.students:
-            points = [*(self.weighted(it, student.id) for it in assignments), self.total(student.id)]
+            points = [
+                *(self.weighted(it, student.id) for it in assignments),
+                self.total(student.id),
+            ]
             yield [student.id, student.name, *map(number, points), self.status(student.id)]
 
     def status(self, student: str) -> str:
@@ -89,7 +92,11 @@ class Gradebook(Struct, frozen=True):
                 number(total),
                 number(self.course.max_total),
                 NOT_GRADED if total is None else self._first_difference(student.id),
-                *(cell for _, task, mark in self.marks_of(student.id) for cell in _cells(task, mark)),
+                *(
+                    cell
+                    for _, task, mark in self.marks_of(student.id)
+                    for cell in _cells(task, mark)
+                ),
             ]
 
     def _first_difference(self, student: str) -> str:

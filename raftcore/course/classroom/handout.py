@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.pages import slug
 from raftcore.course.copy_labs import LABS
-from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.predictions.saved_answers import FILE_NAME

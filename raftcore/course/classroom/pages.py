@@ -129,7 +129,9 @@ def _row(tag: str, *cells: str) -> str:
     return f"<tr>{''.join(f'<{tag}>{cell}</{tag}>' for cell in cells)}</tr>"
 
 
-def _sections(book: Gradebook, student: Student, folder: str, *, for_teacher: bool) -> Iterator[str]:
+def _sections(
+    book: Gradebook, student: Student, folder: str, *, for_teacher: bool
+) -> Iterator[str]:
     """For each task the points, and beside them the code that was graded."""
     for assignment, task, mark in book.marks_of(student.id):
         title = escape(book.title(assignment, task))

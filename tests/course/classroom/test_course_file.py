@@ -17,7 +17,10 @@ ONE = '[[assignments]]\nname = "one"\nexercises = ["01"]\n'
         ("seed = ", "Invalid value"),
         ("", "missing required field `assignments`. A course has title"),
         ("assignments = []", "nothing is assigned"),
-        (f"students = [{{ id = 7 }}]\n{ONE}", r'students\[0\].id`. A student is written as { id = "'),
+        (
+            f"students = [{{ id = 7 }}]\n{ONE}",
+            r'students\[0\].id`. A student is written as { id = "',
+        ),
         (f'students = [{{ id = "../x" }}]\n{ONE}', "'../x' can't be the name of a folder"),
         (f'students = [{{ id = "ada" }}, {{ id = "Ada" }}]\n{ONE}', "'ada' occurs twice"),
         (f"{ONE}seed = 3", "unknown field `seed`.*stand above the first assignment"),

@@ -2,8 +2,8 @@
 
 import json
 
-from raftcore.course.grading import Grade, Result
 from raftcore.course.classroom.formats import github, gradescope
+from raftcore.course.grading import Grade, Result
 
 HALF = Grade(
     "answer_request_vote",

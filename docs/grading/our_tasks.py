@@ -53,9 +53,9 @@ def copies(run: Cluster) -> Answer:
 
 
 def judge(start):
-    event, view = yield "The first leader leads"
+    _event, view = yield "The first leader leads"
     while view.leader in (start.leader, None):
-        event, view = yield f"{view.leader or 'Nobody'} leads"
+        _event, view = yield f"{view.leader or 'Nobody'} leads"
     return f"{view.leader} leads"
 
 

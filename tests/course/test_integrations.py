@@ -1,4 +1,4 @@
-"""Runs an exercise through nbgrader and Otter-Grader, as a teacher would.
+"""Runs an exercise and a part of the project through nbgrader and Otter-Grader, as a teacher would.
 
 `make course-check` installs them, and sets COURSE_TOOLS.
 """
@@ -7,9 +7,11 @@ import csv
 import json
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
+from zipfile import ZipFile
 
 import pytest
 from helpers.paths import ROOT
@@ -146,5 +148,40 @@ def test_otter_grades_in_a_fresh_process_with_partial_credit(tmp_path: Path) -> 
             json.dumps(answered(tmp_path / "made" / "student" / "01.ipynb", answer))
         )
         run("otter", "run", "--autograder", autograder, "submission.ipynb", folder=tmp_path)
+        results = json.loads((tmp_path / "results.json").read_text())
+        assert sum(test.get("score", 0) for test in results["tests"]) == points
+
+
+PART = ROOT / "labs/project/01_elections.ipynb"
+RAFTS = {ROOT / "tests/helpers/plain_raft.py": 20, ROOT / "labs/project/raft.py": 0}
+"""Files of students, and their points."""
+
+
+def test_nbgrader_grades_raft_py(tmp_path: Path) -> None:
+    (tmp_path / "nbgrader_config.py").write_text(nbgrader_config())
+    words = "--for", "nbgrader", "--output", "source/part/01.ipynb"
+    run("python", "-m", "raftcore", "assignment", PART, *words, folder=tmp_path)
+    run("nbgrader", "generate_assignment", "part", folder=tmp_path)
+    for raft, points in RAFTS.items():
+        submitted = tmp_path / "submitted" / f"with{points}" / "part"
+        shutil.copytree(tmp_path / "release" / "part", submitted)
+        shutil.copy(raft, submitted / "raft.py")
+    run("nbgrader", "autograde", "part", folder=tmp_path)
+    run("nbgrader", "export", folder=tmp_path)
+    with (tmp_path / "grades.csv").open(newline="") as file:
+        scores = {row["student_id"]: float(row["score"]) for row in csv.DictReader(file)}
+    assert scores == {f"with{points}": points for points in RAFTS.values()}
+
+
+def test_otter_grades_raft_py_in_an_archive(tmp_path: Path) -> None:
+    words = "--for", "otter", "--output", "01.ipynb"
+    run("python", "-m", "raftcore", "assignment", PART, *words, folder=tmp_path)
+    run("otter", "assign", "--no-run-tests", "01.ipynb", "made", folder=tmp_path)
+    [autograder] = (tmp_path / "made" / "autograder").glob("*.zip")
+    for raft, points in RAFTS.items():
+        with ZipFile(tmp_path / "submission.zip", "w") as archive:
+            archive.write(tmp_path / "made" / "student" / "01.ipynb", "01.ipynb")
+            archive.write(raft, "raft.py")
+        run("otter", "run", "--autograder", autograder, "submission.zip", folder=tmp_path)
         results = json.loads((tmp_path / "results.json").read_text())
         assert sum(test.get("score", 0) for test in results["tests"]) == points

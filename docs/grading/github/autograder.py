@@ -12,8 +12,11 @@ from pathlib import Path
 
 WORK = ["--exercise", "01"]  # or ["--project", "elections", "replication"]
 
+PYTHON = [sys.executable, "-P"]
+"""Without -P, Python would import the student's modules in place of the grader's."""
+
 subprocess.run(
-    [sys.executable, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle", "tqdm"],
+    [*PYTHON, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle", "tqdm"],
     check=True,
 )
 commit_time = subprocess.run(
@@ -21,7 +24,7 @@ commit_time = subprocess.run(
     env=os.environ | {"TZ": "UTC"}, capture_output=True, text=True, check=True,
 ).stdout.strip()  # fmt: skip
 result = subprocess.run(
-    [sys.executable, "-m", "raftcore", "grade", ".", *WORK, "--one", "github"],
+    [*PYTHON, "-m", "raftcore", "grade", ".", *WORK, "--one", "github"],
     env=os.environ | {"PYTHONPATH": str(Path(__file__).parent), "COMMITTED_AT": commit_time},
     stdout=subprocess.PIPE,  # why the grader has failed goes to the log
     check=True,

@@ -136,7 +136,8 @@ def _sections(
     for assignment, task, mark in book.marks_of(student.id):
         title = escape(book.title(assignment, task))
         replay = folder + quote(replay_name(assignment, task))
-        yield f"<section><div>{''.join(_points(title, mark, replay, for_teacher=for_teacher))}</div>"
+        points = "".join(_points(title, mark, replay, for_teacher=for_teacher))
+        yield f"<section><div>{points}</div>"
         if isinstance(mark, Outcome) and mark.sources:
             code = "".join(
                 f'<h4>{escape(name)}</h4><pre tabindex="0">{escape(text)}</pre>'

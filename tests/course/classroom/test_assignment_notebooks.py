@@ -4,11 +4,14 @@ tests/course grades them with these tools.
 """
 
 import ast
+import json
 from typing import Any
 
 import pytest
+from helpers.paths import ROOT
 
 from raftcore.course.classroom.assignment_notebooks import nbgrader_notebook, otter_notebook
+from raftcore.course.project import PARTS
 from raftcore.vocabulary.errors import ConfigError
 
 ANSWER = (
@@ -53,3 +56,18 @@ def test_otter_has_a_test_for_each_criterion() -> None:
 def test_a_notebook_without_an_exercise_is_refused() -> None:
     with pytest.raises(ConfigError, match="no cell defines a function named answer_request_vote"):
         nbgrader_notebook(notebook("import math"))
+
+
+@pytest.mark.parametrize("part", PARTS)
+def test_the_notebook_of_a_part_grades_raft_py_once(part: str) -> None:
+    original = json.loads((ROOT / "labs/project" / PARTS[part].notebook).read_text("utf-8"))
+    (points,) = (it for it in nbgrader_notebook(original)["cells"] if is_grading(it))
+    assert f'grade_project(load_raft("raft.py"), "{part}")' in points["source"]
+    assert points["metadata"]["nbgrader"]["points"] == PARTS[part].max_points
+    cells = otter_notebook(original)["cells"]
+    assert not any(map(is_grading, cells))
+    assert sum("check_part(" in it["source"] for it in cells) == len(PARTS[part].points)
+
+
+def is_grading(cell: dict[str, Any]) -> bool:
+    return cell["cell_type"] == "code" and "grade_project(" in "".join(cell["source"])

@@ -12,7 +12,7 @@ ONE = '[[assignments]]\nname = "one"\nexercises = ["01"]\n'
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    "text, said",
     [
         ("seed = ", "Invalid value"),
         ("", "missing required field `assignments`. A course has title"),

@@ -7,6 +7,7 @@ import pytest
 from helpers.notebooks import code_cells, names_after
 from helpers.paths import ROOT
 
+from raftcore import Recording
 from raftcore.__main__ import main
 from raftcore.course import student_seed
 from raftcore.course.classroom.course_file import Assignment
@@ -42,9 +43,8 @@ def test_the_handout_has_what_is_assigned_and_nothing_private(
     assert not any(private in texts for private in ("4711", "Lovelace", "barbara"))
 
     start, *_, challenge, save = code_cells(str(tmp_path / "handout/homework-1/homework.ipynb"))
-    names = names_after(f"{start.replace('your-id', 'ada')}\n{challenge}\n{save}\nlab = lab_2")
-    assert names["lab"].cluster.scenario.seed == student_seed("ada", "New leader")
-    assert Path("New-leader.parquet").is_file()
+    names_after(f"{start.replace('your-id', 'ada')}\n{challenge}\n{save}\nlab = lab_2")
+    assert Recording.load("New-leader.parquet").scenario.seed == student_seed("ada", "New leader")
 
     assert main(HANDOUT) == 2
     assert "exists already" in capsys.readouterr().err

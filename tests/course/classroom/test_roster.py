@@ -21,7 +21,7 @@ def collected(folder: Path, *names: str) -> Collected:
 
 
 @pytest.mark.parametrize(
-    ("name", "student"),
+    "name, student",
     [
         ("1001/raft.py", "1001"),
         ("ZOE/raft.py", "zoe"),

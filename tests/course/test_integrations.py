@@ -153,7 +153,7 @@ def test_otter_grades_in_a_fresh_process_with_partial_credit(tmp_path: Path) -> 
 
 
 PART = ROOT / "labs/project/01_elections.ipynb"
-RAFTS = {ROOT / "tests/helpers/plain_raft.py": 20, ROOT / "labs/project/raft.py": 0}
+RAFTS = {ROOT / "tests/helpers/project_part_1.py": 20, ROOT / "labs/project/raft.py": 0}
 """Files of students, and their points."""
 
 

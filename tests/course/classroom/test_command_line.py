@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 from helpers.classes import answer, read_table, solve, write_files
 from helpers.paths import ROOT
+from helpers.sandboxes import real_sandbox
 
 from raftcore.__main__ import main
 from raftcore.consensus import election
 from raftcore.course.classroom.course_file import load_course
 from raftcore.course.classroom.tasks import ExerciseTask
-from raftcore.course.submissions.sandbox import Sandbox
 
 GUIDE = (ROOT / "docs/teaching.md").read_text(encoding="utf-8")
 GIT = ["git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org"]
@@ -48,8 +48,7 @@ answer_request_vote = start()
 
 @pytest.fixture
 def _isolation() -> None:
-    if not Sandbox.find(allow_unisolated=True).bwrap:
-        (pytest.fail if os.environ.get("CI") else pytest.skip)("bubblewrap does not work here")
+    real_sandbox()
 
 
 def follow(first: str, end: str, folder: Path) -> None:

@@ -79,7 +79,7 @@ class SubmittedProcess(ProgramProcess):
         super().__init__(program.command, program.folder, program.title, program.timeout_s)
         self._program, self._answered_bytes, self.loaded = program, 0, Loaded()
         try:
-            super()._exchange(b"")
+            super().exchange(b"")
         except RuleError:
             self.close()
             raise
@@ -87,14 +87,14 @@ class SubmittedProcess(ProgramProcess):
     def load(self) -> None:
         """Let it run the submitted code. Raises RuleError."""
         try:
-            self.loaded = self._decode(self._exchange(b"\n"), Loaded)
+            self.loaded = self._decode(self.exchange(b"\n"), Loaded)
         except RuleError:
             self.close()
             raise
 
-    def _exchange(self, line: bytes) -> bytes:
+    def exchange(self, line: bytes) -> bytes:
         self._program.check_time()
-        answer = super()._exchange(line)
+        answer = super().exchange(line)
         self._answered_bytes += len(answer)
         if self._answered_bytes > OUTPUT_BYTES:
             raise node_error(

@@ -27,7 +27,7 @@ section { display: flex; flex-wrap: wrap; gap: 0 2rem; border-top: 1px solid #88
 section > div { flex: 1 1 30rem; min-width: 0 }
 section p { margin: .3rem 0 }
 pre { max-height: 28rem; overflow: auto; margin: 0 0 1rem; padding: .5rem; background: #8882;
-  font-size: .85rem }
+  font-size: .85rem; white-space: pre-wrap }
 mark { padding: 0 .2rem }
 """
 
@@ -68,7 +68,7 @@ def student_page(book: Gradebook, student: Student) -> str:
     parts = [f"<h1>{escape(book.course.title)}</h1><h2>{_heading(book, student)}</h2><ul>"]
     for it in book.course.assignments:
         points = _out_of(book.weighted(it, student.id), it.weighted(it.max_points))
-        scaled = "" if it.weight is None else f", scaled from the {it.max_points} points below"
+        scaled = "" if it.weight is None else f" (scaled; its tasks have {it.max_points} points)"
         parts.append(f"<li>{escape(it.name)}: {points}{scaled}</li>")
     return _page("Feedback", [*parts, "</ul>", *_sections(book, student, "", for_teacher=False)])
 

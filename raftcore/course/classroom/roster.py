@@ -104,13 +104,13 @@ def _gaps(found: Collected, students: Sequence[Student]) -> Iterator[str]:
 
 
 def _candidates(sender: Sender, students: Sequence[Student]) -> list[str]:
-    """The ids of the students whom it fits. An id says more than a name."""
-    ids = {_folded(sender.label), sender.user}
-    return (
-        [it.id for it in students if it.id == sender.label]
-        or [it.id for it in students if _folded(it.id) in ids]
-        or [it.id for it in students if _letters(sender.name) in _spellings(it.name)]
-    )
+    """The ids of the students whom it fits."""
+    if any(it.id == sender.label for it in students):
+        return [sender.label]
+    by_id = {it.id for it in students if _folded(it.id) in (_folded(sender.label), sender.user)}
+    by_name = {it.id for it in students if _letters(sender.name) in _spellings(it.name)}
+    # a number at Canvas may be another student's id by chance
+    return sorted(by_id & by_name or by_id | by_name)
 
 
 def _spellings(name: str) -> set[str]:

@@ -42,6 +42,10 @@ def test_nobody_gets_what_fits_two_students(tmp_path: Path) -> None:
     assert found.notes[0].startswith("Kim Lee_7 may be kim1 or kim2.")
 
 
+def test_nobody_gets_what_has_the_id_of_one_and_the_name_of_another(tmp_path: Path) -> None:
+    assert collected(tmp_path, "royzoe_1001_5_raft.py").undecided == {"1001", "zoe"}
+
+
 def test_a_student_does_not_get_the_files_of_a_stranger_with_the_same_name(tmp_path: Path) -> None:
     found = collected(tmp_path, "royzoe_1_5_raft.py", "royzoe_2_6_raft.py")
     assert (found.files, found.undecided) == ({}, {"zoe"})

@@ -53,7 +53,9 @@ def _isolation() -> None:
 
 def follow(first: str, end: str, folder: Path) -> None:
     """Run the commands of the guide from one heading up to another."""
-    commands = re.findall(r"^    (\S.*)", GUIDE[GUIDE.index(first) : GUIDE.index(end)], re.M)
+    commands = re.findall(
+        r"^    (\S.*)", GUIDE[GUIDE.index(first) : GUIDE.index(end)], re.MULTILINE
+    )
     path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     script = ["bash", "-ec", "\n".join(commands)]
     subprocess.run(script, cwd=folder, env=os.environ | {"PATH": path}, check=True)

@@ -88,17 +88,16 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     if found := _find_part(made):
         part, position = found
         name, criteria = f"project_{part}", project.no_points(part, "").criteria
-        # a submission is then an archive with the notebook and the student's file
-        parameter, check, arguments, generate = "", "check_part", f'"{part}"', "\n    zips: true"
+        parameter, check, arguments = "", "check_part", f'"{part}"'
         made["cells"][position] = new_cell("code", f"# The next cell grades {PROJECT_FILE}.")
     else:
         exercise, position = _find_answer(made)
         name, criteria = f"exercise_{exercise.number}", no_points(exercise, "").criteria
-        parameter, check, generate = exercise.rule, "check_criterion", " true"
+        parameter, check = exercise.rule, "check_criterion"
         arguments = f"{parameter}={parameter}"
     config = (
         f"# ASSIGNMENT CONFIG\nname: {name}\ninit_cell: true\nexport_cell: false\n"
-        f"generate:{generate}\ntests:\n    ok_format: false"
+        "generate: true\ntests:\n    ok_format: false"
     )
     begin = f"# BEGIN QUESTION\nname: {name}\npoints: {sum(it.max_points for it in criteria)}"
     tests = (

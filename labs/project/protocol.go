@@ -4,11 +4,15 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"log"
 	"math/rand"
 	"os"
+	"path"
 	"reflect"
+	"runtime"
+	"strings"
 )
 
 // Node is what the lab provides, from OnStart on. Its methods copy their arguments.
@@ -185,6 +189,7 @@ func max[T int | float64](a, b T) T {
 // You need not read the rest. It answers each line of JSON from the lab with one line.
 
 func main() {
+	defer reportPanic()
 	inputs, outputs := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	os.Stdout = os.Stderr // so that fmt.Println appears in the lab
 	var raft Raft
@@ -197,6 +202,25 @@ func main() {
 		}
 		if err := outputs.Encode(input.passTo(&raft)); err != nil {
 			log.Fatal(err)
+		}
+	}
+}
+
+// reportPanic prints a panic with only its line in your file, since the lab shows it in a sentence.
+func reportPanic() {
+	problem := recover()
+	if problem == nil {
+		return
+	}
+	for depth := 0; ; depth++ {
+		caller, file, line, found := runtime.Caller(depth)
+		if !found {
+			panic(problem)
+		}
+		file = path.Base(file)
+		if file != "protocol.go" && strings.HasPrefix(runtime.FuncForPC(caller).Name(), "main.") {
+			fmt.Fprintf(os.Stderr, "panic: %v (%s:%d)\n", problem, file, line)
+			os.Exit(2)
 		}
 	}
 }

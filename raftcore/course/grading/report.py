@@ -154,10 +154,7 @@ class Report:
 
     def _example(self) -> Counterexample:
         if self.counterexample is None:
-            why = (
-                self.first_difference
-                or "No run of a cluster differed from one with Raft's own rule."
-            )
+            why = self.first_difference or "Grading has found no mistake."
             raise ControlError(f"there is no run to show. {why}")
         return self.counterexample
 

@@ -10,6 +10,7 @@ from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.project.parts import ASKS_FOR_VOTES, PARTS, Part
 from raftcore.custom_rules.python_node import NodeType
 from raftcore.fuzz import Counterexample, silent
+from raftcore.fuzz.failure import is_endless
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.keywords import short_repr
@@ -95,6 +96,11 @@ def _has_asked_for_votes(failed: conformance.Result) -> bool:
 
 
 def _shrunk(node: NodeType, failed: conformance.Result) -> Counterexample | None:
-    """The failure with few actions, or as it was if it does not repeat."""
+    """The failure with few actions, or as it was if it does not repeat.
+
+    An endless loop stays as it was too, since each replay would wait for the timeout.
+    """
+    if failed.found and is_endless(failed.found.violation.property):
+        return failed.found
     [again] = check_node(node, failed.name, failed.seed, runs=1, cores=1, on_progress=silent)
     return again.found or failed.found

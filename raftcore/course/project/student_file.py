@@ -44,7 +44,7 @@ def _build_go(path: Path) -> Program:
     program.title = path.name
     weakref.finalize(program, shutil.rmtree, built.parent, ignore_errors=True)
     done = subprocess.run(  # noqa: S603  the user's own source
-        # with short paths, the sentence about a panic has room for its line
+        # with short paths, the sentence about a fatal error has more room for its line
         [go, "build", "-trimpath", "-o", built, path.name, "protocol.go"],
         cwd=path.parent,
         capture_output=True,

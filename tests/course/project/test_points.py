@@ -8,11 +8,12 @@ from helpers import node_mistakes as mistakes
 from helpers import project_part_1
 from helpers.paths import ROOT
 from helpers.plain_raft import PlainRaft
+from msgspec.structs import replace
 
-from raftcore.conformance import SCENARIOS, check_node
+from raftcore.conformance import SCENARIOS, check_node, suite
 from raftcore.course import grade_project, load_raft
 from raftcore.course.project import PARTS, no_points, points
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.errors import ConfigError, ControlError
 
 PROJECT = ROOT / "labs" / "project"
 IS_COURSE_CHECK = "COURSE_TOOLS" in os.environ
@@ -91,6 +92,31 @@ def test_the_first_failure_is_shrunk_only_when_it_is_asked_for(monkeypatch, tmp_
     assert len(found.scenario.actions) < found.actions
     assert found.cluster().violations[0].property == found.violation.property
     report.to_html(tmp_path / "replay.html")
+
+
+@pytest.mark.slow
+def test_an_endless_loop_is_not_run_again_to_shrink_it(monkeypatch):
+    loops = []
+
+    class Endless(PlainRaft):
+        def on_message(self, source, message):
+            loops.append(self.id)
+            while True:
+                pass
+
+    monkeypatch.setattr(suite, "with_long_timeout", lambda rules: replace(rules, timeout_s=0.3))
+    report = grade_project(Endless, "elections", cores=1)
+    assert loops
+    loops.clear()
+    assert "has not returned" in str(report.counterexample.violation)
+    assert not loops
+
+
+@pytest.mark.slow
+def test_a_report_with_all_points_says_why_it_has_no_run_to_show():
+    report = grade_project(project_part_1.Raft, "elections", cores=1)
+    with pytest.raises(ControlError, match=r"no run to show\. Grading has found no mistake\.$"):
+        report.show()
 
 
 def test_a_node_that_does_not_start_gets_no_points_and_its_line():

@@ -100,7 +100,7 @@ def test_a_built_program_is_deleted_with_its_node(go_file: Path):
 @pytest.mark.slow
 def test_errors_of_go_name_the_line(go_file: Path):
     line = edit(go_file, GO_START, "r.currentTerm = r.log[3].Term")
-    with pytest.raises(RuleError, match=f"index out of range.*raft.go:{line}"):
+    with pytest.raises(RuleError, match=rf"`panic: [^`]*with length 0 \(raft.go:{line}\)`"):
         Cluster(node=load_raft(go_file))
     edit(go_file, "r.log[3]", "lgo")
     with pytest.raises(RuleError, match=rf"raft.go:{line}:\d+: undefined: lgo"):

@@ -2,6 +2,7 @@
 
 PYTHON ?= python3
 PORT   ?= 8888
+SITE_PORT ?= 8000
 CASES  ?= 100000
 RUNS   ?= 5000
 SAMPLE ?= 0
@@ -29,7 +30,7 @@ AS_ROOT := $(shell test "$$(id -u)" != 0 || echo --allow-root)
 # Without a screen no browser can open; Jupyter prints the address.
 SCREEN  := $(shell test "$$(uname)" != Linux || test -n "$$DISPLAY$$WAYLAND_DISPLAY$$BROWSER" || echo --no-browser)
 
-.PHONY: help setup lab etcd test test-all check course-check conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab etcd test test-all check course-check site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
@@ -38,6 +39,8 @@ help:
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome'
 	@echo 'make check    check format, lint, types, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and ask each prediction 50 times (20 minutes of processor time)'
+	@echo 'make site     build the documents, the lab as a page and the course for JupyterLite in build/site, which needs Node.js'
+	@echo 'make serve-site    show that site on 127.0.0.1 (SITE_PORT=$(SITE_PORT))'
 	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'
 	@echo 'make wheel-check   check that the lab installs without a compiler, for each supported Python and system'
 	@echo 'make fuzz     test Raft in $(RUNS) random runs, and pass random input to every public function (CASES=$(CASES) of each kind)'
@@ -129,6 +132,21 @@ build/course/.ready: $(READY)
 course-check: $(TOOLS) build/course/.ready
 	@COURSE_TOOLS='$(CURDIR)/build/course/bin' PREDICTION_SEEDS=50 $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 tests/course tests/labs/test_notebooks.py
 
+# JupyterLite extends JupyterLab, so it is not installed in .venv.
+build/site-env/.ready: pyproject.toml constraints.txt
+	@echo 'Installing the tools that build the site, once …'
+	@'$(PYTHON)' -m venv build/site-env
+	@build/site-env/bin/python -m pip --disable-pip-version-check -qq install --constraint constraints.txt --editable '.[site]'
+	@touch $@
+
+site: build/site-env/.ready $(NODE_TOOLS)
+	@rm -rf build/site
+	@build/site-env/bin/python -m tools.site
+
+serve-site:
+	@test -d build/site || { echo 'Build the site first: make site' >&2; exit 1; }
+	@'$(PYTHON)' -m http.server --bind 127.0.0.1 --directory build/site $(SITE_PORT)
+
 CONDA ?= $(firstword $(foreach name,micromamba mamba conda,$(shell command -v $(name))))
 
 conda-check:
@@ -191,7 +209,7 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 # Run this with the oldest supported Python, so that the versions work with newer ones too. Then run make wheel-check.
 # Later versions of soupsieve refuse Python 3.11.4 and older, as in Debian 12. Those of argon2-cffi-bindings have no wheel for Intel Macs.
 pins: build/pins/bin/python
-	@build/pins/bin/python -m pip --disable-pip-version-check -qq install --upgrade --editable '.[test,dev,scale,bench,mutation]' \
+	@build/pins/bin/python -m pip --disable-pip-version-check -qq install --upgrade --editable '.[test,dev,scale,bench,mutation,site]' \
 	    'soupsieve<3' 'argon2-cffi-bindings<26'
 	@{ sed -n '/^#/p' constraints.txt; build/pins/bin/python -m pip --disable-pip-version-check freeze --exclude-editable; } > build/constraints.txt
 	@mv build/constraints.txt constraints.txt

@@ -1,6 +1,7 @@
 """What students get: a folder for each assignment. It has no roster, no seed and no tests."""
 
 import json
+import re
 import shutil
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -18,6 +19,9 @@ from raftcore.vocabulary.errors import ConfigError
 
 STARTERS = ("raft.py", "raft.go", "protocol.go")
 HOMEWORK = "homework.ipynb"
+
+NOTEBOOK_LINK = re.compile(r"\[(?P<text>[^][]+)\]\((?P<file>\w+\.ipynb)\)")
+"""A link to a notebook in the same folder."""
 
 README = """# {title}
 
@@ -72,6 +76,17 @@ def _write_assignment(assignment: Assignment, modules: list[Path], folder: Path)
         write_notebook(folder / name, _notebook(cells))
     for file in [*copies, *(modules if made else ())]:
         shutil.copyfile(file, folder / file.name)
+    for notebook in folder.glob("*.ipynb"):
+        _remove_dead_links(notebook)
+
+
+def _remove_dead_links(notebook: Path) -> None:
+    """The next exercise or part may be in another assignment, or in none."""
+    text = NOTEBOOK_LINK.sub(
+        lambda link: link[0] if notebook.with_name(link["file"]).is_file() else link["text"],
+        notebook.read_text(encoding="utf-8"),
+    )
+    notebook.write_text(text, encoding="utf-8")
 
 
 def _notebook_name(exercise: Exercise) -> str:

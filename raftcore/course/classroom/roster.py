@@ -29,6 +29,9 @@ NOT_BY_STUDENTS = {"site-packages", "raftcore", "widgets", "tests", "__pycache__
 WORK = (".ipynb", ".py", ".go", ".json", ".parquet")
 """Other files beside the submissions, such as a platform's index.html, are nobody's."""
 
+ENDING = re.compile(rf"({'|'.join(map(re.escape, WORK))})(\.txt|\.json)?\Z", re.IGNORECASE)
+"""Also that of "RAFT.PY", and of "raft.py.txt" or "01.ipynb.json" from an editor or a browser."""
+
 MOODLE = re.compile(r"(?P<label>(?P<name>.+?)_\d+)_assignsubmission_[a-z]+_?(?P<file>.*)")
 """As "Ada Lovelace_4711_assignsubmission_file_". The number differs between assignments."""
 
@@ -101,6 +104,8 @@ def _gaps(found: Collected, students: Sequence[Student]) -> Iterator[str]:
         for name in files:
             if name.lower().endswith((".zip", ".tar", ".gz", ".tgz", ".7z", ".rar")):
                 yield f"{name} of {student} is an archive, and counts only if you unpack it."
+            elif (meant := ENDING.search(name)) and meant[0] not in WORK:
+                yield f"{name} of {student} counts only if its name ends with {meant[1].lower()}."
 
 
 def _candidates(sender: Sender, students: Sequence[Student]) -> list[str]:

@@ -10,8 +10,8 @@ from helpers.paths import ROOT
 from raftcore import Recording
 from raftcore.__main__ import main
 from raftcore.course import student_seed
-from raftcore.course.classroom.course_file import Assignment
-from raftcore.course.classroom.handout import homework_cells
+from raftcore.course.classroom.course_file import Assignment, Course
+from raftcore.course.classroom.handout import homework_cells, write_handout
 
 HANDOUT = ["handout", str(ROOT / "docs/grading/course.toml")]
 
@@ -25,6 +25,14 @@ def test_the_homework_in_the_labs_is_one_of_a_handout() -> None:
     made = homework_cells(Assignment("", questions=questions, challenges=("Two leaders",)), [])
     kept = json.loads((ROOT / "labs/exercises/homework.ipynb").read_text(encoding="utf-8"))
     assert ["".join(it["source"]) for it in kept["cells"]] == [it["source"] for it in made]
+
+
+def test_a_notebook_links_to_the_next_one_only_if_that_is_in_its_folder() -> None:
+    write_handout(Course(assignments=(Assignment("a", exercises=("01", "02")),)), Path("handout"))
+    first, second = (it.read_text(encoding="utf-8") for it in sorted(Path("handout/a").iterdir()))
+    assert "](02_start_election.ipynb)" in first
+    assert "](../05_safety.ipynb)" in first
+    assert "](03_" not in second
 
 
 @pytest.mark.slow

@@ -60,6 +60,16 @@ def test_unknown_and_missing_submissions_and_archives_are_reported(tmp_path: Pat
     ]
 
 
+def test_work_with_a_changed_ending_is_reported(tmp_path: Path) -> None:
+    changed = "zoe/01.ipynb.json", "zoe/RAFT.GO", "zoe/raft.py.txt"
+    others = "zoe/raft.py", "zoe/predictions.json", "zoe/notes.txt"
+    assert collected(tmp_path, *changed, *others).notes[1:] == [
+        "01.ipynb.json of zoe counts only if its name ends with .ipynb.",
+        "RAFT.GO of zoe counts only if its name ends with .go.",
+        "raft.py.txt of zoe counts only if its name ends with .py.",
+    ]
+
+
 def test_results_hidden_files_links_and_the_lab_are_nobodys_work(tmp_path: Path) -> None:
     make_cache(tmp_path / "grades-01")
     others = "._zoe.py", "__MACOSX/a.py", "zoe/.old/01.py", "zoe/lab/raftcore/consensus/election.py"

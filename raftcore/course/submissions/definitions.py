@@ -127,12 +127,12 @@ def find_definition(cells: list[Cell], exercise: Exercise) -> Definition:
     )
     found = next(written, None)
     if found is None:
-        defined = ", ".join(
+        defined = dict.fromkeys(
             it.node.name
             for it in statements
             if isinstance(it.node, ast.FunctionDef) and not it.is_empty
         )
-        renamed = f" The submission defines {defined}." if defined else ""
+        renamed = f" The submission defines {', '.join(defined)}." if defined else ""
         errors = "".join(f" {cell.error}." for cell in cells if cell.error)
         raise NotFound(f"The function {rule} is missing or empty.{renamed}{errors}")
     name, statement = found

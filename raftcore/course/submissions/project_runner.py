@@ -8,7 +8,6 @@ an empty line and waits for one; only then it runs the file, and writes `Loaded`
 import os
 import signal
 import sys
-from importlib.machinery import SourceFileLoader
 from pathlib import Path
 from traceback import walk_stack
 from types import FrameType, ModuleType
@@ -88,7 +87,11 @@ def load_node(file: Path) -> type[Node]:
     sys.path.append(str(file.parent))
     module = sys.modules.setdefault("submitted_raft", ModuleType("submitted_raft"))
     module.__file__ = str(file)
-    SourceFileLoader(module.__name__, str(file)).exec_module(module)
+    try:
+        code = compile(file.read_bytes(), file, "exec")
+    except SyntaxError as error:  # its traceback has only lines of Python's own importer
+        raise RuleError(f"{file.name} has a syntax error: {error}") from None
+    exec(code, vars(module))  # noqa: S102  this process is there to run it
     kinds = {
         name: it
         for name, it in vars(module).items()

@@ -195,7 +195,7 @@ def test_a_file_may_have_the_encoding_of_another_system(encoding: str, tmp_path:
     [
         (("x = 1",), "The function answer_request_vote is missing or empty."),
         (
-            ("def my_vote(me, ask):\n    return 1",),
+            ("def my_vote(me, ask):\n    return 1",) * 2,
             "is missing or empty. The submission defines my_vote.",
         ),
         (

@@ -85,7 +85,7 @@ def test_go_that_does_not_compile_by_itself_gets_a_sentence(tmp_path, imports, c
 @pytest.mark.parametrize(
     "text, said",
     [
-        ("def f(:", "SyntaxError"),
+        ("def f(:", "raft.py has a syntax error: invalid syntax (raft.py, line 1)"),
         ("x = 1", "raft.py must define `class Raft(Node)`"),
         ("import sys\nsys.exit(0)", "(line 2 of raft.py)"),
         ("import raftcore.consensus", "No module named 'raftcore.consensus'"),

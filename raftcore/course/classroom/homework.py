@@ -54,7 +54,7 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
         else f"No {FILE_NAME} has an answer to this question."
     )
     typed = sorted({short_repr(answer.student) for _, answer in saved if answer.student})
-    remarks = tuple(f"The file has an answer in the name of {name}." for name in typed)
+    remarks = tuple(f"The answer is about another situation, and names {name}." for name in typed)
     return Outcome(answer_grade(question, 0, why + _unread(unread)), remarks=remarks)
 
 

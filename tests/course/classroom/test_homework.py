@@ -16,7 +16,7 @@ def test_a_classmates_answer_does_not_count_even_with_the_own_name_in_it(tmp_pat
     copied = grade_question((file,), QUESTION, "eve")
     assert (copied.grade.points, copied.remarks) == (
         0,
-        ("The file has an answer in the name of 'ada'.",),
+        ("The answer is about another situation, and names 'ada'.",),
     )
     file.write_text(file.read_text().replace('"ada"', '"eve"'))
     assert grade_question((file,), QUESTION, "eve").grade.points == 0

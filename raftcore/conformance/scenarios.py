@@ -76,9 +76,9 @@ def lost_leader(script: Script) -> None:
     script.expect_leader_stays(1_000)
 
 
-@scenario(ELECTIONS, 5)
+@scenario(ELECTIONS, 4)
 def no_majority(script: Script) -> None:
-    """Two of five elect nobody, even if each vote arrives twice."""
+    """Two of four elect nobody, even if each vote arrives twice."""
     script.cluster.partition(["S1", "S2"], ["S3", "S4"])
     for source, target in permutations(["S1", "S2"], 2):
         script.cluster.set_link(source, target, duplication=1)

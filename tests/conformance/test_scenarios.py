@@ -14,7 +14,7 @@ CAUGHT = [
     (mistakes.VotesTwice, "unreliable-elections", "a vote for S. and then for S. in term"),
     (mistakes.CountsRepeatedVotes, "no-majority", "became leader .* not a majority"),
     (mistakes.CountsStaleVotes, "unreliable-elections", "became leader .* not a majority"),
-    (mistakes.HalfIsMajority, "leader-without-majority", "became leader .* not a majority"),
+    (mistakes.HalfIsMajority, "no-majority", "became leader .* not a majority"),
     (mistakes.IgnoresLogsInVotes, "lagging-follower", "the leader of term .* lacks .* committed"),
     (mistakes.VotesForLongerLog, "divergent-logs", "the leader of term .* lacks .* committed"),
     (mistakes.FixedTimeout, "first-election", "no leader among .* latest term is 133"),

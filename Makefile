@@ -37,7 +37,7 @@ help:
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome'
 	@echo 'make check    check format, lint, types, and imports between packages'
-	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and ask each prediction 50 times (20 minutes of processor time)'
+	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with 50 seeds (over an hour of processor time)'
 	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'
 	@echo 'make wheel-check   check that the lab installs without a compiler, for each supported Python and system'
 	@echo 'make fuzz     test Raft in $(RUNS) random runs, and pass random input to every public function (CASES=$(CASES) of each kind)'

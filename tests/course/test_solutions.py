@@ -110,6 +110,17 @@ def test_a_right_solution_gets_all_points(
 
 
 @pytest.mark.slow
+@pytest.mark.skipif(not ALL, reason="make course-check runs this")
+@pytest.mark.parametrize("seed", range(1, 51))
+def test_right_solutions_get_all_points_with_every_seed(seed: int) -> None:
+    for number, exercise in EXERCISES.items():
+        functions = [function for _, function in solutions(number, "RIGHT")]
+        report = grade(seed, **{exercise.rule: functions[seed % len(functions)]})
+        recorded_calls.recorded_calls.cache_clear()  # those of all seeds would fill the memory
+        assert report.points == report.max_points, report
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("rule, function, sentence", list(wrong_ones()))
 def test_a_wrong_solution_loses_points_and_is_told_why(
     rule: str, function: Callable[..., Any], sentence: str, monkeypatch: pytest.MonkeyPatch

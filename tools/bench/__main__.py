@@ -35,7 +35,6 @@ NAMES = (
     "live",
     "checks",
     "nodes",
-    "project",
     "growth",
     "scaling",
     "time_travel",

@@ -1,27 +1,29 @@
-"""How long grading takes, and whether a correct solution gets all points with every seed.
+"""The processor time of grading, with that of the sandboxes.
 
-It runs for about half an hour.
+It needs bubblewrap, and the last row Go. `make course-check` tries 50 seeds.
 """
 
 import os
+import shutil
 import sys
-from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from raftcore.course.grading import EXERCISES, grade
 from raftcore.course.grading.recorded_calls import recorded_calls
+from raftcore.course.project import PARTS
 from raftcore.course.submissions.exercise_grading import grade_exercise
+from raftcore.course.submissions.project_grading import grade_project_part
 from raftcore.course.submissions.sandbox import Sandbox
 from tools.bench.measurement import Measurement, processor_s, timed
 
 sys.path.append(str(Path(__file__).parents[2] / "tests"))
 
+from helpers.paths import PLAIN_RAFT, ROOT
 from helpers.solutions import IMPORTS, solutions, sources
 
-NOTEBOOK_LIMIT_S, SUBMISSION_LIMIT_S = 5.0, 15.0
-SEEDS = range(1, 51)
+NOTEBOOK_LIMIT_S, SUBMISSION_LIMIT_S, PROJECT_LIMIT_S = 5.0, 15.0, 120.0
 
 
 def notebook_s(number: str) -> float:
@@ -44,27 +46,21 @@ def submission_s(number: str) -> float:
         return sum(os.times()[:4]) - before_s
 
 
-def has_all_points(number: str) -> Iterator[bool]:
-    """For each seed; the right solutions take turns."""
-    functions = [function for _, function in solutions(number, "RIGHT")]
-    for seed in SEEDS:
-        report = grade(seed, **{EXERCISES[number].rule: functions[seed % len(functions)]})
-        recorded_calls.cache_clear()
-        yield report.points == report.max_points
+def project_s(file: Path) -> float:
+    sandbox, before_s = Sandbox.find(), sum(os.times()[:4])
+    for part in PARTS:
+        points = grade_project_part((file,), part, 1, sandbox, replay=True).grade
+        assert points.points == points.max_points, points
+    return sum(os.times()[:4]) - before_s
 
 
 def measurements() -> list[Measurement]:
     notebook, submission = max(map(notebook_s, EXERCISES)), max(map(submission_s, EXERCISES))
-    right = [it for number in EXERCISES for it in has_all_points(number)]
+    projects = {"a whole project in isolation": PLAIN_RAFT}
+    if shutil.which("go"):
+        projects["  the same in Go"] = ROOT / "tests/nodes/go_raft/raft.go"
     return [
         timed("the slowest exercise, in a notebook", notebook, NOTEBOOK_LIMIT_S),
         timed("the slowest exercise, as a submission", submission, SUBMISSION_LIMIT_S),
-        Measurement(
-            f"right exercises with all points, {len(SEEDS)} seeds",
-            f"{sum(right)} of {len(right)}",
-            "all",
-            sum(right) / len(right),
-            "≥ 1",
-            all(right),
-        ),
+        *(timed(name, project_s(file), PROJECT_LIMIT_S) for name, file in projects.items()),
     ]

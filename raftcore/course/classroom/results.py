@@ -14,6 +14,9 @@ from raftcore.vocabulary.errors import ConfigError
 SOURCES = "sources"
 TEACHER_PAGE = "grades.html"
 
+MAX_STEM = 60
+"""A file's name may have 255 bytes, and a character takes up to four."""
+
 
 def make_cache(folder: Path) -> Path:
     """Make the folder and its cache, and return that. Raises ConfigError and OSError."""
@@ -50,7 +53,8 @@ def _write_student(book: Gradebook, student: Student, folder: Path) -> None:
             # JPlag and MOSS compare one language at a time, and choose files by their ending
             language, ending = ("go", ".go") if name.endswith(".go") else ("python", ".py")
             place = folder / SOURCES / assignment.name / slug(task.title) / language / student.id
-            _write(place / (Path(name).name.removesuffix(ending) + ending), text.encode())
+            stem = Path(name).name.removesuffix(ending)[-MAX_STEM:]
+            _write(place / (stem + ending), text.encode())
 
 
 def _write(path: Path, content: bytes) -> None:

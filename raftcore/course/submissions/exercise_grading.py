@@ -10,16 +10,21 @@ from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.grade import grade_solution, no_points
 from raftcore.course.grading.report import Report
 from raftcore.course.grading.solution import Ungradable
-from raftcore.course.submissions.definitions import NotFound, find_definition
+from raftcore.course.submissions.definitions import Definition, NotFound, find_definition
 from raftcore.course.submissions.exercise_proxy import Connection, SandboxedSolution
 from raftcore.course.submissions.exercise_sources import counted, remarks, sources
-from raftcore.course.submissions.outcome import Outcome
+from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.sandbox import Sandbox
-from raftcore.course.submissions.source_text import read_submission
+from raftcore.course.submissions.sandbox_process import Attempt
+from raftcore.course.submissions.source_text import Cell, read_submission
+from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.errors import ControlError, RuleError
 
 MAX_BYTES = 20_000_000
 """Of all notebooks and Python files together. They are parsed outside the sandbox."""
+
+READ_S = 30.0
+"""Processor time to find the function. It grows with the square of the number of statements."""
 
 
 def grade_exercise(
@@ -33,27 +38,39 @@ def grade_exercise(
     if sum(file.stat().st_size for file in code) > MAX_BYTES:
         why = f"The notebooks and Python files have more than {MAX_BYTES // 10**6} MB."
         return Outcome(no_points(exercise, why))
-    cells = read_submission(code)
     try:
-        found = find_definition(cells, exercise)
-        about = counted(found), sources(found, exercise), remarks(found, exercise)
+        cells, found, about = limited(_read, READ_S, "Reading the submission")(code, exercise)
     except NotFound as error:
         return Outcome(no_points(exercise, str(error)))
     except RecursionError:
         return Outcome(no_points(exercise, "The code is nested too deeply."))
-    with closing(Connection(sandbox)) as connection:
+    except RuleError as error:
+        raise GraderError(str(error)) from None
+    attempt = Attempt(sandbox.limits.processor_s)
+    with closing(Connection(sandbox, attempt)) as connection:
         try:
             solution = SandboxedSolution(exercise, cells, found.statement, connection)
         except Ungradable as error:
-            why = str(error)
+            why = str(error) or "the function can't be loaded"
+        else:
+            report = grade_solution(exercise, solution, seed)
+            why = connection.broken  # the calls after that have failed for no reason of their own
+        if attempt.failure:
+            raise GraderError(attempt.failure)
+        if why:
             return Outcome(no_points(exercise, f"{why[:1].upper()}{why[1:]}."), *about)
-        report = grade_solution(exercise, solution, seed)
-        if connection.broken:  # the calls after that have failed for no reason of their own
-            return Outcome(no_points(exercise, f"{connection.broken}."), *about)
         outcome = Outcome(report.grade, *about)
         if replay and report.points < report.max_points:
             return replace(outcome, replay=_page(report, connection))
         return outcome
+
+
+def _read(
+    code: list[Path], exercise: Exercise
+) -> tuple[list[Cell], Definition, tuple[str, dict[str, str], tuple[str, ...]]]:
+    cells = read_submission(code)
+    found = find_definition(cells, exercise)
+    return cells, found, (counted(found), sources(found, exercise), remarks(found, exercise))
 
 
 def _page(report: Report, connection: Connection) -> bytes:

@@ -20,9 +20,6 @@ from raftcore.vocabulary.messages import Entry, Envelope
 
 Returned = TypeVar("Returned")
 
-READY = b"ready\n"
-"""The first answer. The sandbox has nothing of the submission until it has given it."""
-
 DRAWN = 0.5
 """Each random number in the sandbox. The grader then draws the real ones from the run's seed."""
 
@@ -111,7 +108,7 @@ class Answer(Struct, Generic[Returned], frozen=True):
     """The answer to a question.
 
     state: after a call of the rule; None if it has none, or has left one that can't be sent.
-    used_s: the processor time of the sandbox so far.
+    used_s: the processor time for all answers so far, without reading and writing them.
     """
 
     returned: Returned | None = None

@@ -8,28 +8,23 @@ import pickle
 from base64 import b64decode, b64encode
 from collections.abc import Callable
 from math import inf
-from pathlib import Path
 from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore._support.stopwatch import Stopwatch
 from raftcore.consensus.rule_table import rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Exercise, RecordedCall
 from raftcore.course.grading.solution import Solution, Ungradable
 from raftcore.course.submissions.definitions import Statement
-from raftcore.course.submissions.exercise_protocol import READY, Answer, decoder
+from raftcore.course.submissions.exercise_protocol import Answer, decoder
 from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.course.submissions.sandbox_process import Attempt, SandboxProcess
 from raftcore.course.submissions.source_text import Cell
 from raftcore.custom_rules.errors import ForwardedError
 from raftcore.custom_rules.state_copy import copy_state
-from raftcore.nodes.program import ProgramProcess
 from raftcore.vocabulary.errors import UNREADABLE, RuleError
-
-ANSWER_S, WHOLE_S = 60.0, 600.0
-"""Real time for one answer, and for all. The sandbox stops an endless Python loop much sooner."""
 
 MAX_ANSWER_BYTES, MAX_SENTENCE = 1 << 20, 1_000
 
@@ -42,22 +37,16 @@ class Connection:
     broken: why it answers no more, in a sentence; "" while it does.
     """
 
-    def __init__(self, sandbox: Sandbox) -> None:
+    def __init__(self, sandbox: Sandbox, attempt: Attempt) -> None:
         self.broken, self.used_s = "", 0.0
-        self._watch = Stopwatch()
+        command = sandbox.python(WORKER, ())
         try:
-            command = sandbox.python(WORKER, ())
-            self._process = ProgramProcess(command, Path.cwd(), "The submission", ANSWER_S)
-            first = self._process.exchange(b"\n")
-        except RuleError as error:
-            raise GraderError(f"the sandbox did not start: {error}") from None
-        if first != READY:
-            raise GraderError(f"the sandbox began with {first[:100]!r}")
+            self._process = SandboxProcess(command, "The submission", attempt)
+        except RuleError:
+            raise GraderError(attempt.failure) from None
 
     def ask(self, returned: Any, name: str, *arguments: Any) -> Answer[Any]:
         """Call a method of the Worker, which returns this type. Raises Ungradable."""
-        if not self.broken and self._watch.seconds > WHOLE_S:
-            self.broken = f"The submission was not done after {WHOLE_S:g} s"
         if self.broken:
             raise Ungradable(self.broken)
         question = b64encode(pickle.dumps((name, arguments))) + b"\n"
@@ -102,7 +91,7 @@ class SandboxedSolution(Solution):
         super().__init__(exercise, _proxy(exercise.rule, statement, connection), timeout_s=inf)
 
     def used_s(self) -> float:
-        """What the sandbox says. A lie only spares it a limit that comes before WHOLE_S."""
+        """What the sandbox says. A lie only spares it a limit before the sandbox's own."""
         return self._connection.used_s
 
     def uses_own_rule(self, call: RecordedCall) -> bool:

@@ -8,6 +8,7 @@ import pickle
 import sys
 from base64 import b64decode, b64encode
 from itertools import count
+from math import inf
 from typing import Any
 
 from msgspec.structs import replace
@@ -19,7 +20,6 @@ from raftcore.course.grading.solution import Solution, Ungradable
 from raftcore.course.submissions.definitions import NotFound, find_function
 from raftcore.course.submissions.exercise_protocol import (
     DRAWN,
-    READY,
     Answer,
     Failure,
     State,
@@ -27,7 +27,7 @@ from raftcore.course.submissions.exercise_protocol import (
     encode,
 )
 from raftcore.course.submissions.source_text import Cell
-from raftcore.custom_rules.timeout import limited
+from raftcore.custom_rules import timeout
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
 LOAD_S = 20.0
@@ -43,7 +43,7 @@ class Worker:
     def load(self, cells: list[Cell], exercise: Exercise) -> Answer[None]:
         """Execute what defines the function."""
         try:
-            function = limited(find_function, LOAD_S, "The submission")(cells, exercise)
+            function = timeout.limited(find_function, LOAD_S, "The submission")(cells, exercise)
             self._solution = Solution(exercise, function)
         except (NotFound, ConfigError, RuleError) as error:
             return Answer(failure=Failure(str(error)))
@@ -93,17 +93,19 @@ def main() -> None:
     for stream in (0, 1, 2):
         os.dup2(nothing, stream)
     sys.stdout = sys.stderr = os.fdopen(nothing, "w", encoding="utf-8", errors="replace")
-    worker = Worker()
-    questions.readline()  # the grader asks whether it has started
-    answers.write(READY)
+    timeout.WAITING = inf  # a busy machine is not the function's fault; the grader limits real time
+    worker, used_s = Worker(), 0.0
+    answers.write(b"\n")  # the greeting; nothing of the submission is here before it
     answers.flush()
     for line in questions:
         name, arguments = pickle.loads(b64decode(line))  # noqa: S301  it comes from the grader
+        began_s = processor_seconds()
         try:
             answer = getattr(worker, name)(*arguments)
         except Ungradable as error:
             answer = Answer(failure=Failure(str(error)))
-        answers.write(b64encode(encode(replace(answer, used_s=processor_seconds()))) + b"\n")
+        used_s += processor_seconds() - began_s
+        answers.write(b64encode(encode(replace(answer, used_s=used_s))) + b"\n")
         answers.flush()
 
 

@@ -8,11 +8,10 @@ import tempfile
 from functools import cache
 from pathlib import Path
 
-from msgspec.structs import replace
-
 from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.project_files import STARTERS, SubmittedRaft
 from raftcore.course.submissions.sandbox import LAB, Sandbox
+from raftcore.course.submissions.sandbox_process import OUT_OF_TIME, WAS_KILLED
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import shortened
 
@@ -47,6 +46,7 @@ BUILD_SCRIPT = f"""
 export GOCACHE="$TMPDIR/cache"
 cp -Rs "$1" "$GOCACHE" && cd "$2" || exit 1
 "$GOROOT/bin/go" build -o "$TMPDIR/raft" ./*.go 2>"$TMPDIR/said" && exec cat "$TMPDIR/raft"
+[ $? = 137 ] && echo "signal: killed" >&2
 head -c 2000 "$TMPDIR/said" >&2
 exit {REFUSED}
 """
@@ -94,7 +94,7 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
     # Debian keeps parts of Go in /usr/share
     linked = [it.resolve() for it in (*root.iterdir(), *root.glob("pkg/*")) if it.is_symlink()]
     readable = [root, *filter(Path.exists, linked), library, sources]
-    roomy = replace(sandbox, limits=replace(sandbox.limits, disk_bytes=BUILD_DISK_BYTES))
+    roomy = sandbox.with_limits(processor_s=BUILD_S, disk_bytes=BUILD_DISK_BYTES)
     with tempfile.TemporaryDirectory() as scratch, program.open("wb") as output:
         temporary = "/tmp" if sandbox.bwrap else scratch  # noqa: S108  the sandbox's own
         environment = GO_ENVIRONMENT | {"GOROOT": str(root), "TMPDIR": temporary}
@@ -106,9 +106,11 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
                 command, stdout=output, stderr=subprocess.PIPE, timeout=BUILD_S, check=False
             )
         except subprocess.TimeoutExpired:
-            return f"it takes more than {BUILD_S} s"
+            raise GraderError(f"while Go compiled, {OUT_OF_TIME}") from None
     program.chmod(0o700)
     said = done.stderr.decode(errors="replace").removeprefix("# command-line-arguments\n")
+    if "signal: killed" in said:
+        raise GraderError(f"while Go compiled, {WAS_KILLED}")
     if done.returncode not in (0, REFUSED):
         raise GraderError(f"the sandbox for Go ended with code {done.returncode}: {said}")
     return (said.strip() or "the compiler gave up") if done.returncode else ""

@@ -21,9 +21,11 @@ NOT_THE_STUDENTS = frozenset({"raftcore", "widgets", "site-packages", "__MACOSX"
 """Folders of a handout that was submitted as a whole."""
 
 DEFINES_RAFT = {
-    ".py": re.compile(rb"^\s*class\s+(Raft\b|\w+\s*\([^)]*\bNode\b)", re.MULTILINE),
-    ".go": re.compile(rb"^\s*type\s+Raft\b", re.MULTILINE),
+    ".py": re.compile(rb"^[ \t]*class\s+(Raft\b|\w+\s*\([^()]*\bNode\b)", re.MULTILINE),
+    ".go": re.compile(rb"^[ \t]*type\s+Raft\b", re.MULTILINE),
 }
+"""No part may match again from each of many lines: a search would take hours."""
+
 _GO_MAIN = re.compile(rb"^func main\(", re.MULTILINE)
 
 

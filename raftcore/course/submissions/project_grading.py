@@ -22,9 +22,13 @@ from raftcore.course.submissions.project_files import (
 )
 from raftcore.course.submissions.project_program import SubmittedProgram
 from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.course.submissions.sandbox_process import Attempt
 from raftcore.vocabulary.errors import RuleError
 
-OUT_OF_TIME = "Its time ran out. If the machine was overloaded, grade it again."
+SERVER_S = 20
+"""Processor time of a server from its start to its crash. It is more than that of one step in
+Python, so that a loop there is reported with its line.
+"""
 
 
 def grade_project_part(
@@ -39,37 +43,33 @@ def grade_project_part(
     raft = find_raft(files)
     if not raft:
         return Outcome(no_points(part, "There is no raft.py and no raft.go."))
+    sandbox, attempt = sandbox.with_limits(processor_s=SERVER_S), Attempt(SERVER_S)
     with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
         folder = Path(name).resolve()
         try:
-            program = SubmittedProgram(server_command(raft, folder, sandbox), printable(raft.main))
+            command = server_command(raft, folder, sandbox)
+            program = SubmittedProgram(command, printable(raft.main), attempt)
+            with closing(program()) as server:
+                loaded = server.loaded
         except RuleError as error:
-            return _with_files(Outcome(no_points(part, str(error))), raft)
-        outcome = _grade(program, part, seed, folder / "replay.html" if replay else None)
-    if program.grader_failure:
-        raise GraderError(program.grader_failure)
+            outcome, report = Outcome(no_points(part, str(error))), None
+        else:
+            program.has_pre_vote = loaded.has_pre_vote
+            report = grade_part(program, part, seed, cores=1)
+            outcome = Outcome(report.grade, f"class {loaded.name} of " if loaded.name else "")
+        if attempt.failure:
+            raise GraderError(attempt.failure)
+        if replay and report:
+            outcome = _with_replay(outcome, report, folder / "replay.html", attempt)
     return _with_files(outcome, raft)
 
 
-def _grade(program: SubmittedProgram, part: str, seed: int, page: Path | None) -> Outcome:
-    try:
-        with closing(program()) as server:
-            loaded = server.loaded
-    except RuleError as error:
-        return Outcome(no_points(part, str(error)))
-    program.has_pre_vote = loaded.has_pre_vote
-    report = grade_part(program, part, seed, cores=1)
-    outcome = Outcome(report.grade, f"class {loaded.name} of " if loaded.name else "")
-    if program.is_out_of_time:
-        return replace(outcome, remarks=(OUT_OF_TIME,))
-    return _with_replay(outcome, report, page) if page else outcome
-
-
-def _with_replay(outcome: Outcome, report: Report, page: Path) -> Outcome:
+def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: Attempt) -> Outcome:
     try:
         if not report.counterexample:
             return outcome
         report.to_html(page)
+        attempt.check()  # else the page could show the grader's failure as the student's
     except RuleError as error:  # it has answered differently this time, or too slowly
         return replace(outcome, remarks=(f"There is no replay: {error}",))
     return replace(outcome, replay=page.read_bytes())

@@ -15,6 +15,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.course.submissions.outcome import GraderError
 
@@ -75,6 +76,10 @@ class Sandbox(Struct, frozen=True):
             raise GraderError(f"bubblewrap, which isolates submissions, {problem}. {UNPROTECTED}")
         return cls(None) if problem else sandbox
 
+    def with_limits(self, **limits: int) -> "Sandbox":
+        """The same with these fields of Limits changed."""
+        return replace(self, limits=replace(self.limits, **limits))
+
     def _problem(self) -> str:
         """Why Python does not run in it; "" if it does. Many containers forbid namespaces."""
         trial = self.interpreter(["-c", "import os, msgspec; os.fork() and os.wait()"])
@@ -93,11 +98,14 @@ class Sandbox(Struct, frozen=True):
         """A command that runs `words` with limits, an empty environment and an empty folder.
 
         readable: files and folders that it may read under their own paths, beside the system's.
-        environment: the variables that it gets. Without isolation it has yours too.
+        environment: the variables that it gets. Without isolation it has yours too, and only its
+        processor time is limited.
         """
         variables = [f"{name}={value}" for name, value in (environment or {}).items()]
         if not self.bwrap:
-            return [*(() if sys.platform == "win32" else ("env", *variables)), *map(str, words)]
+            limit = f'ulimit -t {self.limits.processor_s}; exec "$@"'
+            start = () if sys.platform == "win32" else ("sh", "-c", limit, "sh", "env", *variables)
+            return [*start, *map(str, words)]
         limits, hidden = self.limits, _hidden_folders()
         return [
             *("env", "-i", self.bwrap, *ISOLATION, "--dev", "/dev"),

@@ -100,3 +100,9 @@ def test_results_replace_no_other_files(tmp_path: Path) -> None:
 def test_points_that_do_not_fit_the_task_are_refused(criteria: tuple[Result, ...]) -> None:
     with pytest.raises(GraderError, match="do not fit the criteria of exercise 01"):
         check_criteria(TASK, Outcome(Grade("answer_request_vote", criteria)))
+
+
+def test_a_long_name_of_a_source_does_not_stop_the_results(book: Gradebook, tmp_path: Path) -> None:
+    book.marks["rules", "ada", TASK] = Outcome(TASK.no_points(""), sources={"é" * 300: "mine"})
+    write_results(book, tmp_path)
+    assert [it.read_text() for it in tmp_path.glob("sources/*/*/python/ada/*")] == ["mine"]

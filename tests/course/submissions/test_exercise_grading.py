@@ -18,6 +18,7 @@ from raftcore.course.submissions.exercise_sources import counted, remarks
 from raftcore.course.submissions.exercise_sources import sources as extracted
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.course.submissions.sandbox_process import Attempt
 from raftcore.course.submissions.source_text import read_submission
 from raftcore.fuzz.guided_run import GuidedRun
 
@@ -47,7 +48,7 @@ def test_a_run_has_the_same_trace_with_the_function_in_a_sandbox(
 ) -> None:
     exercise, text = EXERCISES[number], dict(sources(number, "RIGHT"))["with debugging"]
     cells = read_submission(written(tmp_path, mine=IMPORTS + text))
-    with closing(Connection(real_sandbox())) as connection:
+    with closing(Connection(real_sandbox(), Attempt(120))) as connection:
         statement = find_definition(cells, exercise).statement
         there = SandboxedSolution(exercise, cells, statement, connection)
         traces = []
@@ -122,13 +123,49 @@ def test_what_is_no_rule_gets_no_points_for_the_criteria_of_the_exercise(
 
 
 @pytest.mark.slow
-def test_the_time_for_all_answers_is_limited(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(
+    "body, limits, said",
+    [
+        ("time.sleep(0.1)", {"WHOLE_S": 2}, "overloaded, or the submission waits"),
+        ("time.sleep(60)", {"WAITING": 0.05}, "overloaded, or the submission waits"),
+        ("os.kill(os.getpid(), 9)", {}, "no memory left, or the submission"),
+    ],
+)
+def test_a_lack_of_real_time_or_memory_is_no_zero(
+    body: str, limits: dict[str, float], said: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftcore.course.submissions.exercise_proxy.WHOLE_S", 0)
-    assert (
-        graded(tmp_path, RIGHT).grade.first_difference == "The submission was not done after 0 s."
-    )
+    for name, limit in limits.items():
+        monkeypatch.setattr(f"raftcore.course.submissions.sandbox_process.{name}", limit)
+    with pytest.raises(GraderError, match=said):
+        graded(tmp_path, f"import os, time\ndef answer_request_vote(me, request): {body}")
+
+
+@pytest.mark.slow
+def test_a_call_that_waits_for_the_processor_is_not_taken_for_endless(tmp_path: Path) -> None:
+    text = """
+import os, sys, time
+def answer_request_vote(me, request):
+    for _ in range(20): time.sleep(0.05)
+    os._exit(3)
+answer_request_vote.hurry = sys.modules["raftcore.course.grading.solution"].TIMEOUT_S = 0.2
+"""
+    assert "exited with code 3" in graded(tmp_path, text).grade.first_difference
+
+
+@pytest.mark.slow
+def test_a_loop_in_c_gets_no_points(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftcore.course.submissions.sandbox_process.WAITING", 60)
+    files = written(tmp_path, mine="def answer_request_vote(me, request): sum(range(10**10))")
+    sandbox = real_sandbox().with_limits(processor_s=3)
+    found = grade_exercise(files, VOTE, 0, sandbox, replay=False).grade
+    assert found.first_difference == "The submission has used up its 3 s of processor time."
+
+
+@pytest.mark.slow
+def test_reading_a_submission_ends(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftcore.course.submissions.exercise_grading.READ_S", 0.1)
+    with pytest.raises(GraderError, match="Reading the submission has not returned"):
+        graded(tmp_path, "x = 1\n" * 30_000)
 
 
 def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path: Path) -> None:

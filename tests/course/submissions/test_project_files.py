@@ -50,3 +50,10 @@ def test_go_gets_the_files_of_its_package_and_the_protocol_but_no_module(tmp_pat
     raft = found(tmp_path, {"raft.go": OWN_GO, **others})
     assert raft
     assert list(raft.sources) == ["raft.go", "log.go", "protocol.go"]
+
+
+def test_a_large_file_without_a_raft_is_searched_only_once(tmp_path):
+    texts = {"a.py": "\n" * 1_000_000, "b.py": "class a(\n" * 100_000, "c.go": "\n" * 1_000_000}
+    for name, text in texts.items():
+        (tmp_path / name).write_text(text, encoding="utf-8")
+    assert find_raft([tmp_path / name for name in texts]) is None

@@ -9,11 +9,16 @@ from helpers.sandboxes import need_go, real_sandbox
 
 from raftcore import Cluster, RuleError
 from raftcore.course.project import grade_part, load_raft
-from raftcore.course.submissions import project_program
+from raftcore.course.submissions import (
+    project_build,
+    project_grading,
+    project_program,
+    sandbox_process,
+)
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.project_build import server_command
 from raftcore.course.submissions.project_files import STARTERS, find_raft
-from raftcore.course.submissions.project_grading import OUT_OF_TIME, grade_project_part
+from raftcore.course.submissions.project_grading import grade_project_part
 from raftcore.course.submissions.project_program import SubmittedProgram
 from raftcore.course.submissions.sandbox import Sandbox
 
@@ -44,7 +49,7 @@ def cluster_of(folder: Path, texts: dict[str, str]) -> Cluster:
     raft = find_raft(submitted(folder, texts))
     assert raft
     command = server_command(raft, folder / "built", real_sandbox())
-    return Cluster(3, node=SubmittedProgram(command, raft.main))
+    return Cluster(3, node=SubmittedProgram(command, raft.main, sandbox_process.Attempt(120)))
 
 
 def test_an_exception_costs_the_same_points_and_has_the_same_line_as_in_a_notebook(tmp_path):
@@ -138,12 +143,42 @@ def test_the_answers_of_a_server_are_limited(tmp_path, monkeypatch):
         cluster.run_for(1_000)
 
 
-def test_slow_answers_end_with_the_time_for_the_part(tmp_path, monkeypatch):
-    slept = iter(range(0, 100_000, 20))
-    monkeypatch.setattr(SubmittedProgram, "is_out_of_time", property(lambda _: next(slept) > 600))
-    outcome = graded(tmp_path, {"raft.py": PLAIN})
-    assert "has used up the 600 s" in outcome.grade.first_difference
-    assert outcome.remarks == (OUT_OF_TIME,)
+@pytest.mark.parametrize(
+    "code, limits, said",
+    [
+        ("time.sleep(0.5)", {"WHOLE_S": 2}, "overloaded, or the submission waits"),
+        ("time.sleep(60)", {"WAITING": 0.2}, "overloaded, or the submission waits"),
+        ("os.kill(os.getpid(), 9)", {}, "no memory left, or the submission"),
+    ],
+)
+def test_a_lack_of_real_time_or_memory_is_no_zero(tmp_path, monkeypatch, code, limits, said):
+    for name, limit in limits.items():
+        monkeypatch.setattr(sandbox_process, name, limit)
+    with pytest.raises(GraderError, match=said):
+        graded(tmp_path, {"raft.py": with_timer(code)})
+
+
+@pytest.mark.parametrize(
+    "script, said", [("exec sleep 60", "overloaded"), ("echo signal: killed >&2; exit 3", "memory")]
+)
+def test_a_compiler_without_time_or_memory_is_no_zero(tmp_path, monkeypatch, script, said):
+    need_go()
+    monkeypatch.setattr(project_build, "BUILD_S", 3)
+    monkeypatch.setattr(project_build, "BUILD_SCRIPT", f'[ -f "$2/mine.go" ] || exit 0; {script}')
+    with pytest.raises(GraderError, match=said):
+        graded(tmp_path, {"mine.go": GO_STARTER})
+
+
+@pytest.mark.parametrize("is_isolated", [True, False])
+def test_an_endless_loop_in_go_gets_no_points(tmp_path, monkeypatch, is_isolated):
+    need_go()
+    monkeypatch.setattr(project_grading, "SERVER_S", 1)
+    monkeypatch.setattr(sandbox_process, "WAITING", 120)
+    files = submitted(tmp_path, {"raft.go": GO_STARTER + "\nfunc init() { for {} }"})
+    sandbox = real_sandbox() if is_isolated else Sandbox(None)
+    grade = grade_project_part(files, "elections", 1, sandbox, replay=False).grade
+    assert grade.points == 0
+    assert "raft.go has used up its 1 s of processor time" in grade.first_difference
 
 
 @pytest.mark.parametrize("name, starts", [("raft.py", 0), ("raft.py", 5), ("raft.go", 0)])

@@ -10,17 +10,16 @@ import psutil
 import pytest
 from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
-from msgspec.structs import replace
 
 from raftcore.course.submissions import sandbox as module
 from raftcore.course.submissions.outcome import GraderError
-from raftcore.course.submissions.sandbox import Limits, Sandbox
+from raftcore.course.submissions.sandbox import Sandbox
 
 LIBC = "import ctypes; libc = ctypes.CDLL(None)\n"
 
 
 def run(code: str, *readable: Path, **limits: int) -> subprocess.CompletedProcess[str]:
-    sandbox = replace(real_sandbox(), limits=Limits(**limits))
+    sandbox = real_sandbox().with_limits(**limits)
     command = sandbox.interpreter(["-c", f"import os\n{code}"], readable)
     return subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
 

@@ -1,0 +1,89 @@
+"""Talks to a command in a sandbox, and tells the submission's failures from the machine's.
+
+Only processor time is held against a submission. Real time and memory also depend on what else the
+machine does, so a lack of them decides nothing.
+"""
+
+import os
+from pathlib import Path
+
+from raftcore._support.stopwatch import Stopwatch
+from raftcore.nodes.errors import node_error
+from raftcore.nodes.program import ProgramProcess
+from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
+
+WHOLE_S = 600.0
+"""Real time for one exercise or one part of the project, with its replay."""
+
+WAITING = 3.0
+"""An answer may take so many times the processor time of its sandbox, in real time."""
+
+KILLED = (-9, 128 + 9)
+"""The exit codes after SIGKILL: of a process itself, and of a shell that has waited for it."""
+
+OUT_OF_TIME = (
+    "the real time ran out: either this machine was overloaded, or the submission waits or is very "
+    "slow. Grade again; if this stays, read its source"
+)
+WAS_KILLED = (
+    "the sandbox was killed: either this machine had no memory left, or the submission did that "
+    "itself. Grade again; if this stays, read its source"
+)
+
+
+class Attempt:
+    """What the sandboxes for one task share. processor_s: the limit of each.
+
+    failure: why the task can't be graded, or "". A run takes every error for the submission's, so
+    whoever has graded must look here.
+    """
+
+    def __init__(self, processor_s: int) -> None:
+        self.processor_s, self.failure = processor_s, ""
+        self._watch = Stopwatch()
+
+    def check(self) -> None:
+        """Raises RuleError if it is of no use to go on."""
+        if not self.failure and self._watch.seconds > WHOLE_S:
+            self.failure = OUT_OF_TIME
+        if self.failure:
+            raise node_error(self.failure, f"the grader {NEVER_RETURNS}")
+
+
+class SandboxProcess(ProgramProcess):
+    """A command that has greeted. Raises RuleError, and then the attempt has failed."""
+
+    def __init__(self, command: list[str], title: str, attempt: Attempt) -> None:
+        attempt.check()
+        self._attempt = attempt
+        try:
+            super().__init__(command, Path.cwd(), title, WAITING * attempt.processor_s)
+            if (first := super().exchange(b"")) != b"\n":
+                attempt.failure = f"the sandbox began with {first[:100]!r}"
+        except RuleError as error:
+            attempt.failure = f"the sandbox did not start: {error}"
+        attempt.check()
+
+    def exchange(self, line: bytes) -> bytes:
+        self._attempt.check()
+        before_s = _ended_children_s()
+        try:
+            return super().exchange(line)
+        except RuleError as error:
+            limit_s = self._attempt.processor_s
+            if _ended_children_s() - before_s > 0.9 * limit_s:  # the two clocks differ a little
+                raise node_error(
+                    f"{self.title} has used up its {limit_s} s of processor time",
+                    f"{self.title} {NEVER_RETURNS}",
+                ) from None
+            if error.finding.endswith(NEVER_RETURNS):
+                self._attempt.failure = OUT_OF_TIME
+            elif self._process.returncode in KILLED:
+                self._attempt.failure = WAS_KILLED
+            raise
+
+
+def _ended_children_s() -> float:
+    """It grows by all the processor time of a sandbox when that ends by itself."""
+    times = os.times()
+    return times.children_user + times.children_system

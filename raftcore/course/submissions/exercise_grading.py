@@ -51,13 +51,13 @@ def grade_exercise(
         try:
             solution = SandboxedSolution(exercise, cells, found.statement, connection)
         except Ungradable as error:
-            why = str(error) or "the function can't be loaded"
+            report, why = None, str(error)
         else:
             report = grade_solution(exercise, solution, seed)
             why = connection.broken  # the calls after that have failed for no reason of their own
         if attempt.failure:
             raise GraderError(attempt.failure)
-        if why:
+        if why or report is None:
             return Outcome(no_points(exercise, f"{why[:1].upper()}{why[1:]}."), *about)
         outcome = Outcome(report.grade, *about)
         if replay and report.points < report.max_points:

@@ -59,7 +59,7 @@ def grade_project_part(
             outcome = Outcome(report.grade, f"class {loaded.name} of " if loaded.name else "")
         if attempt.failure:
             raise GraderError(attempt.failure)
-        if replay and report:
+        if replay and report is not None:
             outcome = _with_replay(outcome, report, folder / "replay.html", attempt)
     return _with_files(outcome, raft)
 

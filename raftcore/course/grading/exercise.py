@@ -44,6 +44,11 @@ class RecordedCall(Struct, frozen=True, eq=False):
     seed: int
     useful: frozenset[str]
 
+    @property
+    def arguments(self) -> tuple[Any, ...]:
+        """What the rule is called with."""
+        return (self.me,) if self.request is None else (self.me, self.request)
+
 
 class Criterion(Struct, frozen=True):
     """One step or special case of the rule.
@@ -73,6 +78,7 @@ class Exercise(Struct, frozen=True, kw_only=True):
     number: "01" … "09". rule: its name in the table of rules. given: the cell in which students
     write, with imports and a function that does nothing useful; what that does right gives no
     points by itself. config, faults: of the runs in which a solution is tested.
+    variations: each makes one more call of a recorded one (variations.py).
     """
 
     number: str
@@ -83,6 +89,7 @@ class Exercise(Struct, frozen=True, kw_only=True):
     criteria: tuple[Criterion, ...]
     config: Config = PLAIN
     faults: FaultMix = PLAIN_FAULTS
+    variations: tuple[Callable[[Any, Any], tuple[Any, Any]], ...] = ()
 
     def given_names(self) -> dict[str, Any]:
         """The names that the given cell defines."""

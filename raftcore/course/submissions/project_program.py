@@ -1,0 +1,96 @@
+"""A submitted Raft as a Program: each server runs in a sandbox of its own.
+
+Every command greets with an empty line and waits for one, before it runs submitted code. What goes
+wrong before that is the grader's failure, and what goes wrong after it the submission's.
+"""
+
+import subprocess
+from contextlib import suppress
+from typing import TypeVar
+
+import msgspec
+
+from raftcore.course.submissions.project_runner import Loaded, Mistake
+from raftcore.course.submissions.sandbox_process import Attempt, SandboxProcess
+from raftcore.custom_rules.python_node import PythonNode
+from raftcore.nodes.errors import node_error
+from raftcore.nodes.program import Program
+from raftcore.nodes.protocol import Input, Output
+from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, RuleError
+
+OUTPUT_BYTES = 32 << 20
+"""All answers of a server from its start to its crash. The trace keeps what they say."""
+
+_Line = TypeVar("_Line", Loaded, Mistake)
+
+
+class SubmittedProgram(Program):
+    """It works only in this process. title: the name of the submitted file."""
+
+    def __init__(self, command: list[str], title: str, attempt: Attempt) -> None:
+        super().__init__(command)
+        self.title, self.attempt = title, attempt
+
+    def __repr__(self) -> str:
+        return self.title
+
+    def __call__(self) -> "SubmittedProcess":
+        """Start one server. Raises RuleError."""
+        process = SubmittedProcess(self.command, self.title, self.attempt)
+        process.load()
+        return process
+
+
+class SubmittedProcess(SandboxProcess):
+    """One server, whose sandbox has greeted. What it prints is dropped."""
+
+    def __init__(self, command: list[str], title: str, attempt: Attempt) -> None:
+        super().__init__(command, title, attempt)
+        self._answered_bytes, self.loaded = 0, Loaded()
+
+    def load(self) -> None:
+        """Let it run the submitted code. Raises RuleError."""
+        try:
+            self.loaded = self._decode(self.exchange(b"\n"), Loaded)
+        except RuleError:
+            self.close()
+            raise
+
+    def exchange(self, line: bytes) -> bytes:
+        answer = super().exchange(line)
+        self._answered_bytes += len(answer)
+        if self._answered_bytes > OUTPUT_BYTES:
+            raise node_error(
+                f"{self.title} has written more than {OUTPUT_BYTES >> 20} MB of answers",
+                f"{self.title} {NEVER_RETURNS}",
+            )
+        if answer.startswith(b'{"type":"Mistake"'):
+            mistake = self._decode(answer, Mistake)
+            # not a finding of its choice: the checks excuse some violations
+            finding = NEVER_RETURNS if mistake.is_endless else "fails"
+            raise node_error(mistake.sentence, f"{self.title} {finding}")
+        return answer
+
+    def _decode(self, line: bytes, kind: type[_Line]) -> _Line:
+        try:
+            return msgspec.json.decode(line, type=kind)
+        except UNREADABLE:
+            raise node_error(f"{self.title} wrote to the pipe of its answers") from None
+
+    def take_printed(self) -> str:
+        """Nothing, so that prints take neither time nor memory from the grader."""
+        super().take_printed()
+        return ""
+
+    def describe(self, value: Input | Output) -> str:
+        """The value as in a notebook."""
+        is_python = self.title.endswith(".py")
+        return PythonNode.describe(value) if is_python else super().describe(value)
+
+    def close(self) -> None:
+        """End its input first. A killed sandbox leaves a process for the system to collect."""
+        assert self._process.stdin
+        self._process.stdin.close()
+        with suppress(subprocess.TimeoutExpired):
+            self._process.wait(1)
+        super().close()

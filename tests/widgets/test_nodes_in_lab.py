@@ -279,7 +279,7 @@ def test_a_check_without_its_input_is_not_checked():
 def test_hunt_and_swarm_name_what_was_not_checked():
     said: list[str] = []
     assert hunt(node=Silent, seeds=1, cores=1, on_progress=said.append) is None
-    assert f"; not checked: Monotonic Match, {STATE_INVARIANTS[0].name}" in said[-1]
+    assert f"\nnot checked: Monotonic Match, {STATE_INVARIANTS[0].name}" in said[-1]
     table = swarm(node=PlainRaft, seeds=1, cores=1, on_progress=said.append).table()
     assert re.findall("(.*?) +not checked", table) == [it.name for it in STATE_INVARIANTS]
 

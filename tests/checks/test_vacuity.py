@@ -97,8 +97,9 @@ def words_of(**given: object) -> list[str]:
 def test_hunt_reports_the_properties_that_no_run_has_exercised() -> None:
     words = words_of(seeds=4, size=1, faults="commands")
     assert words[:-1] == [f"seed {seed}: no violation" for seed in range(4)]
-    said, _, idle = words[-1].partition("; not exercised: ")
+    said, _, idle, _ = words[-1].splitlines()
     assert said == "4 runs: no violation"
+    idle = idle.removeprefix("not exercised: ")
     assert {"Log Matching", "Joint Quorum", "Lease Excludes Election"} <= set(idle.split(", "))
 
 

@@ -5,7 +5,7 @@ from helpers import node_mistakes as mistakes
 from helpers.plain_raft import PlainRaft
 
 from raftcore.conformance import check_node, script, suite
-from raftcore.fuzz import runner, shrink, silent
+from raftcore.fuzz import shrink, silent
 from raftcore.vocabulary.errors import ConfigError
 
 
@@ -23,7 +23,8 @@ def test_a_violation_is_shrunk_and_its_cluster_shows_it():
 def test_shrinking_ends_after_its_replays(monkeypatch):
     replays = []
     monkeypatch.setattr(suite, "MAX_REPLAYS", 3)
-    monkeypatch.setattr(shrink, "replay", lambda *it: replays.append(it) or runner.replay(*it))
+    replay = shrink.counted_replay
+    monkeypatch.setattr(shrink, "counted_replay", lambda *it: replays.append(it) or replay(*it))
     results_of(mistakes.AlwaysTruncates, "unreliable-agreement")
     assert 3 <= len(replays) <= 6
 

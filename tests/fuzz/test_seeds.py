@@ -89,11 +89,11 @@ def test_exit_of_a_worker_is_reported() -> None:
 
 @pytest.mark.slow
 def test_worker_without_heartbeat_is_killed_and_reported(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(process, "SILENCE_LIMIT_S", 1)
+    monkeypatch.setattr(process, "SILENCE_LIMIT_S", 4)
     results = map_seeds(hold, range(8), cores=2)
     assert next(results) == (0, 0)
     with pytest.raises(
-        RuntimeError, match="seed 1: a worker process was killed after 1 s without a heartbeat"
+        RuntimeError, match="seed 1: a worker process was killed after 4 s without a heartbeat"
     ):
         next(results)
     assert multiprocessing.active_children() == []

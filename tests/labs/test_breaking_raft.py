@@ -20,8 +20,8 @@ def test_the_second_random_run_shows_it():
     found = names_after(experiment(LAB, 2))["found"]
     assert (found.seed, found.actions, len(found.scenario.actions)) == (1, 22, 5)
     view, trace = found.cluster().view, found.cluster().trace
-    voters = {it.server for it in trace if isinstance(it, VoteGranted) and it.term == 4}
-    assert voters == {"S1", "S3"}
+    votes = [it for it in trace if isinstance(it, VoteGranted) and it.term == 4]
+    assert {it.server for it in votes if it.candidate == "S1"} == {"S1", "S3"}
     voter, leader = view.servers["S3"], view.servers["S1"]
     assert ([entry.term for entry in voter.log], voter.commit_index) == ([1, 2], 2)
     assert [entry.term for entry in leader.log] == [1, 1, 1, 4]

@@ -36,7 +36,7 @@ help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
 	@echo 'make etcd     build the node Etcd, which needs the Debian packages golang-go and golang-etcd-server-dev'
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
-	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome'
+	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome, and Node.js for the site'
 	@echo 'make check    check format, lint, types, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and ask each prediction 50 times (20 minutes of processor time)'
 	@echo 'make site     build the documents, the lab as a page and the course for JupyterLite in build/site, which needs Node.js'
@@ -107,9 +107,9 @@ etcd: $(READY)
 PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0
 
 test: $(TOOLS)
-	@$(PYTEST) --ignore=tests/browser -m 'not slow'
+	@$(PYTEST) --ignore=tests/browser --ignore=tests/site -m 'not slow'
 
-test-all: $(TOOLS)
+test-all: $(TOOLS) site
 	@$(PYTEST)
 
 check: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))

@@ -4,16 +4,17 @@ messages.
 
 import dis
 import sys
-import sysconfig
 from collections.abc import Callable, Iterator
 from functools import partial
 from inspect import unwrap
+from pathlib import Path
 from types import CodeType, FunctionType, ModuleType, TracebackType
 from typing import Any
 
 PACKAGE_DIR = str(sys.modules["raftcore"].__file__).removesuffix("__init__.py")
 WIDGETS_DIR = "widgets".join(PACKAGE_DIR.rsplit("raftcore", 1))
-LIBRARY_DIRS = (sysconfig.get_paths()["stdlib"], "<frozen ")
+# sysconfig does not know that Pyodide has the standard library in a zip file.
+LIBRARY_DIRS = (str(Path(dis.__file__).parent), "<frozen ")
 
 PARENT_CELLS: dict[str, str] = {}
 """In a worker process, the notebook cells of the parent process: cell names by file name."""

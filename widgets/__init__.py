@@ -13,6 +13,7 @@ from widgets.page.html_export import to_html
 from widgets.prediction_widget import predict
 from widgets.replay import Replay
 from widgets.rich_display import register_pictures
+from widgets.rule_editor import RuleEditor
 from widgets.timeline_view import Timeline
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.event_feed.event_feed import EventFeed
@@ -36,6 +37,7 @@ __all__ = [
     "ModelExplorer",
     "Replay",
     "Ring",
+    "RuleEditor",
     "StatusLine",
     "Timeline",
     "TransportBar",

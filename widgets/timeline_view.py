@@ -1,5 +1,7 @@
 """The timeline of a run: who led in which term, what was broken, and what clients asked for."""
 
+from importlib.util import find_spec
+
 from IPython.display import DisplayHandle, display
 
 from raftcore.trace.run import Run
@@ -77,6 +79,7 @@ class Timeline(View):
             "end_ms": frame.end_ms,
             "span_ms": next((span for span in SPANS_MS if frame.end_ms <= span), SPANS_MS[-1]),
             "drawing": self._next_number,
+            "has_figure": self._figure is not None,
         }
 
     def handle_locally(self, command: UiCommand) -> bool:
@@ -87,7 +90,12 @@ class Timeline(View):
 
     def reserve_figure(self) -> None:
         """Reserve the place below for a live plot, which is shown on request."""
-        self._figure = display({"text/html": ""}, raw=True, display_id=True)
+        if not (find_spec("pandas") and find_spec("plotly")):
+            return
+        with self._lock:
+            self._figure = display({"text/html": ""}, raw=True, display_id=True)
+            if self._latest_frame is not None:
+                self.state = dict(self.view_state(self._latest_frame))
 
     def _show_figure(self, player: Player) -> None:
         if self._figure is None:

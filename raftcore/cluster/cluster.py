@@ -24,6 +24,7 @@ from raftcore.cluster.client_api import Client
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint
+from raftcore.cluster.link import OTHER_VERSION, Link, trace_digest
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import GivenAction, Simulation
 from raftcore.cluster.world import Totals
@@ -39,7 +40,14 @@ from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
-from raftcore.vocabulary.errors import ConfigError, ControlError, NotSendableError, RuleError
+from raftcore.vocabulary.errors import (
+    ConfigError,
+    ControlError,
+    FileError,
+    NotSendableError,
+    RuleError,
+    UnknownRulesError,
+)
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.membership import Configuration
@@ -153,6 +161,74 @@ class Cluster(ActionMethods):
 
     def __exit__(self, *_error: object) -> None:
         self.close()
+
+    # ---- links
+
+    def to_url(self, site: str) -> str:
+        """A link that opens this run at this moment in the lab of a site.
+
+        site: the address of its front page, such as "https://example.org/raft/".
+        Raises ControlError for a run with your own functions or nodes, or without a trace.
+        """
+        given: object = site
+        if not isinstance(given, str) or not given or "#" in given:
+            raise ConfigError(
+                f"site={short_repr(site)} must be the address of the site's front page, "
+                'such as "https://example.org/raft/"'
+            )
+        return f"{site.removesuffix('index.html').rstrip('/')}/lab/{self._link().fragment()}"
+
+    def _link(self, at_ms: float | None = None) -> Link:
+        """The link to this moment, or to the present. Raises ControlError."""
+        with self._lock:
+            if at_ms is None or at_ms >= self.now_ms:
+                self._simulation.complete_moment()  # a link can't stop between its events
+                at_ms = self.now_ms
+            given, rules = self._simulation.given, self._rules.everywhere
+            return Link.of(self, at_ms, given, rules, self.checks == "full")
+
+    @classmethod
+    def from_url(cls, url: str, *, run_code: bool = False) -> "Cluster":
+        """The run of a link, at its moment. What was scheduled by then is still to come.
+
+        run_code: accept the edited rule that a link may carry. It runs with all your rights, so
+        read it first: `Cluster.code_in_url(url)`.
+        Raises FileError for a link that is damaged or from another version, UnknownRulesError for
+        code that was not accepted, and what `from_scenario` raises.
+        """
+        link = Link.read(url)
+        if link.edited and run_code is not True:
+            raise UnknownRulesError(
+                f"this link carries Python code for the rule {link.edited.rule}, which has not "
+                "run. Read it with print(Cluster.code_in_url(url)), and if you trust it, accept it "
+                "with Cluster.from_url(url, run_code=True)"
+            )
+        past = link.scenario.until(link.at_ms)
+        checks: CheckLevel = "full" if link.full_checks else True
+        cluster = cls.from_scenario(replace(past, actions=()), link.rulebook(), checks=checks)
+        taken = [GivenAction(action.at_ms, action) for action in past.actions]
+        try:
+            # a rule's error may have ended the run at this moment
+            with suppress(RuleError):
+                cluster._simulation.repeat(taken)  # noqa: SLF001  of the same class
+                cluster.run_to(link.at_ms)
+        except ControlError as error:
+            raise FileError(f"{OTHER_VERSION}: here its run can't be repeated ({error})") from None
+        if trace_digest(cluster.trace, link.at_ms) != link.digest:
+            cause = ", or its rule does not always do the same" if link.edited else ""
+            raise FileError(f"{OTHER_VERSION}{cause}: here its run would be a different one")
+        for action in link.scenario.actions[len(past.actions) :]:
+            cluster.act(action)
+        return cluster
+
+    @staticmethod
+    def code_in_url(url: str) -> str:
+        """The Python code that a link carries, without running it; "" if it has none.
+
+        Raises FileError.
+        """
+        edited = Link.read(url).edited
+        return edited.source if edited else ""
 
     # ---- forks
 

@@ -6,6 +6,7 @@ from collections.abc import Container, Sequence
 from typing import Protocol
 
 from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.link import Link
 from raftcore.cluster.simulation import GivenAction
 from raftcore.vocabulary.actions import Action
 
@@ -32,6 +33,11 @@ def begin_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -> 
     without: the places in `given_actions` of those that it does not repeat.
     """
     return cluster._begin_fork(at_ms, without)
+
+
+def link_to(cluster: Cluster, at_ms: float) -> Link:
+    """The link to this moment of the run. Raises ControlError."""
+    return cluster._link(at_ms)
 
 
 def ending_error(cluster: Cluster) -> str:

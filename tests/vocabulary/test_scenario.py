@@ -288,7 +288,7 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
     with pytest.raises(UnknownRulesError):
         adapt_run(recording).begin_fork(0.0)
     for what in ("code", "test"):
-        text = share.run_as_code(recording, 0.0, what)
+        text = share.run_as_text(recording, 0.0, what)
         assert "# The rule" in text if rule != "server" else "Rulebook(server=my_server)" in text
         with pytest.raises(NameError):
             exec(
@@ -344,7 +344,7 @@ def test_copied_code_does_not_import_a_swapped_rule_that_the_user_replaced() -> 
     for text in (
         cluster.as_code(),
         cluster.as_test(),
-        share.run_as_code(cluster.recording, 0.0, "code"),
+        share.run_as_text(cluster.recording, 0.0, "code"),
     ):
         assert "from sent_along" not in text
 

@@ -13,7 +13,7 @@ from raftcore.vocabulary.errors import ConfigError, ControlError
 from widgets import ModelExplorer, Replay
 from widgets.play.branch import Branch
 from widgets.play.forks import ForkBuilder
-from widgets.play.share import run_as_code, save_run
+from widgets.play.share import run_as_text, save_run
 from widgets.views import kernel_heartbeat
 from widgets.views.ring.ring import Ring
 
@@ -179,7 +179,7 @@ def test_a_model_path_can_be_replayed_and_not_forked() -> None:
 def test_a_model_path_is_copied_as_code(world: Bounds) -> None:
     model_path = explore(world).model_path()
     names: dict[str, ModelPath] = {}
-    exec(run_as_code(model_path, model_path.now_ms, "code"), names)
+    exec(run_as_text(model_path, model_path.now_ms, "code"), names)
     assert names["model_path"].trace.to_bytes() == model_path.trace.to_bytes()
     assert names["model_path"].violation == model_path.violation
 

@@ -1,6 +1,7 @@
 """The timeline as a view of a run: what it sends to the browser, and when."""
 
 import json
+import sys
 from types import SimpleNamespace
 
 from helpers.waiting import wait_until
@@ -74,3 +75,16 @@ def test_a_live_plot_is_shown_on_request_and_closes_with_the_timeline():
     assert timeline._player.notice == ""
     timeline.close()
     assert timeline._plot.comm is None
+
+
+def test_a_figure_is_offered_only_with_a_place_in_a_notebook_and_with_plotly(monkeypatch):
+    monkeypatch.setattr("widgets.timeline_view.display", lambda *_, **__: SimpleNamespace())
+    timeline = Timeline()
+    timeline.show(frame_of(Cluster(), 1))
+    with monkeypatch.context() as without:
+        without.setitem(sys.modules, "plotly", None)
+        timeline.reserve_figure()
+    assert not timeline.state["has_figure"]
+    timeline.reserve_figure()
+    assert timeline.state["has_figure"]
+    timeline.close()

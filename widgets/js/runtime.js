@@ -18,8 +18,12 @@ import { answerQuestions } from "./why.js";
  *   "ShowContinuation" } | { type: "AskAgain" }} PredictionCommand
  */
 /**
- * @typedef {KernelCommand | ViewCommand | PredictionCommand | { type: "ChooseNext", index: number
- *   }} Command
+ * @typedef {{ type: "RunRule" | "StartHunt", rule: string, source: string } | { type:
+ *   "ContinueHunt" | "StopHunt" }} EditorCommand
+ */
+/**
+ * @typedef {KernelCommand | ViewCommand | PredictionCommand | EditorCommand | { type: "ChooseNext",
+ *   index: number }} Command
  */
 /** @typedef {(command: Command) => void} Send Sends a command to the kernel. */
 /**

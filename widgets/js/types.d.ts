@@ -53,7 +53,7 @@ type KernelCommand =
   | { type: "GoToTime"; at_ms: number }
   | { type: "GoToEvent"; position: number }
   | { type: "GoToEnd" }
-  | { type: "CopyRun"; what: "code" | "test" }
+  | { type: "CopyRun"; what: "link" | "code" | "test" }
   | { type: "SaveRun" }
   | { type: "SelectRun"; run: number }
   | { type: "OpenRecipe"; name: string }
@@ -115,12 +115,13 @@ interface LivePlotState {
 
 /** The moment shown, the run's end, and the length of time to show.
 
-drawing: changes with each new drawing. */
+drawing: changes with each new drawing. has_figure: whether a plotly figure can be opened. */
 interface TimelineState {
   at_ms: number;
   end_ms: number;
   span_ms: number;
   drawing: number;
+  has_figure: boolean;
 }
 
 /** A challenge, and how the run that is shown does in it.
@@ -597,6 +598,31 @@ interface RingState {
   violated?: string[];
   can_add_server?: boolean;
   available_commands?: string[] | null;
+}
+
+/** source: that of Raft's own rule. text: what the editor begins with. */
+interface RuleText {
+  name: string;
+  source: string;
+  text: string;
+}
+
+/** A change to try first: what it does, and the rule's text with it. */
+interface Suggestion {
+  rule: string;
+  sentence: string;
+  line: number;
+  text: string;
+}
+
+/** The outcome of the latest command. line: that of an error in the text, or 0.
+
+hunt_step: 0 without a hunt. The browser answers each other value with ContinueHunt. */
+interface RuleEditorState {
+  status: string;
+  error: string;
+  line: number;
+  hunt_step: number;
 }
 
 /** The title of a run that is shown beside another one. */

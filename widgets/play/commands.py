@@ -123,7 +123,7 @@ class GoToEnd(Struct, frozen=True, tag=True):
 class CopyRun(Struct, frozen=True, tag=True):
     """Offer the run up to the moment shown as text to be copied."""
 
-    what: Literal["code", "test"]
+    what: Literal["link", "code", "test"]
 
 
 class SaveRun(Struct, frozen=True, tag=True):

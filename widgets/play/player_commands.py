@@ -42,10 +42,10 @@ def _dispatch(player: Player, data: commands.UiCommand, compared: bool) -> None:
 
 
 def copy_run(player: Player, what: str) -> None:
-    """Offer the selected run up to the moment shown as text: "code" or "test"."""
+    """Offer the selected run up to the moment shown as text: "link", "code" or "test"."""
     shown = player.playhead.moments[0]
     player.clipboard = ClipboardText(
-        share.run_as_code(shown.branch.run, shown.at_ms, what), player.clipboard.number + 1
+        share.run_as_text(shown.branch.run, shown.at_ms, what), player.clipboard.number + 1
     )
 
 
@@ -55,6 +55,9 @@ def save_run(player: Player) -> None:
     player.confirmation = (
         f"Saved {scenario.name}, which repeats the run, and {recording.name}, its data, "
         f"in {scenario.parent}."
+        if recording
+        else f"Saved {scenario.name}, which repeats the run, in {scenario.parent}. "
+        "To save its data too, the lab needs pandas and pyarrow."
     )
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NoReturn, Protocol, runtime_checkable
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore import Cluster
+from raftcore import Cluster, Rules
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.codegen import as_code, as_test
@@ -20,7 +20,9 @@ from raftcore.cluster.internals import (
     begin_fork,
     ending_error,
     given_actions,
+    link_to,
 )
+from raftcore.cluster.link import Link
 from raftcore.cluster.simulation import GivenAction
 from raftcore.modelcheck import ModelPath
 from raftcore.statemachine.command_text import parse_command
@@ -146,6 +148,12 @@ class RunAdapter:
             trusted=self._source is not None,
         )
 
+    def link(self, at_ms: float) -> Link:
+        """The link to this moment. Raises ControlError."""
+        if self._source:
+            return link_to(self._source, at_ms)
+        return Link.of(self.run, at_ms, (), Rules(), full_checks=False)
+
     @property
     def recording(self) -> "Recording":
         """The data of the run, for a file. Raises ControlError if it has none."""
@@ -212,6 +220,9 @@ class ModelPathAdapter(RunAdapter):
     def as_test(self, at_ms: float) -> str:
         return self._path.as_code()
 
+    def link(self, at_ms: float) -> NoReturn:
+        raise ControlError("a ModelPath has no scenario, so no link holds it; copy it as code")
+
     @property
     def recording(self) -> "Recording":
         raise ControlError(
@@ -230,6 +241,9 @@ class LiveRecordingAdapter(RunAdapter):
         raise ControlError(LIVE_RUN_IS_UNIQUE)
 
     def as_test(self, at_ms: float) -> NoReturn:
+        raise ControlError(LIVE_RUN_IS_UNIQUE)
+
+    def link(self, at_ms: float) -> NoReturn:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
 
     @property

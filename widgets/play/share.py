@@ -1,5 +1,6 @@
-"""Sharing a run: as code for a notebook cell, as a test for pytest, or as files."""
+"""Sharing a run: as a link, as code for a notebook cell, as a test for pytest, or as files."""
 
+from importlib.util import find_spec
 from itertools import count
 from pathlib import Path
 
@@ -9,31 +10,40 @@ from raftcore.vocabulary.keywords import short_repr
 from widgets.play.run_adapter import adapt_run
 
 
-def run_as_code(run: Run, at_ms: float, what: object) -> str:
-    """Python that repeats the run up to `at_ms`.
+def run_as_text(run: Run, at_ms: float, what: object) -> str:
+    """A text that repeats the run up to `at_ms`.
 
-    what: "code" for a notebook cell, or "test" for pytest. Raises ControlError.
+    what: "link" for the fragment of an address, "code" for a notebook cell, or "test" for pytest.
+    Raises ControlError.
     """
     adapter = adapt_run(run)
     match what:
+        case "link":
+            return adapter.link(at_ms).fragment()
         case "code":
             return adapter.as_code(at_ms)
         case "test":
             return adapter.as_test(at_ms)
         case other:
-            raise ControlError(f"a run can't be copied as {short_repr(other)}; choose code or test")
+            raise ControlError(
+                f"a run can't be copied as {short_repr(other)}; choose link, code or test"
+            )
 
 
-def save_run(run: Run, folder: Path) -> tuple[Path, Path]:
+def save_run(run: Run, folder: Path) -> tuple[Path, Path | None]:
     """Write the run's scenario and its recording to two new files in this folder, and return their
-    paths. Raises OSError, ControlError.
+    paths. Without pandas and pyarrow there is no recording. Raises OSError, ControlError.
     """
-    data = adapt_run(run).recording
+    adapter = adapt_run(run)
     stem = f"run-seed{run.scenario.seed}-{int(run.now_ms)}ms"
     names = (stem if number == 1 else f"{stem}-{number}" for number in count(1))
     # files that exist are kept
     name = next(name for name in names if not any(folder.glob(f"{name}.*")))
     scenario, recording = folder / f"{name}.json", folder / f"{name}.parquet"
+    if adapter.cluster and not (find_spec("pandas") and find_spec("pyarrow")):
+        run.scenario.save(scenario)
+        return scenario, None
+    data = adapter.recording
     with data.paused:  # else the recording would have later actions too
         run.scenario.save(scenario)
         data.save(recording)

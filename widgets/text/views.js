@@ -121,13 +121,19 @@ export const HELP = {
 };
 
 export const SHARE = {
+  link: "A link that opens the run at this moment",
+  fragment: "The end of a link that opens the run at this moment",
   code: "Python that repeats the run up to this moment",
   test:
     "A pytest function that also asserts who leads, what is committed, " +
     "and what clients were told",
-  title: "Copy the run as code or as a test, or save it",
+  title: "Pass the run on: as a link, as code or as a test",
   save: "Write the run to files beside this notebook",
-  copied: "Copied. Run it in a new cell to repeat the run.",
+  copied: "Copied. Run it in a notebook to repeat the run.",
+  copiedLink: "Copied. The link opens the run at this moment.",
+  copiedFragment:
+    "Copied the end of a link. Put it after the address of the lab's page on a site, " +
+    "or give it to Cluster.from_url.",
   refused: "The browser refused to copy: press Ctrl+C.",
 };
 
@@ -188,6 +194,18 @@ export const LAB = {
   kernelSilent:
     "The kernel does not answer. If it runs a rule that never returns, restart it. " +
     "Then run the cell again for a new lab.",
+};
+
+export const EDITOR = {
+  title: "Change a rule of Raft",
+  rule: "rule of Figure 2",
+  text: "the rule in Python",
+  reset: "Reset",
+  tryThis: "Try this. ",
+  apply: "Make this change",
+  run: "Run the lab with it",
+  hunt: "Hunt for a counterexample",
+  stop: "Stop the hunt",
 };
 
 export const PREDICTION = {

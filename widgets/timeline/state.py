@@ -6,10 +6,11 @@ from typing import TypedDict
 class TimelineState(TypedDict):
     """The moment shown, the run's end, and the length of time to show.
 
-    drawing: changes with each new drawing.
+    drawing: changes with each new drawing. has_figure: whether a plotly figure can be opened.
     """
 
     at_ms: float
     end_ms: float
     span_ms: float
     drawing: int
+    has_figure: bool

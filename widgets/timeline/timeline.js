@@ -19,6 +19,8 @@ class Timeline {
   state;
   /** @type {Drawing} */
   drawing;
+  /** @type {HTMLElement} */
+  figure;
 
   /** @param {HTMLElement} root @param {Send} send @param {Model} model */
   constructor(root, send, model) {
@@ -54,15 +56,16 @@ class Timeline {
       /** @type {string} */ title,
       /** @type {() => void} */ onclick,
     ) => button(text, { "data-do": name, "aria-label": title, title, onclick });
+    this.figure = make("figure", "⤢", "Open a live plotly figure in the notebook", () =>
+      this.send({ type: "OpenFigure" }),
+    );
     const buttons = html(
       "div",
       { class: "rl-timeline-buttons", role: "group", "aria-label": "timeline's buttons" },
       make("zoom-in", "+", "Timeline: zoom in (+)", () => this.zoom(1 / ZOOM_STEP)),
       make("zoom-out", "−", "Timeline: zoom out (−)", () => this.zoom(ZOOM_STEP)),
       make("fit", "↔", "Timeline: undo zoom and pan (0)", () => this.fit()),
-      make("figure", "⤢", "Open a live plotly figure in the notebook", () =>
-        this.send({ type: "OpenFigure" }),
-      ),
+      this.figure,
     );
     shareTabStop(buttons, "button")();
     return buttons;
@@ -75,6 +78,7 @@ class Timeline {
     const replaced = drawing.begin_ms !== this.drawing?.begin_ms;
     const followed = replaced || this.time.shows(this.state.at_ms);
     this.state = state;
+    setAttributes(this.figure, { hidden: !state.has_figure });
     this.drawing = drawing;
     if (this.fitted) this.time.span = state.span_ms;
     if (followed) this.time.follow(state.at_ms, replaced ? 0.5 : FOLLOW_SHARE, drawing.begin_ms);

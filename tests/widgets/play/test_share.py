@@ -1,5 +1,6 @@
 """A run that was copied as code or saved can be repeated."""
 
+import sys
 from pathlib import Path
 from threading import Thread
 
@@ -27,14 +28,14 @@ def cluster() -> Cluster:
 
 def test_code_repeats_the_run_up_to_the_moment(cluster: Cluster):
     names: dict = {}
-    exec(share.run_as_code(cluster, 1_500, "code"), names)
+    exec(share.run_as_text(cluster, 1_500, "code"), names)
     past = cluster.trace[: cluster.trace.position_at(1_500)]
     assert list(names["cluster"].trace) == list(past)
     assert names["cluster"].now_ms == 1_500
 
 
 def test_the_copied_test_asserts_the_outcome_at_the_moment(cluster: Cluster):
-    text = share.run_as_code(cluster, 1_500, "test")
+    text = share.run_as_text(cluster, 1_500, "test")
     names: dict = {}
     exec(text, names)
     name = next(name for name in names if name.startswith("test_"))
@@ -45,8 +46,8 @@ def test_the_copied_test_asserts_the_outcome_at_the_moment(cluster: Cluster):
 
 
 def test_an_unknown_format_is_refused(cluster: Cluster):
-    with pytest.raises(ControlError, match="choose code or test"):
-        share.run_as_code(cluster, 0, "poem")
+    with pytest.raises(ControlError, match="choose link, code or test"):
+        share.run_as_text(cluster, 0, "poem")
 
 
 def test_a_saved_run_is_two_new_files_that_repeat_it(cluster: Cluster, tmp_path: Path):
@@ -86,7 +87,7 @@ def test_the_lab_shows_the_copied_text_and_where_it_saved_or_why_not(
         player = Player.of(cluster)
         handle_command(player, {"type": "GoToTime", "at_ms": 1_500})
         handle_command(player, {"type": "CopyRun", "what": "code"})
-        assert player.lab_state(player.playhead.moments).clipboard.text == share.run_as_code(
+        assert player.lab_state(player.playhead.moments).clipboard.text == share.run_as_text(
             cluster, 1_500.0, "code"
         )
         handle_command(player, {"type": "SaveRun"})
@@ -95,3 +96,19 @@ def test_the_lab_shows_the_copied_text_and_where_it_saved_or_why_not(
         handle_command(player, {"type": "SaveRun"})
         assert "gone" in lab.notice
         assert player.confirmation == ""
+
+
+def test_a_link_opens_at_the_moment_on_display(cluster: Cluster):
+    opened = Cluster.from_url(share.run_as_text(cluster, 1_500.0, "link"))
+    assert opened.now_ms == 1_500
+    assert opened.trace.to_bytes() == cluster.fork(1_500).trace.to_bytes()
+
+
+def test_without_pandas_the_scenario_is_saved_alone(cluster: Cluster, tmp_path: Path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setitem(sys.modules, "pandas", None)
+    with Lab(cluster, playing=False):
+        player = Player.of(cluster)
+        handle_command(player, {"type": "SaveRun"})
+        assert "needs pandas and pyarrow" in player.confirmation
+    assert [Scenario.load(file) for file in tmp_path.iterdir()] == [cluster.scenario]

@@ -1,4 +1,4 @@
-// The run as code, as a test, or as files.
+// The run as a link, as code, as a test, or as files.
 
 import { button, html, setAttributes } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
@@ -6,8 +6,12 @@ import { SHARE } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-/** @type {{ label: string, what: "code" | "test", title: string }[]} */
+/** Whether the lab is a page of its own. It has an address then, and no files. */
+const IS_PAGE = document.documentElement.hasAttribute("data-rl-standalone");
+
+/** @type {{ label: string, what: "link" | "code" | "test", title: string }[]} */
 const COPIES = [
+  { label: "Copy link", what: "link", title: IS_PAGE ? SHARE.link : SHARE.fragment },
   { label: "Copy as code", what: "code", title: SHARE.code },
   { label: "Copy as test", what: "test", title: SHARE.test },
 ];
@@ -34,6 +38,7 @@ export class ShareMenu {
     const save = button("Save", {
       "data-do": "save",
       title: SHARE.save,
+      hidden: IS_PAGE,
       onclick: () => send({ type: "SaveRun" }),
     });
     const row = html("div", { class: "rl-row" }, ...copies, save, this.result);
@@ -49,16 +54,19 @@ export class ShareMenu {
     if (number === this.number) return;
     this.number = number;
     setAttributes(this.text, { hidden: text === "" });
-    this.text.value = text;
-    if (text && this.panel.matches(":popover-open")) this.copy(text);
+    const isFragment = /^#\S+$/.test(text);
+    const isLink = isFragment && IS_PAGE;
+    this.text.value = isLink ? new URL(text, location.href).href : text;
+    const done = isLink ? SHARE.copiedLink : isFragment ? SHARE.copiedFragment : SHARE.copied;
+    if (text && this.panel.matches(":popover-open")) this.copy(done);
   }
 
-  /** @param {string} text */
-  async copy(text) {
+  /** @param {string} done What it says then. */
+  async copy(done) {
     this.text.select();
     try {
-      await navigator.clipboard.writeText(text);
-      setAttributes(this.result, { text: SHARE.copied });
+      await navigator.clipboard.writeText(this.text.value);
+      setAttributes(this.result, { text: done });
     } catch {
       setAttributes(this.result, { text: SHARE.refused });
     }

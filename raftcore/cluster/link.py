@@ -1,0 +1,143 @@
+"""A run as the fragment of an address: JSON, compressed by zlib, in base64url.
+
+zlib's checksum shows damage. A link has no version number: it is from another version if it is
+intact, and this lab does not understand it or computes another trace from it.
+"""
+
+import zlib
+from base64 import urlsafe_b64decode, urlsafe_b64encode
+from collections.abc import Iterable
+from hashlib import sha256
+
+import msgspec
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore.cluster.simulation import GivenAction
+from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.edited_rule import EditedRule
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.trace.run import Run
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary.actions import SwapRules
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.custom_rule import NODE
+from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
+from raftcore.vocabulary.keywords import short_repr, shortened
+from raftcore.vocabulary.scenario import Scenario, check_scenario
+from raftcore.vocabulary.validation import check_time
+
+LARGEST_LINK = 1 << 20
+"""Bytes of JSON, which is about 10,000 actions."""
+
+DAMAGED = "this link is damaged or incomplete; copy all of it again"
+OTHER_VERSION = "this link is from another version of the lab"
+
+
+class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
+    """A run at a moment.
+
+    scenario: without the edited rule. Its actions after `at_ms` were scheduled by then.
+    digest: of the trace up to `at_ms`. edited: a rule of all servers.
+    full_checks: whether the state invariants are checked too.
+    """
+
+    scenario: Scenario
+    at_ms: float
+    digest: str
+    edited: EditedRule | None = None
+    full_checks: bool = False
+
+    @classmethod
+    def of(
+        cls, run: Run, at_ms: float, given: Iterable[GivenAction], rules: Rules, full_checks: bool
+    ) -> "Link":
+        """The link to a moment of a run. rules: those of all servers at its start.
+
+        Raises ControlError if the run has code that no link can carry.
+        """
+        past = run.scenario.until(at_ms)
+        edited = next(
+            filter(None, (EditedRule.of(getattr(rules, it)) for it in rules.custom)), None
+        )
+        named = tuple(it for it in past.rules if not edited or it.server or it.rule != edited.rule)
+        later = (
+            it.action for it in given if it.given_ms <= at_ms < it.action.at_ms and not it.is_undone
+        )
+        actions = (*past.actions, *sorted(later, key=lambda action: action.at_ms))
+        swapped = (name for it in actions if isinstance(it, SwapRules) for name in it.rules)
+        for name in (*named, *swapped):
+            if name.rule == NODE or not name.is_builtin:
+                raise ControlError(
+                    f"this run uses {name.display_name}, which a link can't carry; "
+                    "copy the run as code instead"
+                )
+        scenario = replace(past, rules=named, actions=actions)
+        return cls(scenario, at_ms, trace_digest(run.trace, at_ms), edited, full_checks)
+
+    def fragment(self) -> str:
+        """The end of an address, from "#" on. Raises ControlError if the run is too large."""
+        data, usual = msgspec.to_builtins(self), msgspec.to_builtins(Config())
+        config = data["scenario"]["config"]
+        data["scenario"]["config"] = {key: it for key, it in config.items() if it != usual[key]}
+        text = msgspec.json.encode(data)
+        if len(text) > LARGEST_LINK:
+            raise ControlError(
+                f"this run's actions take {len(text):,} bytes, and a link holds {LARGEST_LINK:,}; "
+                "save its scenario as a file instead"
+            )
+        return "#" + urlsafe_b64encode(zlib.compress(text, 9)).decode().rstrip("=")
+
+    @classmethod
+    def read(cls, url: str) -> "Link":
+        """The link in an address or its fragment. No code runs. Raises FileError, ConfigError."""
+        given: object = url
+        if not isinstance(given, str) or "#" not in given:
+            raise ConfigError(
+                f"{short_repr(url)} is not a link to a run; give the whole address, with its #"
+            )
+        text = _decompress(url.partition("#")[2].strip())
+        try:
+            link = msgspec.json.decode(text, type=cls)
+            check_time("open a link at", link.at_ms)
+            scenario = replace(link.scenario, actions=check_scenario(link.scenario))
+        except (
+            msgspec.DecodeError,
+            ConfigError,
+            CommandError,
+            RecursionError,
+            UnicodeError,
+        ) as error:
+            raise FileError(
+                f"{OTHER_VERSION}, and this one can't read it: {shortened(error)}"
+            ) from None
+        return replace(link, scenario=scenario)
+
+    def rulebook(self) -> Rulebook:
+        """The run's rules. This executes the edited one's text.
+
+        Raises UnknownRulesError, ConfigError and RuleError.
+        """
+        book = Rulebook.named(self.scenario.rules)
+        if self.edited is None:
+            return book
+        table = replace(book.everywhere, **{self.edited.rule: self.edited.define()})
+        return replace(book, everywhere=table)
+
+
+def trace_digest(trace: Trace, at_ms: float) -> str:
+    """A short hash of the events up to this moment."""
+    return sha256(trace.to_bytes(trace.position_at(at_ms))).hexdigest()[:12]
+
+
+def _decompress(fragment: str) -> bytes:
+    stream = zlib.decompressobj()
+    try:
+        text = stream.decompress(urlsafe_b64decode(fragment + "=="), LARGEST_LINK + 1)
+    except (ValueError, zlib.error):
+        raise FileError(DAMAGED) from None
+    if len(text) > LARGEST_LINK:
+        raise FileError(f"this link holds more than {LARGEST_LINK:,} bytes, and no run's link does")
+    if not stream.eof:
+        raise FileError(DAMAGED)
+    return text

@@ -1,0 +1,158 @@
+"""A link is a run: it opens at its moment with the same trace, or says why not."""
+
+import json
+import sys
+import zlib
+from base64 import urlsafe_b64decode, urlsafe_b64encode
+from pathlib import Path
+
+import pytest
+
+from raftcore import FIGURE_2, Cluster, Rules
+from raftcore.cluster.link import LARGEST_LINK
+from raftcore.consensus import election
+from raftcore.course import RECIPES
+from raftcore.custom_rules.edited_rule import EditedRule
+from raftcore.vocabulary.actions import Crash
+from raftcore.vocabulary.errors import (
+    ConfigError,
+    ControlError,
+    FileError,
+    RuleError,
+    UnknownRulesError,
+)
+
+SITE = "https://example.org/raft/"
+
+
+@pytest.fixture
+def url() -> str:
+    cluster = Cluster(size=3, seed=2)
+    cluster.run_for(400)
+    cluster.crash("S1")
+    cluster.run_for(100)
+    return cluster.to_url(SITE)
+
+
+def packed(text: bytes) -> str:
+    return "#" + urlsafe_b64encode(zlib.compress(text)).decode()
+
+
+def forged(url: str, **scenario: object) -> str:
+    data = json.loads(zlib.decompress(urlsafe_b64decode(url.partition("#")[2] + "==")))
+    data["scenario"] |= scenario
+    return packed(json.dumps(data).encode())
+
+
+def with_text(source: str) -> Cluster:
+    rule = EditedRule("start_election", source).define()
+    return Cluster(size=3, config=FIGURE_2, rules=Rules(start_election=rule))
+
+
+@pytest.mark.parametrize("name", RECIPES)
+def test_a_recipe_has_a_short_link_that_opens_and_continues_with_the_same_trace(name: str):
+    cluster = RECIPES[name].cluster()
+    url = cluster.to_url(SITE)
+    assert url.startswith(f"{SITE}lab/#")
+    assert len(url) < 800
+    opened = Cluster.from_url(url)
+    for _ in range(2):
+        assert opened.now_ms == cluster.now_ms
+        assert opened.trace.to_bytes() == cluster.trace.to_bytes()
+        opened.run_for(500)
+        cluster.run_for(500)
+
+
+def test_what_was_scheduled_is_still_to_come():
+    cluster = Cluster(size=3)
+    cluster.act(Crash(300.0, "S2"))
+    cluster.run_until_elected()
+    opened = Cluster.from_url(cluster.to_url(SITE))
+    for run in (cluster, opened):
+        run.run_to(400)
+    assert opened.scenario.actions == (Crash(300.0, "S2"),)
+    assert opened.trace.to_bytes() == cluster.trace.to_bytes()
+
+
+def test_a_link_that_is_cut_or_changed_anywhere_is_called_damaged(url: str):
+    for place in range(url.index("#") + 1, len(url) - 4):
+        other = "A" if url[place] != "A" else "B"
+        for damaged in (url[:place], url[:place] + other + url[place + 1 :], url[:place] + "é"):
+            try:
+                opened = Cluster.from_url(damaged)
+            except FileError as error:
+                assert "damaged or incomplete" in str(error)  # noqa: PT017  or it has no effect
+            else:
+                assert opened.to_url(SITE) == url
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"seed": 3},
+        {"new_field": 1},
+        {"actions": [{"type": "Restart", "at_ms": 1, "server": "S1"}]},
+    ],
+)
+def test_a_link_whose_run_would_differ_is_from_another_version(url: str, change: dict):
+    with pytest.raises(FileError, match="from another version"):
+        Cluster.from_url(forged(url, **change))
+
+
+def test_decompression_is_bounded():
+    with pytest.raises(FileError, match="holds more than"):
+        Cluster.from_url(packed(bytes(10 * LARGEST_LINK)))
+
+
+def test_an_address_without_a_run_and_a_site_with_one_are_refused(url: str):
+    with pytest.raises(ConfigError, match="not a link to a run"):
+        Cluster.from_url(SITE)
+    with pytest.raises(ConfigError, match="front page"):
+        Cluster().to_url(url)
+
+
+@pytest.mark.parametrize("rule", ["start_election", "server", "node"])
+def test_a_link_imports_no_foreign_code_even_if_code_is_accepted(url: str, rule: str):
+    named = {"server": None, "rule": rule, "function": "this:s", "importable": True}
+    with pytest.raises(UnknownRulesError):
+        Cluster.from_url(forged(url, rules=[named]), run_code=True)
+    assert "this" not in sys.modules
+
+
+def test_a_run_with_a_function_of_ones_own_has_no_link():
+    rules = Rules(start_election=lambda me: election.start_election(me))  # noqa: PLW0108
+    swapped = Cluster()
+    swapped.swap_rules(rules)
+    for cluster in (Cluster(rules=rules), swapped):
+        with pytest.raises(ControlError, match="which a link can't carry"):
+            cluster.to_url(SITE)
+
+
+def test_the_code_of_a_link_runs_only_when_it_is_accepted(tmp_path: Path):
+    mark = tmp_path / "has run"
+    source = f"open({str(mark)!r}, 'w').close()\ndef start_election(me):\n    me.become_candidate()"
+    cluster = with_text(source)
+    cluster.run_for(500)
+    url = cluster.fork().to_url(SITE)
+    mark.unlink()
+    with pytest.raises(UnknownRulesError, match=r"code_in_url\(url\).*run_code=True"):
+        Cluster.from_url(url)
+    assert Cluster.code_in_url(url) == source
+    assert not mark.exists()
+    opened = Cluster.from_url(url, run_code=True)
+    assert opened.trace.to_bytes() == cluster.trace.to_bytes()
+    assert opened.to_url(SITE) == url
+
+
+def test_a_run_that_a_rule_has_ended_opens_at_its_end():
+    cluster = with_text("def start_election(me):\n    1 / 0")
+    with pytest.raises(RuleError, match="line 2 of the edited rule"):
+        cluster.run_for(500)
+    opened = Cluster.from_url(cluster.to_url(SITE), run_code=True)
+    assert (opened.now_ms, opened.trace.to_bytes()) == (cluster.now_ms, cluster.trace.to_bytes())
+
+
+@pytest.mark.parametrize("sign", ["\r", "\x1b", "\u202e"])
+def test_characters_that_could_hide_code_are_refused(sign: str):
+    with pytest.raises(ConfigError, match=r"line 2 .* invisible character"):
+        EditedRule("start_election", f"\nprint(){sign}# harmless")

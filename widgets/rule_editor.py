@@ -1,0 +1,187 @@
+"""The rule editor: change a rule of Figure 2, run the lab with it, and hunt for a counterexample.
+
+The browser asks for each run of a hunt. So a hunt needs no thread, and clicks come in between.
+"""
+
+import re
+from collections.abc import Generator
+from inspect import getsource
+
+import traitlets
+
+from raftcore import FIGURE_2, Cluster, Rules
+from raftcore.checks.format import counted
+from raftcore.checks.violation import RuleFailure
+from raftcore.cluster.internals import ending_error
+from raftcore.custom_rules.edited_rule import FILE, EditedRule
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.fuzz.hunt import DEFAULT_RUNS, Counterexample, minimize
+from raftcore.fuzz.runner import run_seed
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, RuleError
+from raftcore.vocabulary.keywords import short_repr
+from widgets.assets import read_assets
+from widgets.lab import Lab
+from widgets.play.commands import UiCommand
+from widgets.play.frame import Frame
+from widgets.play.opening import skip_to_first_election
+from widgets.play.player import CLOSED, Player
+from widgets.play.player_commands import open_run, show_from_start
+from widgets.text.error_text import violation_text
+from widgets.views.base import View
+from widgets.views.rule_editor.state import RuleEditorState, RuleText, Suggestion
+
+RULES = (
+    "answer_request_vote",
+    "start_election",
+    "handle_request_vote_reply",
+    "answer_append_entries",
+    "handle_append_entries_reply",
+    "advance_commit_index",
+)
+"""Their source is read from election.py and replication.py of raftcore/consensus."""
+
+MAX_REPLAYS = 60
+"""Replays that shrink a counterexample. Nothing else happens meanwhile, so they are few."""
+
+
+def source_of(rule: str) -> str:
+    """The source of Raft's own rule."""
+    return getsource(getattr(Rules(), rule)).rstrip()
+
+
+def suggestion() -> Suggestion:
+    """Remove the election restriction (§5.4.1), which a hunt shows within a few runs."""
+    lines = source_of("answer_request_vote").split("\n")
+    place = next(place for place, line in enumerate(lines) if "up_to_date =" in line)
+    lines[place] = "    up_to_date = True"
+    return {
+        "rule": "answer_request_vote",
+        "sentence": "Why must a voter check the candidate's log? Write up_to_date = True in line "
+        f"{place + 1}, and hunt for a run that goes wrong.",
+        "line": place + 1,
+        "text": "\n".join(lines),
+    }
+
+
+class RuleEditor(View):
+    """An editor for the rules of Figure 2, whose runs open in this lab.
+
+    All servers follow the one rule that is shown, in clusters with the configuration FIGURE_2.
+    edited: the text to begin with, in the place of Raft's own.
+    """
+
+    rules = traitlets.List().tag(sync=True)
+    suggestion = traitlets.Dict().tag(sync=True)
+    _esm = read_assets("js/dist/rule_editor.js")
+    _css = read_assets("views/rule_editor/rule_editor.css")
+
+    def __init__(self, lab: Lab, edited: EditedRule | None = None) -> None:
+        self._status = self._error = ""
+        self._cluster: Cluster | None = None  # that Run has started
+        self._hunt: Generator[str, None, str] | None = None
+        self._steps = 0
+        given: object = lab
+        if not isinstance(given, Lab):
+            raise ConfigError(f"{short_repr(lab)} is not a lab; write RuleEditor(Lab(cluster))")
+        super().__init__()
+        texts = {edited.rule: edited.source} if edited else {}
+        self.rules = [
+            RuleText(name=name, source=source_of(name), text=texts.get(name, source_of(name)))
+            for name in dict.fromkeys([*(name for name in texts if name in RULES), *RULES])
+        ]
+        self.suggestion = dict(suggestion())
+        self.follow(lab._player)  # noqa: SLF001  it is a part of that lab
+
+    def handle_locally(self, command: UiCommand) -> bool:
+        try:
+            match command:
+                case {"type": "RunRule", "rule": str(rule), "source": str(source)}:
+                    self._run_lab(rule, self._begin(rule, source))
+                case {"type": "StartHunt", "rule": str(rule), "source": str(source)}:
+                    self._hunt = self._search(rule, self._begin(rule, source))
+                    self._continue_hunt()
+                case {"type": "ContinueHunt"}:
+                    self._continue_hunt()
+                case {"type": "StopHunt"}:
+                    if self._hunt:
+                        self._hunt, self._status = None, "The hunt was stopped."
+                case _:
+                    return False
+        except RaftLabError as error:
+            self._hunt, self._status, self._error = None, "", str(error)
+        return True
+
+    def _begin(self, rule: str, source: str) -> Rulebook:
+        """Forget the latest outcome, and execute the text. Raises RuleError and ConfigError."""
+        self._hunt, self._cluster, self._status, self._error = None, None, "", ""
+        return Rulebook(everywhere=Rules(**{rule: EditedRule(rule, source).define()}))
+
+    def _lab_player(self) -> Player:
+        """The player, without its notice and its introduction, as after any other click."""
+        player = self._player
+        if player is None or player.closed:
+            raise ControlError(CLOSED)
+        player.notice = player.confirmation = ""
+        player.end_introduction()
+        return player
+
+    def _run_lab(self, rule: str, rules: Rulebook) -> None:
+        player, cluster = self._lab_player(), Cluster(config=FIGURE_2, rules=rules)
+        skip_to_first_election(cluster)
+        show_from_start(player, cluster, f"Your {rule}")
+        player.play()
+        self._cluster = cluster
+        self._status = f"The lab has a new run, in which all servers follow your {rule}."
+
+    def _continue_hunt(self) -> None:
+        if self._hunt is not None:
+            self._steps += 1
+            try:
+                self._status = next(self._hunt)
+            except StopIteration as end:
+                self._hunt, self._status = None, end.value
+
+    def _search(self, rule: str, rules: Rulebook) -> Generator[str, None, str]:
+        """Yield the status before each step, and return the outcome. Raises RuleError."""
+        self._lab_player().pause()
+        for seed in range(DEFAULT_RUNS):
+            yield f"Hunting: run {seed + 1:,} of {DEFAULT_RUNS:,}, with random faults …"
+            failure = run_seed(seed, rules, config=FIGURE_2, run_type=GuidedRun).failure
+            if failure is None:
+                continue
+            if isinstance(failure.violation, RuleFailure):
+                raise RuleError(failure.violation.sentence)
+            yield f"Run {seed + 1:,} went wrong. Looking for a shorter one …"
+            found = minimize(seed, failure, rules, max_replays=MAX_REPLAYS, usual=FIGURE_2)
+            return self._show_counterexample(rule, found)
+        return f"No violation in {DEFAULT_RUNS:,} runs. That does not prove the rule correct."
+
+    def _show_counterexample(self, rule: str, found: Counterexample) -> str:
+        player, cluster = self._lab_player(), found.cluster()
+        show_from_start(player, cluster, f"Counterexample to your {rule}")
+        open_run(player, cluster, playing=False)
+        actions = counted(len(found.scenario.actions), "action")
+        return (
+            f"{violation_text(found.violation)}. The lab shows this run of {actions} at that "
+            "moment: rewind it to see how it happened."
+        )
+
+    def view_state(self, frame: Frame) -> RuleEditorState:
+        cluster = self._cluster
+        error = self._error or (ending_error(cluster) if cluster else "")
+        place = re.search(rf"line (\d+) of {FILE}", error)
+        return {
+            "status": "" if error else self._status,
+            "error": error,
+            "line": int(place[1]) if place else 0,
+            "hunt_step": self._steps if self._hunt else 0,
+        }
+
+    def release_trace(self) -> None:
+        super().release_trace()
+        self._cluster = self._hunt = None
+
+    def static_svg(self, view: ClusterView) -> str:
+        return ""  # useless without a kernel

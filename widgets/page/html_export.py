@@ -229,7 +229,7 @@ def style() -> str:
         [
             read_assets("js/runtime.css", "js/layout.css"),
             *(str(view._css) for view in VIEWS),  # noqa: SLF001
-            read_assets("page/page.css"),
+            read_assets("page/theme.css", "page/page.css"),
         ]
     )
 

@@ -1,0 +1,132 @@
+// The page: its header, and the widgets of python/page.py. Until Python has started, their models
+// get recorded changes. Python follows the recording frame by frame, and continues where it stops.
+
+import { Models } from "./models.js";
+
+/** @import { Changes } from "./models.js" */
+/** @import { FromWorker, ToWorker } from "./worker.js" */
+/** @typedef {Record<string, Changes[string][]>} Recording As in pack.py. */
+
+/** FRAME_INTERVAL_S of widgets/play/schedule.py. */
+const FRAME_MS = 100;
+
+/** What views send without a person's click. */
+const AUTOMATIC = ["OpenView", "CloseView", "ConfirmFrame"];
+
+const TEXT = {
+  recorded: "This is a recording, until Python has started.",
+  pending: "Your click is kept. Python is starting …",
+  failed: (/** @type {string} */ why) =>
+    `Python could not be started (${why}). Check the connection, and load the page again.`,
+  error: (/** @type {string} */ why) =>
+    `The lab has met an error (${why}). If it does not go on, load the page again.`,
+};
+
+const element = (/** @type {string} */ id) => /** @type {any} */ (document.getElementById(id));
+const models = new Models(send);
+/** @type {Worker} */
+let worker;
+/** @type {ToWorker[]} Commands that wait for Python. */
+const kept = [];
+/** @type {"starting" | "live" | "failed"} */
+let phase = "starting";
+let isRecordingStopped = false;
+
+/** @param {ToWorker} message */
+function post(message) {
+  worker.postMessage(message);
+}
+
+/** @param {string} model @param {{ type: string, [field: string]: unknown }} command */
+function send(model, command) {
+  /** @type {ToWorker} */
+  const message = { type: "Command", model, command: JSON.stringify(command) };
+  if (phase === "live") post(message);
+  if (phase !== "starting") return;
+  kept.push(message);
+  if (AUTOMATIC.includes(command.type)) return;
+  // so that the command is carried out in the situation that the person saw
+  isRecordingStopped = true;
+  element("status").textContent = TEXT.pending;
+}
+
+/** @param {Changes} changes */
+function show(changes) {
+  models.apply(changes);
+  if (!element("widgets").firstChild) element("widgets").append(models.show("root").el);
+}
+
+/** @param {typeof phase} next */
+function enter(next) {
+  phase = next;
+  document.body.dataset.phase = next;
+  element("status").textContent = "";
+}
+
+/** @param {(why: string) => string} sentence @param {string} error with its traceback, if any */
+function report(sentence, error) {
+  console.error(error);
+  element("problem").textContent = sentence(error.trim().split("\n").at(-1) ?? "");
+}
+
+/** @param {string} error */
+function fail(error) {
+  enter("failed");
+  report(TEXT.failed, error);
+}
+
+/** @returns {Promise<Recording>} */
+async function loadRecording() {
+  const response = await fetch("introduction.json");
+  if (!response.ok) throw new Error(`introduction.json: status ${response.status}`);
+  return response.json();
+}
+
+/** @param {Recording} recording */
+function playRecording(recording) {
+  const tracks = Object.entries(recording);
+  let frame = 0;
+  const showFrame = () => show(Object.fromEntries(tracks.map(([id, all]) => [id, all[frame]])));
+  showFrame();
+  if (!isRecordingStopped) element("status").textContent = TEXT.recorded;
+  const timer = setInterval(() => {
+    frame += 1;
+    if (isRecordingStopped || frame === recording.root.length) return clearInterval(timer);
+    showFrame();
+    post({ type: "RecordedFrame" });
+  }, FRAME_MS);
+}
+
+function startPython() {
+  worker = new Worker("worker.js", { type: "module" });
+  worker.addEventListener("message", receive);
+  worker.addEventListener("error", ({ message }) => fail(message ?? "worker.js was not loaded"));
+}
+
+/** @param {MessageEvent<FromWorker>} event */
+function receive({ data }) {
+  if (data.type === "Ready") {
+    isRecordingStopped = true;
+    post({ type: "TakeOver" });
+  } else if (data.type === "Changes") {
+    show(JSON.parse(data.text));
+    if (phase === "starting") enter("live");
+    for (const message of kept.splice(0)) post(message);
+  } else if (data.type === "Failed") fail(data.text);
+  else report(TEXT.error, data.text);
+}
+
+function changeTheme() {
+  const { dataset } = document.documentElement;
+  const system = matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
+  dataset.theme = (dataset.theme ?? system) === "dark" ? "light" : "dark";
+}
+
+element("theme").addEventListener("click", changeTheme);
+element("challenge").addEventListener("change", () =>
+  send("root", { type: "ChooseChallenge", name: element("challenge").value }),
+);
+loadRecording()
+  .then(playRecording)
+  .catch((error) => report(TEXT.error, String(error)))
+  .finally(startPython); // afterwards, or its download would delay the first picture

@@ -1,0 +1,72 @@
+// Starts Python, makes its `Page`, and passes on the messages of page.js in their order.
+
+/**
+ * @typedef {{ type: "RecordedFrame" | "TakeOver" } | { type: "Command", model: string, command:
+ *   string }} ToWorker
+ * @typedef {{ type: "Ready" } | { type: "Changes" | "Failed" | "Error", text: string }} FromWorker
+ */
+
+const LIBRARY = "/lib/complete.zip";
+
+/** @param {FromWorker} message */
+const post = (message) => postMessage(message);
+
+/** @param {string} name */
+async function unpacked(name) {
+  const response = await fetch(name);
+  if (!response.ok) throw new Error(`${name}: status ${response.status}`);
+  return new Response(response.body?.pipeThrough(new DecompressionStream("gzip"))).blob();
+}
+
+/** An import can't wait for a promise. @param {any} files Python's file system */
+function downloadLibrary(files) {
+  if (!files.analyzePath(LIBRARY).exists) {
+    const request = new XMLHttpRequest();
+    request.open("GET", "pyodide/python_stdlib.zip", false);
+    request.responseType = "arraybuffer";
+    request.send();
+    if (request.status !== 200) throw new Error(`python_stdlib.zip: status ${request.status}`);
+    files.writeFile(LIBRARY, new Uint8Array(request.response));
+  }
+  return LIBRARY;
+}
+
+async function loadPython() {
+  const [{ loadPyodide }, library] = await Promise.all([
+    import(new URL("pyodide/pyodide.mjs", location.href).href),
+    unpacked("library.bin"),
+  ]);
+  return loadPyodide({ stdLibURL: URL.createObjectURL(library) });
+}
+
+async function start() {
+  const [python, packages] = await Promise.all([loadPython(), unpacked("packages.bin")]);
+  python.unpackArchive(await packages.arrayBuffer(), "zip");
+  const kernel = python.pyimport("kernel");
+  kernel.report_errors((/** @type {string} */ text) => post({ type: "Error", text }));
+  const { Page } = python.pyimport("page");
+  // only now, since some modules try to import what Pyodide does not have
+  kernel.complete_library(() => downloadLibrary(python.FS));
+  return { kernel, page: Page() };
+}
+
+const started = start();
+started.then(
+  // after the recorded frames that have been shown meanwhile
+  () => setTimeout(() => post({ type: "Ready" })),
+  (error) => post({ type: "Failed", text: String(error) }),
+);
+
+addEventListener("message", async (/** @type {MessageEvent<ToWorker>} */ { data }) => {
+  const { kernel, page } = await started;
+  try {
+    if (data.type === "Command") kernel.receive(data.model, data.command);
+    else if (data.type === "RecordedFrame") page.follow_recording();
+    else {
+      page.take_over();
+      kernel.connect((/** @type {string} */ text) => post({ type: "Changes", text }));
+    }
+  } catch (error) {
+    post({ type: "Error", text: String(error) });
+  }
+});

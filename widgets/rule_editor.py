@@ -72,7 +72,7 @@ class RuleEditor(View):
     edited: the text to begin with, in the place of Raft's own.
     """
 
-    rules = traitlets.List().tag(sync=True)
+    rules: "traitlets.List[RuleText]" = traitlets.List().tag(sync=True)
     suggestion = traitlets.Dict().tag(sync=True)
     _esm = read_assets("js/dist/rule_editor.js")
     _css = read_assets("views/rule_editor/rule_editor.css")

@@ -1,6 +1,7 @@
 """Builds the lab as a page: the project's own `Lab` in Pyodide, in a worker of the browser.
 
 page.js, models.js    show widgets, as JupyterLab does elsewhere, and play the recorded introduction
+link.js               opens the run in the address, and asks before its code runs
 worker.js             starts Python
 python/page.py        decides which widgets there are
 python/kernel.py      does for them what a notebook's kernel does

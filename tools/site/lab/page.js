@@ -1,6 +1,7 @@
 // The page: its header, and the widgets of python/page.py. Until Python has started, their models
 // get recorded changes. Python follows the recording frame by frame, and continues where it stops.
 
+import { followLinks } from "./link.js";
 import { Models } from "./models.js";
 
 /** @import { Changes } from "./models.js" */
@@ -15,6 +16,7 @@ const AUTOMATIC = ["OpenView", "CloseView", "ConfirmFrame"];
 
 const TEXT = {
   recorded: "This is a recording, until Python has started.",
+  opening: "Python is starting, to open the link …",
   pending: "Your click is kept. Python is starting …",
   failed: (/** @type {string} */ why) =>
     `Python could not be started (${why}). Check the connection, and load the page again.`,
@@ -54,6 +56,7 @@ function send(model, command) {
 function show(changes) {
   models.apply(changes);
   if (!element("widgets").firstChild) element("widgets").append(models.show("root").el);
+  if (changes.root?.link?.number) showLinkAnswer(changes.root.link);
 }
 
 /** @param {typeof phase} next */
@@ -122,11 +125,21 @@ function changeTheme() {
   dataset.theme = (dataset.theme ?? system) === "dark" ? "light" : "dark";
 }
 
+function toggleEditor() {
+  element("edit").ariaPressed = String(document.body.classList.toggle("editing"));
+}
+
+const showLinkAnswer = followLinks((command) => send("root", command));
 element("theme").addEventListener("click", changeTheme);
+element("edit").addEventListener("click", toggleEditor);
 element("challenge").addEventListener("change", () =>
   send("root", { type: "ChooseChallenge", name: element("challenge").value }),
 );
-loadRecording()
-  .then(playRecording)
-  .catch((error) => report(TEXT.error, String(error)))
-  .finally(startPython); // afterwards, or its download would delay the first picture
+if (location.hash) {
+  element("status").textContent = TEXT.opening;
+  startPython();
+} else
+  loadRecording()
+    .then(playRecording)
+    .catch((error) => report(TEXT.error, String(error)))
+    .finally(startPython); // afterwards, or its download would delay the first picture

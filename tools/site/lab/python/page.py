@@ -3,25 +3,35 @@
 from typing import Any
 
 import ipywidgets
+import traitlets
 
 from raftcore import BASIC, Cluster
-from widgets import Challenge, Lab
+from raftcore.cluster.link import Link
+from raftcore.custom_rules.edited_rule import EditedRule
+from raftcore.vocabulary.errors import RaftLabError
+from widgets import Challenge, Lab, RuleEditor
 from widgets.play.player import Player
 from widgets.play.schedule import FRAME_INTERVAL_S
 
 
+class Root(ipywidgets.Box):
+    """link: the answer to the latest OpenLink (link.js)."""
+
+    link = traitlets.Dict({"number": 0}).tag(sync=True)
+
+
 class Page:
-    """Shows one lab at a time, in the box "root", which also receives the header's commands.
+    """Shows one lab and its editor in the box "root", which also receives the header's commands.
 
     It begins with the introduction, of which the browser plays a recording until Python is there.
     So its time passes only by `follow_recording`, until `take_over`.
     """
 
     def __init__(self) -> None:
-        self._root = ipywidgets.Box(model_id="root")
+        self._root = Root(model_id="root")
         self._root.on_msg(self._on_command)
         self.lab = introduction()
-        self._root.children = (self.lab,)
+        self._root.children = (self.lab, RuleEditor(self.lab).add_class("editor"))
         self.player = Player.of(self.lab.run)
         self._hold_time()
 
@@ -39,16 +49,38 @@ class Page:
         # not a pause, which the views would show
         self._speed, self.player.speed = self.player.speed, 0.0
 
-    def show(self, lab: Lab) -> None:
-        """Show this lab in place of the one before."""
-        before, self.lab = self.lab, lab
-        self._root.children = (lab,)
+    def show(self, lab: Lab, edited: EditedRule | None = None) -> None:
+        """Show this lab in place of the one before. edited: what its editor begins with."""
+        (before, editor), self.lab = self._root.children, lab
+        self._root.children = (lab, RuleEditor(lab, edited).add_class("editor"))
+        editor.close()
         before.remove()
+
+    def _open_link(self, fragment: str, run_code: bool) -> dict[str, str]:
+        """Show the run of a link, or return the code to ask about, or the problem."""
+        try:
+            link = Link.read(fragment)
+            if link.edited and not run_code:
+                return {"code": link.edited.source or " "}
+            cluster = Cluster.from_url(fragment, run_code=run_code)
+        except RaftLabError as error:
+            return {"problem": str(error)}
+        self.show(Lab(cluster, playing=False), link.edited)
+        if cluster.now_ms > link.at_ms:  # a lab lets the first milliseconds of a new cluster pass
+            self.lab.show(cluster, link.at_ms, playing=False)
+        return {}
 
     def _on_command(self, _root: object, command: dict[str, Any], _buffers: object) -> None:
         match command:
             case {"type": "ChooseChallenge", "name": name}:
                 self.show(Challenge(name) if name else introduction())
+            case {"type": "OpenLink", "fragment": fragment, "run_code": run_code}:
+                answer = {"problem": "the lab has met an error"}
+                try:
+                    answer = self._open_link(fragment, run_code)
+                finally:  # the page waits for it
+                    number = self._root.link["number"] + 1
+                    self._root.link = {"number": number, "fragment": fragment, **answer}
 
 
 def introduction() -> Lab:

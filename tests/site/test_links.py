@@ -1,0 +1,104 @@
+"""Links and the rule editor on the page, with two starts of Python."""
+
+from collections.abc import Callable
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from raftcore import Cluster
+
+pytestmark = pytest.mark.slow
+
+WAIT_MS = 120_000
+ENDLESS = "def answer_request_vote(me, request):\n    while True:\n        pass"
+
+
+def click(page: Page, name: str) -> None:
+    page.locator(f"[data-do={name}]").click()
+
+
+def copy_link(page: Page) -> str:
+    if page.locator("[data-do=more-controls]").is_visible():
+        click(page, "more-controls")
+    click(page, "share")
+    expect(page.locator("[data-do=save]")).to_be_hidden()
+    text = page.get_by_label("the run as text")
+    text.evaluate("(text) => { text.value = ''; }")
+    click(page, "copy-link")
+    expect(text).not_to_have_value("", timeout=WAIT_MS)
+    link = text.input_value()
+    for _ in range(2):
+        page.keyboard.press("Escape")
+    return link
+
+
+def shows(page: Page, selector: str, text: str) -> None:
+    expect(page.locator(selector)).to_contain_text(text, timeout=WAIT_MS)
+
+
+def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
+    visit: Callable[..., Page], site: str
+):
+    page = visit("lab/", permissions=["clipboard-read", "clipboard-write"])
+    page.wait_for_selector("body[data-phase=live]")
+    shows(page, ".rl-status", "leads")
+    plain = copy_link(page)
+    assert plain.startswith(f"{site}lab/#")
+    assert page.evaluate("navigator.clipboard.readText()") == plain
+    assert Cluster.from_url(plain).leader  # which compares the digest of the page's trace
+    expect(page.locator("[data-do=figure]")).to_have_attribute("hidden", "")
+
+    page.get_by_role("button", name="Edit a rule").click()
+    text = page.get_by_label("the rule in Python")
+    for source, start, error in [
+        ("def answer_request_vote(me, request)\n", "run-rule", r"(line 1 of the edited rule)"),
+        (ENDLESS, "run-rule", "has not returned for 2 s (line "),
+        ("\nwhile True: pass", "hunt", "(line 2 of the edited rule)"),
+    ]:
+        text.fill(source)
+        click(page, start)
+        shows(page, ".rl-rule-error", error)
+        expect(page.locator(".rl-line-numbers mark")).to_be_visible()
+
+    click(page, "reset-rule")
+    click(page, "hunt")
+    shows(page, ".rl-rule-editor", "Hunting: run")
+    page.get_by_role("button", name="Stop the hunt").click()
+    shows(page, ".rl-rule-editor", "The hunt was stopped.")
+
+    click(page, "suggest")
+    click(page, "hunt")
+    shows(page, ".rl-rule-editor", "Leader Completeness is violated")
+    shows(page, ".rl-lab", "Leader Completeness is violated")
+    with_code, code = copy_link(page), text.input_value()
+    assert Cluster.from_url(with_code, run_code=True).violations
+    page.close()
+
+    other = visit(plain)
+    other.wait_for_selector("body[data-phase=live]:not(.opening)")
+    assert copy_link(other) == plain  # the same moment and the same trace
+
+    other.goto(plain[:-9])
+    shows(other, "#problem", "damaged or incomplete")
+
+    other.goto(with_code)
+    expect(other.locator("#code")).to_have_text(code, timeout=WAIT_MS)
+    other.get_by_role("button", name="Don't run it").click()
+    assert copy_link(other) == plain
+    other.evaluate("dispatchEvent(new Event('hashchange'))")
+    other.get_by_role("button", name="Run the code").click()
+    shows(other, ".rl-lab", "Leader Completeness is violated")
+    assert copy_link(other) == with_code
+    expect(other.get_by_label("the rule in Python")).to_have_value(code)
+
+    ahead = Cluster(size=3, seed=4)
+    ahead.run_for(700)
+    ahead.crash("S2")
+    other.goto(ahead.to_url(site))
+    other.wait_for_selector("body:not(.opening)")
+    expect(other.locator("#problem")).to_be_empty()
+    click(other, "step")
+    continued = Cluster.from_url(copy_link(other))
+    assert continued.now_ms > ahead.now_ms
+    ahead.run_to(continued.now_ms)
+    assert continued.trace.to_bytes() == ahead.trace.to_bytes()

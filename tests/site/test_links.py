@@ -41,7 +41,7 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
 ):
     page = visit("lab/", permissions=["clipboard-read", "clipboard-write"])
     page.wait_for_selector("body[data-phase=live]")
-    shows(page, ".rl-status", "leads")
+    shows(page, ".rl-status", "Your turn")
     plain = copy_link(page)
     assert plain.startswith(f"{site}lab/#")
     assert page.evaluate("navigator.clipboard.readText()") == plain
@@ -51,7 +51,7 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
     page.get_by_role("button", name="Edit a rule").click()
     text = page.get_by_label("the rule in Python")
     for source, start, error in [
-        ("def answer_request_vote(me, request)\n", "run-rule", r"(line 1 of the edited rule)"),
+        ("def answer_request_vote(me, request)\n", "run-rule", "(line 1 of the edited rule)"),
         (ENDLESS, "run-rule", "has not returned for 2 s (line "),
         ("\nwhile True: pass", "hunt", "(line 2 of the edited rule)"),
     ]:
@@ -95,7 +95,7 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
     ahead.run_for(700)
     ahead.crash("S2")
     other.goto(ahead.to_url(site))
-    other.wait_for_selector("body:not(.opening)")
+    expect(other.locator(".rl-lab")).not_to_contain_text("is violated", timeout=WAIT_MS)
     expect(other.locator("#problem")).to_be_empty()
     click(other, "step")
     continued = Cluster.from_url(copy_link(other))

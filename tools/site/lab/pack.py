@@ -35,7 +35,6 @@ def record() -> dict[str, list[object]]:
     page, frames = Page(), []
     for _ in range(FRAMES):
         page.take_over()
-        page.player.publish()
         frames.append(kernel.take_changes())
         page.follow_recording()
     assert not page.lab.notice, page.lab.notice
@@ -60,6 +59,5 @@ def pack(source: Path, place: str, target: str, *, is_library: bool) -> None:
 
 
 (WORK / "introduction.json").write_text(json.dumps(record(), separators=(",", ":")))
-library = next(path for path in sys.path if path.endswith(".zip"))
-pack(Path(library), library, "library.zip", is_library=True)
+pack(Path(kernel.LIBRARY), kernel.LIBRARY, "library.zip", is_library=True)
 pack(WORK / "sources.zip", str(Path(kernel.__file__).parent), "packages.zip", is_library=False)

@@ -108,11 +108,10 @@ function receive({ data }) {
   if (data.type === "Ready") {
     isRecordingStopped = true;
     post({ type: "TakeOver" });
-  } else if (data.type === "Changes") {
-    show(JSON.parse(data.text));
-    if (phase === "starting") enter("live");
-    for (const message of kept.splice(0)) post(message);
-  } else if (data.type === "Failed") fail(data.text);
+    for (const message of kept) post(message);
+    enter("live");
+  } else if (data.type === "Changes") show(JSON.parse(data.text));
+  else if (data.type === "Failed") fail(data.text);
   else report(TEXT.error, data.text);
 }
 

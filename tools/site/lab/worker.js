@@ -6,8 +6,6 @@
  * @typedef {{ type: "Ready" } | { type: "Changes" | "Failed" | "Error", text: string }} FromWorker
  */
 
-const LIBRARY = "/lib/complete.zip";
-
 /** @param {FromWorker} message */
 const post = (message) => postMessage(message);
 
@@ -18,17 +16,17 @@ async function unpacked(name) {
   return new Response(response.body?.pipeThrough(new DecompressionStream("gzip"))).blob();
 }
 
-/** An import can't wait for a promise. @param {any} files Python's file system */
-function downloadLibrary(files) {
-  if (!files.analyzePath(LIBRARY).exists) {
-    const request = new XMLHttpRequest();
-    request.open("GET", "pyodide/python_stdlib.zip", false);
-    request.responseType = "arraybuffer";
-    request.send();
-    if (request.status !== 200) throw new Error(`python_stdlib.zip: status ${request.status}`);
-    files.writeFile(LIBRARY, new Uint8Array(request.response));
-  }
-  return LIBRARY;
+/**
+ * Synchronous, since an import can't wait for a promise.
+ * @param {any} python @param {string} path
+ */
+function downloadLibrary(python, path) {
+  const request = new XMLHttpRequest();
+  request.open("GET", "pyodide/python_stdlib.zip", false);
+  request.responseType = "arraybuffer";
+  request.send();
+  if (request.status !== 200) throw new Error(`python_stdlib.zip: status ${request.status}`);
+  python.FS.writeFile(path, new Uint8Array(request.response));
 }
 
 async function loadPython() {
@@ -46,7 +44,7 @@ async function start() {
   kernel.report_errors((/** @type {string} */ text) => post({ type: "Error", text }));
   const { Page } = python.pyimport("page");
   // only now, since some modules try to import what Pyodide does not have
-  kernel.complete_library(() => downloadLibrary(python.FS));
+  kernel.complete_library((/** @type {string} */ path) => downloadLibrary(python, path));
   return { kernel, page: Page() };
 }
 

@@ -18,6 +18,8 @@ import comm
 Changes = dict[str, dict[str, Any] | None]
 """For each model's id: the attributes that have changed, or None once it is closed."""
 
+LIBRARY = next(path for path in sys.path if path.endswith(".zip"))
+
 _numbers = count()
 _unsent: Changes = {}
 _post: Callable[[str], None] | None = None
@@ -72,16 +74,24 @@ def report_errors(report: Callable[[str], None]) -> None:
     logging.getLogger().addHandler(Reporter())
 
 
-def complete_library(download: Callable[[], str]) -> None:
+def complete_library(download: Callable[[str], None]) -> None:
     """Let any module of the standard library be imported.
 
-    The page starts with those that the lab imports. download: returns the path of an archive of all.
+    The page starts with those that the lab imports. The first time that another one is needed,
+    `download` replaces their archive, at the given path, by one of the whole library.
     """
+    library = zipimporter(LIBRARY)
 
     class Finder:
+        is_complete = False
+
         def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
-            is_standard = name in sys.stdlib_module_names
-            return zipimporter(download()).find_spec(name) if is_standard else None
+            if self.is_complete or name not in sys.stdlib_module_names:
+                return None
+            download(LIBRARY)
+            self.is_complete = True
+            library.invalidate_caches()
+            return library.find_spec(name)
 
     sys.meta_path.append(Finder())
 

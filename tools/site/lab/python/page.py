@@ -27,13 +27,14 @@ class Page:
 
     def follow_recording(self) -> None:
         """Let the time of one recorded frame pass."""
-        self.take_over()
-        self.player.advance(1000 * FRAME_INTERVAL_S * self.player.speed)
+        self.player.speed = self._speed
+        self.player.advance(1000 * FRAME_INTERVAL_S * self._speed)
         self._hold_time()
 
     def take_over(self) -> None:
-        """Let time pass by itself."""
+        """Show the moment that the recording has reached, and let time pass by itself."""
         self.player.speed = self._speed
+        self.player.publish()
 
     def _hold_time(self) -> None:
         # not a pause, which the views would show

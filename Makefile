@@ -180,10 +180,10 @@ fuzz: $(TOOLS)
 mutants: $(MUTMUT)
 	@$(HERE)/python -m tools.mutation --sample $(SAMPLE) $(if $(AGAIN),--again) $(PACKAGE)
 
-bench: $(BENCH)
+bench: $(BENCH) site
 	@$(HERE)/python -m tools.bench
 
-bench-check: $(BENCH)
+bench-check: $(BENCH) site
 	@$(HERE)/python -m tools.bench --check
 
 bench-publish: $(BENCH)

@@ -40,6 +40,7 @@ NAMES = (
     "scaling",
     "time_travel",
     "live_lab",
+    "site",
     "failover",
     "memory",
     "recording",

@@ -4,7 +4,7 @@
 import { Models } from "./models.js";
 
 /** @import { Changes } from "./models.js" */
-/** @import { FromWorker, ToWorker } from "./worker.js" */
+/** @import { Command, FromWorker, ToWorker } from "./worker.js" */
 /** @typedef {Record<string, Changes[string][]>} Recording As in pack.py. */
 
 /** FRAME_INTERVAL_S of widgets/play/schedule.py. */
@@ -26,7 +26,7 @@ const element = (/** @type {string} */ id) => /** @type {any} */ (document.getEl
 const models = new Models(send);
 /** @type {Worker} */
 let worker;
-/** @type {ToWorker[]} Commands that wait for Python. */
+/** @type {Command[]} Those that wait for Python. */
 const kept = [];
 /** @type {"starting" | "live" | "failed"} */
 let phase = "starting";
@@ -39,9 +39,8 @@ function post(message) {
 
 /** @param {string} model @param {{ type: string, [field: string]: unknown }} command */
 function send(model, command) {
-  /** @type {ToWorker} */
-  const message = { type: "Command", model, command: JSON.stringify(command) };
-  if (phase === "live") post(message);
+  const message = { model, json: JSON.stringify(command) };
+  if (phase === "live") post({ type: "Commands", commands: [message] });
   if (phase !== "starting") return;
   kept.push(message);
   if (AUTOMATIC.includes(command.type)) return;
@@ -107,8 +106,7 @@ function startPython() {
 function receive({ data }) {
   if (data.type === "Ready") {
     isRecordingStopped = true;
-    post({ type: "TakeOver" });
-    for (const message of kept) post(message);
+    post({ type: "TakeOver", commands: kept });
     enter("live");
   } else if (data.type === "Changes") show(JSON.parse(data.text));
   else if (data.type === "Failed") fail(data.text);

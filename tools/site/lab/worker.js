@@ -1,8 +1,9 @@
 // Starts Python, makes its `Page`, and passes on the messages of page.js in their order.
 
 /**
- * @typedef {{ type: "RecordedFrame" | "TakeOver" } | { type: "Command", model: string, command:
- *   string }} ToWorker
+ * @typedef {{ model: string, json: string }} Command
+ * @typedef {{ type: "RecordedFrame" } | { type: "TakeOver" | "Commands", commands: Command[] }}
+ *   ToWorker The commands of TakeOver are carried out before any time passes.
  * @typedef {{ type: "Ready" } | { type: "Changes" | "Failed" | "Error", text: string }} FromWorker
  */
 
@@ -58,12 +59,12 @@ started.then(
 addEventListener("message", async (/** @type {MessageEvent<ToWorker>} */ { data }) => {
   const { kernel, page } = await started;
   try {
-    if (data.type === "Command") kernel.receive(data.model, data.command);
-    else if (data.type === "RecordedFrame") page.follow_recording();
-    else {
+    if (data.type === "RecordedFrame") return page.follow_recording();
+    if (data.type === "TakeOver") {
       page.take_over();
       kernel.connect((/** @type {string} */ text) => post({ type: "Changes", text }));
     }
+    for (const { model, json } of data.commands) kernel.receive(model, json);
   } catch (error) {
     post({ type: "Error", text: String(error) });
   }

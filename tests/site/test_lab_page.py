@@ -1,0 +1,78 @@
+"""The lab as a page. Only the first test starts Python."""
+
+from collections.abc import Callable
+
+from browser.lab_page import button, clock_ms, leader, open_tab, server
+from playwright.sync_api import Page, Route, expect
+
+START_MS, LIMIT_MS = 240_000, 60_000
+RUN = ("the cluster", "commit index", "logs", "key–value stores")
+
+
+def open_without_python(visit: Callable[..., Page]) -> tuple[Page, Route]:
+    """The page, and the request for which its Python waits."""
+    page, held = visit("about:blank"), []
+    page.context.route("**/library.bin", lambda route: held.append(route))  # noqa: PLW0108
+    page.goto("lab/")
+    server(page, "S1").wait_for()
+    for _ in range(LIMIT_MS // 100):
+        if held:
+            break
+        page.wait_for_timeout(100)
+    return page, held[0]
+
+
+def shows(page: Page, selector: str, text: str) -> None:
+    expect(page.locator(selector).first).to_contain_text(text, timeout=LIMIT_MS)
+
+
+def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
+    page, python = open_without_python(visit)
+    errors: list[str] = []
+    page.on("pageerror", lambda error: errors.append(error.message))
+    shows(page, "#status", "This is a recording")
+    first = leader(page)
+    server(page, first).click()
+    button(page, "crash").click()
+    shows(page, "#status", "Your click is kept")
+    clicked_ms = clock_ms(page)
+
+    python.continue_()
+    page.locator("body[data-phase=live]").wait_for(timeout=START_MS)
+    shows(page, ".rl-commit", f"{first} crashed")
+    leader(page, other_than=first)
+    button(page, "pause").click()
+    button(page, "play").wait_for()
+
+    button(page, "undo").click()
+    shows(page, ".rl-lab", "Taken back")
+    assert abs(clock_ms(page) - clicked_ms) <= 1
+    button(page, "recipes").click()
+    page.get_by_role("button", name="Split vote").first.click()
+    button(page, "why-leader").click()
+    shows(page, ".rl-why:popover-open", "§")
+    page.keyboard.press("Escape")
+    open_tab(page, "Checks")
+    shows(page, ".rl-checks", "Election Safety")
+
+    page.get_by_label("challenge", exact=True).select_option("Chosen leader")
+    shows(page, ".rl-challenge", "0 of 3 actions")
+    expect(page.locator("#problem")).to_be_hidden()
+    assert errors == []
+
+
+def test_the_run_is_in_sight_in_each_size_and_a_failed_download_gets_a_sentence(visit):
+    page, python = open_without_python(visit)
+    for width, height in ((1366, 768), (740, 640), (390, 800)):
+        page.set_viewport_size({"width": width, "height": height})
+        for name in RUN:
+            expect(page.locator(f".rl-lab [aria-label='{name}']")).to_be_in_viewport(ratio=0.99)
+        assert page.evaluate("document.documentElement.scrollWidth") == width
+
+    page.emulate_media(color_scheme="dark")
+    expect(page.locator(".rl-lab")).to_have_css("background-color", "rgb(20, 24, 28)")
+    page.get_by_role("button", name="Light or dark").click()
+    expect(page.locator(".rl-lab")).to_have_css("background-color", "rgb(255, 255, 255)")
+
+    python.fulfill(status=404)
+    shows(page, "#problem", "Python could not be started (Error: library.bin: status 404).")

@@ -1,6 +1,7 @@
 """The guide to the code names what exists, and quotes its transcript correctly."""
 
 import re
+from importlib import import_module
 
 from helpers.paths import ROOT
 
@@ -20,3 +21,15 @@ def test_the_transcript_is_the_beginning_of_the_one_that_is_tested():
     tested = (ROOT / "tests/transcripts/figure_02_replication.txt").read_text(encoding="utf-8")
     lines = [line for line in tested.splitlines(True) if line.strip() and line[0] != "#"]
     assert "".join(lines).startswith(TRANSCRIPT)
+
+
+def test_each_of_our_names_for_those_of_the_article_is_in_the_file_beside_it():
+    page = (ROOT / "docs" / "article_names.md").read_text(encoding="utf-8")
+    rows = re.findall(r"(?m)^\| `.*? \| (.*?) \| \[.*?\]\(\.\./(.*?)\.py\)", page)
+    assert len(rows) == page.count("\n| `") > 15
+    for names, file in rows:
+        module = import_module(file.replace("/", "."))
+        for name, field in re.findall(r"`(\w+)\.?(\w*)`", names):
+            owner = getattr(module, name)
+            assert owner.__module__ == module.__name__
+            assert not field or hasattr(owner, field) or field in owner.__init__.__code__.co_names

@@ -5,7 +5,9 @@ from contextlib import closing
 
 import pytest
 from helpers.paths import ROOT
+from helpers.plain_raft import PlainRaft
 
+from raftcore import Cluster
 from raftcore.course.challenges import CHALLENGES, cluster_with_leader, verify
 from raftcore.recording.exports import SHIVIZ_PARSER
 from raftcore.study import LocalProcesses
@@ -102,6 +104,26 @@ def test_studies_page_examples_run(tmp_path, monkeypatch):
     assert names["table"]["failure"].isna().all()
 
 
+@pytest.mark.slow
+def test_planted_bugs_page_example_runs():
+    [example] = examples((ROOT / "docs" / "planted_bugs.md").read_text(encoding="utf-8"))
+    names: dict[str, object] = {}
+    exec(example, names)
+    assert names["cluster"].violations
+    assert names["found"]
+
+
+def test_nodes_page_examples_run(capsys):
+    """Except the first, which needs the reader's own program, and the test of the reader's Raft."""
+    page = (ROOT / "docs" / "nodes.md").read_text(encoding="utf-8")
+    _, commands, _, _, two_leaders, etcd = examples(page)
+    exec(commands, {"Cluster": Cluster, "MyRaft": PlainRaft})
+    assert capsys.readouterr().out.endswith(" ()\n")
+    exec(two_leaders, {})
+    assert two_leaders.rpartition("# ")[2].strip() in capsys.readouterr().out
+    exec(etcd, {})
+
+
 def test_challenges_page_examples_run():
     opened, checked, written = examples(
         (ROOT / "docs" / "challenges.md").read_text(encoding="utf-8")
@@ -134,7 +156,12 @@ def test_every_make_command_exists():
         README,
         *(
             (ROOT / name).read_text(encoding="utf-8")
-            for name in ("CONTRIBUTING.md", "ARCHITECTURE.md", "docs/troubleshooting.md")
+            for name in (
+                "CONTRIBUTING.md",
+                "ARCHITECTURE.md",
+                "docs/troubleshooting.md",
+                "docs/site.md",
+            )
         ),
     ]
     wanted = {

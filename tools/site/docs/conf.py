@@ -1,0 +1,37 @@
+"""The settings of Sphinx."""
+
+from sphinx.application import Sphinx
+
+from tools.site.docs.docstrings import as_rst
+
+project = html_title = "Raft lab"
+extensions = ["myst_nb", "sphinx.ext.autodoc"]
+
+myst_heading_anchors = 4
+nb_execution_mode = "off"  # notebooks.py has added the pictures
+highlight_language = "text"  # of indented blocks, which are commands and diagrams
+smartquotes = False  # it would turn --option into a dash
+
+add_module_names = False
+autodoc_member_order = "bysource"
+autodoc_preserve_defaults = True
+autodoc_inherit_docstrings = False
+python_maximum_signature_line_length = 80
+python_use_unqualified_type_names = True
+toc_object_entries_show_parents = "hide"
+
+html_theme = "furo"
+html_static_path = ["static"]
+html_css_files = ["site.css"]
+html_favicon = "static/icon.svg"
+html_copy_source = html_show_copyright = False
+
+
+def convert_docstring(_app: Sphinx, *event: object) -> None:
+    lines = event[-1]
+    assert isinstance(lines, list)
+    lines[:] = as_rst("\n".join(lines)).split("\n")
+
+
+def setup(app: Sphinx) -> None:
+    app.connect("autodoc-process-docstring", convert_docstring)

@@ -1,0 +1,74 @@
+"""The Markdown files, and a page for each other file or folder that a page links to."""
+
+import json
+import os
+import re
+import shutil
+from pathlib import Path
+
+from tools.site.paths import ROOT
+
+DOCUMENTS = ("*.md", "docs/**/*.md", "tests/transcripts/README.md")
+LANGUAGES = {".py": "python", ".go": "go", ".json": "json", ".toml": "toml", ".yml": "yaml"}
+UNLISTED = "---\norphan: true\nnosearch: true\n---\n"
+
+
+def write(sources: Path) -> None:
+    shutil.copytree(ROOT / "docs" / "pictures", sources / "docs" / "pictures")
+    for pattern in DOCUMENTS:
+        for file in ROOT.glob(pattern):
+            text = file.read_text(encoding="utf-8")
+            text = re.sub(r"(?s)```mermaid\n(.*?)```", _chart_as_table, text)
+            save(sources / file.relative_to(ROOT), text)
+
+
+def save(file: Path, text: str) -> None:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(text, encoding="utf-8")
+
+
+def download_link(file: Path, sources: Path) -> str:
+    path = Path(os.path.relpath(file, sources)).as_posix()
+    return f"{{download}}`Download {file.name} </{path}>`"
+
+
+def write_linked_files(sources: Path) -> None:
+    """A link to `raftcore/server.py` finds the page of that name. Sphinx reports missing ones."""
+    for page in [*sources.rglob("*.md"), *sources.rglob("*.ipynb")]:
+        for target in re.findall(r"\]\(([\w./-]+)[)#]", page.read_text(encoding="utf-8")):
+            path = (ROOT / page.parent.relative_to(sources) / target).resolve()
+            if path.exists():
+                _write_page_of(path, sources)
+
+
+def _write_page_of(path: Path, sources: Path) -> None:
+    name = path.relative_to(ROOT).as_posix()
+    page = sources / f"{name}.md"
+    if page.exists() or (sources / name).is_file():
+        return
+    if path.is_dir():
+        files = sorted(file for file in path.iterdir() if file.suffix in LANGUAGES)
+        body = "\n".join(f"- [`{file.name}`]({path.name}/{file.name})" for file in files)
+        for file in files:
+            _write_page_of(file, sources)
+    else:
+        language, code = LANGUAGES.get(path.suffix, "text"), path.read_text(encoding="utf-8")
+        body = f"{download_link(path, sources)}\n\n``````{language}\n{code}``````"
+    save(page, f"{UNLISTED}# `{name}`\n\n{body}\n")
+
+
+def _chart_as_table(block: re.Match[str]) -> str:
+    """The numbers of a chart of the benchmarks. Drawing it would need Mermaid's 3 MB of script."""
+    chart = re.search(
+        r'title "(.*)"\s+x-axis "(.*?)" (.*)\s+y-axis "(.*)".*\s+bar (.*)\s+line (.*)', block[1]
+    )
+    if not chart:
+        raise SystemExit(f"The site shows only the charts of tools/bench/publish.py:\n{block[0]}")
+    title, across, sizes, unit, measured, expected = chart.groups()
+    rows = [
+        [across, *json.loads(sizes)],
+        ["---"] * (1 + len(json.loads(sizes))),
+        [f"measured, {unit}", *(f"{cost:,}" for cost in json.loads(measured))],
+        [f"expected, {unit}", *(f"{cost:,}" for cost in json.loads(expected))],
+    ]
+    return f"*{title}*\n\n" + "\n".join(f"| {' | '.join(row)} |" for row in rows)

@@ -112,14 +112,11 @@ def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Name
     cluster.run_until(lambda view: not any(names["behind"](view).values()), limit_ms=500)
 
 
-def votes_are_printed(cluster: Cluster, names: Names) -> None:
-    elections = cluster.recording.elections
-    printed = names["printed"].splitlines()
-    assert printed == [
-        f"{won.winner} won with {won.votes} of 5 votes" for won in elections.itertuples()
+def the_next_leader_has_both_values(cluster: Cluster, names: Names) -> None:
+    assert names["printed"].splitlines() == [
+        "S2 leads, and crashes",
+        f"{cluster.leader} leads, and has {{'x': '1', 'y': '2'}}",
     ]
-    assert [int(line.split()[3]) >= 3 for line in printed] == [True, True]
-    assert stores(cluster.view)
 
 
 CLAIMS: list[Callable[[Cluster, Names], None]] = [
@@ -130,7 +127,7 @@ CLAIMS: list[Callable[[Cluster, Names], None]] = [
     another_server_wins_in_the_fork,
     two_servers_lead_one_term,
     the_crashed_server_falls_behind_and_catches_up,
-    votes_are_printed,
+    the_next_leader_has_both_values,
 ]
 
 # ---- what a person may have done before

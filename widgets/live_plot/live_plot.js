@@ -91,11 +91,17 @@ export default defineView("live-plot", (root, send) => {
   const moment = html("div", { class: "rl-live-plot-moment" });
   const plot = html("div", { role: "figure", "aria-label": "live plot" });
   const problem = html("p", { class: "rl-live-plot-problem", hidden: true });
+  const picture = html("img", { class: "rl-live-plot-picture", alt: "a line for each number" });
   root.append(moment, plot, problem);
   let [latest, drawn, drawnWidth] = ["", "", 0];
   /** @type {any} Other figures replace `window.Plotly`, and another copy would end the zoom. */
   let plotly;
   const drawing = scheduleDrawing(plot, () => {
+    if (latest.startsWith("<svg")) {
+      picture.setAttribute("src", `data:image/svg+xml,${encodeURIComponent(latest)}`);
+      if (!picture.isConnected) plot.replaceChildren(picture);
+      return;
+    }
     const width = plot.clientWidth;
     if (!plotly || !latest || (latest === drawn && width === drawnWidth)) return;
     const { data, layout } = JSON.parse(latest);
@@ -103,8 +109,8 @@ export default defineView("live-plot", (root, send) => {
     if (!drawn) reportZoom(plot, send);
     [drawn, drawnWidth] = [latest, width];
   });
-  page.rlLoadedPlotly ??= loadPlotly();
-  page.rlLoadedPlotly.then((/** @type {unknown} */ loaded) => {
+  if (page.rlPackedPlotly) page.rlLoadedPlotly ??= loadPlotly();
+  page.rlLoadedPlotly?.then((/** @type {unknown} */ loaded) => {
     plotly = loaded;
     drawing.request();
   });

@@ -8,6 +8,7 @@ A plot has a pacer of its own, so neither plotly nor the user's function delays 
 """
 
 from functools import partial
+from importlib.util import find_spec
 from inspect import signature
 from threading import RLock
 from typing import TYPE_CHECKING, Literal, Self, TypeAlias, get_args
@@ -17,6 +18,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from widgets.assets import read_assets
+from widgets.live_plot.plain_lines import PlainLines
 from widgets.live_plot.samples import Measure, Span
 from widgets.live_plot.state import LivePlotState
 from widgets.play.commands import UiCommand
@@ -30,6 +32,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
     from widgets.figures.canvas import Figure
+    from widgets.live_plot.live_figure import LiveFigure
 
 Part: TypeAlias = Literal["logs", "commit_index", "kv_store"]
 
@@ -49,24 +52,19 @@ class LivePlot(View):
     is called for up to 500 evenly spaced moments of the run, also past ones, so it should depend
     only on its view. What lies between them appears when you zoom in. If it raises an error, the
     plot shows that, and the run goes on. Raises ConfigError for other arguments.
+
+    Where plotly is missing, as in the browser, the numbers of a function are drawn as plain lines,
+    without zoom, `figure` and `data`.
     """
 
+    _esm = read_assets("js/dist/live_plot.js")
     _css = read_assets("live_plot/live_plot.css")
 
     @checks_keywords
     def __init__(self, run: Run, what: Part | Measure | None = None) -> None:
         require_run(run)
         _require_subject(what)
-        # plotly and pandas take seconds to load, and a lab does not need them
-        from widgets.figures.html_renderer import packed_plotly  # noqa: PLC0415
-        from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
-
-        if "_esm" not in vars(LivePlot):
-            LivePlot._esm = (
-                f"window.rlPackedPlotly = '{packed_plotly()}';\n"
-                f"{read_assets('js/dist/live_plot.js')}"
-            )
-        self._live = LiveFigure(what)
+        self._live = PlainLines(what) if callable(what) and not find_spec("plotly") else _plotly(what)
         self._drawing = RLock()  # held while the figure changes; the player never waits for it
         self._zoom: Span | None = None
         self._is_stale = True
@@ -194,6 +192,16 @@ class LivePlot(View):
 
     def static_svg(self, _view: ClusterView) -> str:
         return ""  # `plot.figure` at the end of a cell is saved with the notebook
+
+
+def _plotly(what: Part | Measure | None) -> "LiveFigure":
+    # plotly and pandas take seconds to load, and a lab does not need them
+    from widgets.figures.html_renderer import packed_plotly  # noqa: PLC0415
+    from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
+
+    if not LivePlot._esm.startswith("window.rlPackedPlotly"):  # noqa: SLF001
+        LivePlot._esm = f"window.rlPackedPlotly = '{packed_plotly()}';\n{LivePlot._esm}"  # noqa: SLF001
+    return LiveFigure(what)
 
 
 def _require_subject(what: object) -> None:

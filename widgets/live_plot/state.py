@@ -4,7 +4,7 @@ from typing import TypedDict
 
 
 class LivePlotState(TypedDict):
-    """figure: plotly's JSON.
+    """figure: plotly's JSON, or an SVG where there is no plotly.
 
     moment: the time shown, in words. problem: what went wrong in the user's function, or "".
     """

@@ -31,7 +31,9 @@ HOMEWORK_START = """# Homework
 Write your id in the next cell, in place of `your-id`, exactly as your teacher has it in the list \
 of the class. Then run the cell with **Shift + Enter**.
 
-Your id decides the situations below. Work that was done with another id gives no points."""
+Your id decides the situations below. Work that was done with another id gives no points.
+
+This notebook needs the installed lab, which saves the files that you hand in."""
 
 PREDICTIONS = """## Predictions
 

@@ -1,10 +1,86 @@
-"""The course in JupyterLite."""
+"""The course in JupyterLite. docs/decisions/0022-jupyterlite.md has the reasons."""
 
 import json
+import re
+import shutil
+import subprocess
+import sys
 from pathlib import Path
+
+from tools.site.lite.kernel import write_kernel
+from tools.site.paths import ROOT, WORK
+
+LABS = ROOT / "labs"
+
+EXTENSIONS = (
+    "@jupyterlite/pyodide-kernel-extension",
+    "@jupyter-widgets/jupyterlab-manager",
+    "@jupyter-widgets/jupyterlab-sidecar",
+    "anywidget",
+)
+
+LINK_UPWARDS = re.compile(r"\]\((\.\./[^)#]+)")
 
 
 def runs_in_browser(notebook: Path) -> bool:
-    """Whether all or most of a notebook runs in JupyterLite. Its first cell says if not."""
+    """Whether a notebook runs in JupyterLite, except for the parts that its first cell names."""
     first = json.loads(notebook.read_text(encoding="utf-8"))["cells"][0]
     return "This notebook needs the installed lab" not in "".join(first["source"])
+
+
+def build(folder: Path) -> None:
+    source = WORK / "lite"
+    for old in (source, folder):
+        if old.exists():
+            shutil.rmtree(old)
+    _copy_course(source / "files")
+    (source / "workspaces").mkdir()
+    shutil.copy(
+        ROOT / "widgets" / "jupyterlab_workspace.json",
+        source / "workspaces" / "default.jupyterlab-workspace",
+    )
+    kernel = {
+        "pyodideUrl": "./pyodide/pyodide.mjs",
+        "disablePyPIFallback": True,
+        "loadPyodideOptions": write_kernel(source / "pyodide", WORK / "lite" / "kernel"),
+    }
+    page = {
+        "appName": "Raft lab",
+        "litePluginSettings": {"@jupyterlite/pyodide-kernel-extension:kernel": kernel},
+    }
+    installed = Path(sys.prefix, "share", "jupyter", "labextensions")
+    options = {
+        "apps": ["lab"],
+        "no_sourcemaps": True,
+        "no_unused_shared_packages": True,
+        "ignore_sys_prefix": ["federated_extensions"],  # plotly's is among them
+        "federated_extensions": [str(installed / name) for name in EXTENSIONS],
+        "output_dir": str(folder),
+    }
+    for name, content in {
+        "jupyter-lite.json": {"jupyter-lite-schema-version": 0, "jupyter-config-data": page},
+        "jupyter_lite_config.json": {"LiteBuildConfig": options},
+    }.items():
+        (source / name).write_text(json.dumps(content), encoding="utf-8")
+    command = [sys.executable, "-m", "jupyterlite_core", "build"]
+    done = subprocess.run(command, cwd=source, capture_output=True, text=True, check=False)
+    if done.returncode:
+        sys.exit(done.stdout + done.stderr)
+    shutil.move(source / "pyodide", folder)
+
+
+def _copy_course(files: Path) -> None:
+    """JupyterLab opens a relative link among its own files, so the documents are copied too."""
+    shutil.copytree(LABS, files, ignore=shutil.ignore_patterns(".*", "__pycache__"))
+    (files / "docs").mkdir()
+    for document in (ROOT / "docs").glob("*.md"):
+        shutil.copy(document, files / "docs")
+    for path in LABS.rglob("*.ipynb"):
+        if (copy := files / path.relative_to(LABS)).exists():
+            text = path.read_text(encoding="utf-8")
+            for link in LINK_UPWARDS.findall(text):
+                if not (target := (path.parent / link).resolve()).is_relative_to(LABS):
+                    (files / target.relative_to(ROOT)).parent.mkdir(parents=True, exist_ok=True)
+                    shutil.copy(target, files / target.relative_to(ROOT))
+                    text = text.replace(f"]({link}", f"]({link.removeprefix('../')}")
+            copy.write_text(text, encoding="utf-8")

@@ -1,0 +1,54 @@
+"""`python -m helpers.as_in_browser NOTEBOOK` runs cells without what Python lacks in a browser, and
+without threads. It prints what each cell that fails would show, after the number of its part.
+"""
+
+import errno
+import json
+import re
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from IPython.core.interactiveshell import InteractiveShell
+from IPython.utils.capture import capture_output
+
+from tools.site.lite.needs_installed_lab import LACKING, load_ipython_extension
+
+
+def refuse_processes(event: str, _arguments: object) -> None:
+    if event in ("subprocess.Popen", "os.fork", "os.posix_spawn"):
+        raise OSError(errno.ENOTSUP, "emscripten does not support processes.")
+
+
+def failures(shell: Any, notebook: Path) -> Iterator[tuple[int, str]]:
+    shown: list[str] = []
+    shell._showtraceback = lambda _kind, _error, lines: shown.extend(lines)
+    part = 0
+    for cell in json.loads(notebook.read_text(encoding="utf-8"))["cells"]:
+        source = "".join(cell["source"])
+        if cell["cell_type"] == "code":
+            with capture_output(display=False):
+                shell.run_cell(source)
+            if shown:
+                yield part, "\n".join(shown)
+                shown.clear()
+        elif numbers := re.findall(r"^## (\d*)", source, re.MULTILINE):
+            part = int(numbers[-1] or 0)
+
+
+async def main() -> None:
+    shell = InteractiveShell.instance()
+    load_ipython_extension(shell)
+    sys.modules.update(dict.fromkeys(LACKING))
+    sys.addaudithook(refuse_processes)
+    import widgets  # noqa: F401, PLC0415  the standard library must still see the real platform
+
+    sys.platform = "emscripten"
+    print(json.dumps(list(failures(shell, Path(sys.argv[1])))))
+
+
+if __name__ == "__main__":
+    import asyncio
+
+    asyncio.run(main())

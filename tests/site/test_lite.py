@@ -1,0 +1,74 @@
+"""The course in JupyterLite. Each test starts one kernel."""
+
+from collections.abc import Callable
+
+from browser.notebook_page import run_cell
+from helpers.notebooks import code_cells
+from playwright.sync_api import Locator, Page, expect
+
+LIMIT_MS = 240_000
+
+SOLUTION = """
+from raftcore import RequestVoteReply
+def answer_request_vote(me, request):
+    granted = (
+        request.term == me.current_term
+        and me.voted_for in (None, request.candidate_id)
+        and (request.last_log_term, request.last_log_index) >= (me.log.last_term, me.log.last_index)
+    )
+    if granted:
+        me.voted_for = request.candidate_id
+        me.reset_election_timer()
+    return RequestVoteReply(me.current_term, me.id, granted)
+"""
+
+ENDLESS = """import random
+from raftcore import Cluster, Rules
+def endless(me, request):
+    while True: random.choice([1])
+Cluster(rules=Rules(answer_request_vote=endless)).run_for(1_000)
+"""
+
+# The line is the user's, although the standard library raises the error.
+MISTAKEN = ENDLESS.replace("while True: random.choice([1])", "random.choice([])")
+
+
+def open_notebook(visit: Callable[..., Page], name: str) -> Page:
+    page = visit(f"lite/lab/index.html?path={name}")
+    page.locator(".jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for()
+    return page
+
+
+def run_in_first_cell(page: Page, code: str) -> Locator:
+    """Replaces the code of the first code cell, runs it, and returns its output."""
+    cell = page.locator(".jp-CodeCell").first
+    cell.locator(".cm-content").fill(code)
+    page.keyboard.press("Control+Enter")
+    return cell.locator(".jp-OutputArea")
+
+
+def shows(place: Locator, text: str) -> None:
+    expect(place).to_contain_text(text, timeout=LIMIT_MS)
+
+
+def test_the_tour_docks_its_lab_and_plots_without_plotly(visit: Callable[..., Page]) -> None:
+    page = open_notebook(visit, "00_tour.ipynb")
+    run_cell(page, "introduction=True")
+    shows(page.locator(".jupyterlab-sidecar"), "x=1")
+    expect(page.locator("#filebrowser")).to_be_hidden()
+
+    run_in_first_cell(page, code_cells("00_tour.ipynb")[-2])
+    page.locator(".rl-live-plot").scroll_into_view_if_needed()
+    page.get_by_alt_text("a line for each number").wait_for()
+
+
+def test_an_exercise_is_solved_and_mistakes_get_their_sentences(visit: Callable[..., Page]) -> None:
+    name = "exercises/01_answer_request_vote.ipynb"
+    page = open_notebook(visit, name)
+    _, try_it, grade = code_cells(name)
+    shows(run_in_first_cell(page, f"{SOLUTION}\n{try_it}\n{grade}"), "20 of 20")
+    shows(run_in_first_cell(page, ENDLESS), "has not returned for 2 s (line 4 of cell")
+    shows(run_in_first_cell(page, MISTAKEN), "empty sequence (line 4 of cell")
+    expect(run_in_first_cell(page, "cluster.recording")).to_have_text(
+        "This cell needs the installed lab: in the browser, Python has no pandas.", timeout=LIMIT_MS
+    )

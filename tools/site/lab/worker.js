@@ -1,12 +1,11 @@
 // Starts Python, makes its `Page`, and passes on the messages of page.js in their order.
 
 /**
- * @typedef {{ type: "RecordedFrame" | "TakeOver" } | { type: "Command", model: string, command:
- *   string }} ToWorker
+ * @typedef {{ model: string, json: string }} Command
+ * @typedef {{ type: "RecordedFrame" } | { type: "TakeOver" | "Commands", commands: Command[] }}
+ *   ToWorker The commands of TakeOver are carried out before any time passes.
  * @typedef {{ type: "Ready" } | { type: "Changes" | "Failed" | "Error", text: string }} FromWorker
  */
-
-const LIBRARY = "/lib/complete.zip";
 
 /** @param {FromWorker} message */
 const post = (message) => postMessage(message);
@@ -18,17 +17,17 @@ async function unpacked(name) {
   return new Response(response.body?.pipeThrough(new DecompressionStream("gzip"))).blob();
 }
 
-/** An import can't wait for a promise. @param {any} files Python's file system */
-function downloadLibrary(files) {
-  if (!files.analyzePath(LIBRARY).exists) {
-    const request = new XMLHttpRequest();
-    request.open("GET", "pyodide/python_stdlib.zip", false);
-    request.responseType = "arraybuffer";
-    request.send();
-    if (request.status !== 200) throw new Error(`python_stdlib.zip: status ${request.status}`);
-    files.writeFile(LIBRARY, new Uint8Array(request.response));
-  }
-  return LIBRARY;
+/**
+ * Synchronous, since an import can't wait for a promise.
+ * @param {any} python @param {string} path
+ */
+function downloadLibrary(python, path) {
+  const request = new XMLHttpRequest();
+  request.open("GET", "pyodide/python_stdlib.zip", false);
+  request.responseType = "arraybuffer";
+  request.send();
+  if (request.status !== 200) throw new Error(`python_stdlib.zip: status ${request.status}`);
+  python.FS.writeFile(path, new Uint8Array(request.response));
 }
 
 async function loadPython() {
@@ -46,7 +45,7 @@ async function start() {
   kernel.report_errors((/** @type {string} */ text) => post({ type: "Error", text }));
   const { Page } = python.pyimport("page");
   // only now, since some modules try to import what Pyodide does not have
-  kernel.complete_library(() => downloadLibrary(python.FS));
+  kernel.complete_library((/** @type {string} */ path) => downloadLibrary(python, path));
   return { kernel, page: Page() };
 }
 
@@ -60,12 +59,12 @@ started.then(
 addEventListener("message", async (/** @type {MessageEvent<ToWorker>} */ { data }) => {
   const { kernel, page } = await started;
   try {
-    if (data.type === "Command") kernel.receive(data.model, data.command);
-    else if (data.type === "RecordedFrame") page.follow_recording();
-    else {
+    if (data.type === "RecordedFrame") return page.follow_recording();
+    if (data.type === "TakeOver") {
       page.take_over();
       kernel.connect((/** @type {string} */ text) => post({ type: "Changes", text }));
     }
+    for (const { model, json } of data.commands) kernel.receive(model, json);
   } catch (error) {
     post({ type: "Error", text: String(error) });
   }

@@ -170,7 +170,7 @@ class RuleEditor(View):
 
     def view_state(self, frame: Frame) -> RuleEditorState:
         cluster = self._cluster
-        error = self._error or (ending_error(cluster) if cluster else "")
+        error = self._error or (ending_error(cluster).removeprefix("RuleError: ") if cluster else "")
         place = re.search(rf"line (\d+) of {FILE}", error)
         return {
             "status": "" if error else self._status,

@@ -11,7 +11,8 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType, TracebackType
 from typing import Any
 
-PACKAGE_DIR = str(sys.modules["raftcore"].__file__).removesuffix("__init__.py")
+# On the site the file is __init__.pyc.
+PACKAGE_DIR = str(sys.modules["raftcore"].__file__).rpartition("__init__.py")[0]
 WIDGETS_DIR = "widgets".join(PACKAGE_DIR.rsplit("raftcore", 1))
 # sysconfig does not know that Pyodide has the standard library in a zip file.
 LIBRARY_DIRS = (str(Path(dis.__file__).parent), "<frozen ")

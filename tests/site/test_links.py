@@ -1,5 +1,6 @@
 """Links and the rule editor on the page, with two starts of Python."""
 
+import re
 from collections.abc import Callable
 
 import pytest
@@ -32,7 +33,7 @@ def copy_link(page: Page) -> str:
     return link
 
 
-def shows(page: Page, selector: str, text: str) -> None:
+def shows(page: Page, selector: str, text: str | re.Pattern[str]) -> None:
     expect(page.locator(selector)).to_contain_text(text, timeout=WAIT_MS)
 
 
@@ -52,7 +53,7 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
     text = page.get_by_label("the rule in Python")
     for source, start, error in [
         ("def answer_request_vote(me, request)\n", "run-rule", "(line 1 of the edited rule)"),
-        (ENDLESS, "run-rule", "has not returned for 2 s (line "),
+        (ENDLESS, "run-rule", re.compile(r"not returned .*line [23] of the edited rule")),
         ("\nwhile True: pass", "hunt", "(line 2 of the edited rule)"),
     ]:
         text.fill(source)

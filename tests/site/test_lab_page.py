@@ -28,7 +28,8 @@ def shows(page: Page, selector: str, text: str) -> None:
 
 def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
     page, python = open_without_python(visit)
-    errors: list[str] = []
+    errors, fetched = [], []
+    page.context.on("request", lambda request: fetched.append(request.url))
     page.on("pageerror", lambda error: errors.append(error.message))
     shows(page, "#status", "This is a recording")
     first = leader(page)
@@ -59,6 +60,16 @@ def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
     shows(page, ".rl-challenge", "0 of 3 actions")
     expect(page.locator("#problem")).to_be_hidden()
     assert errors == []
+
+    page.locator("#challenge").evaluate("(choice) => choice.add(new Option('Unknown'))")
+    page.get_by_label("challenge", exact=True).select_option("Unknown")
+    shows(page, "#problem", "ConfigError: there is no challenge 'Unknown'")
+    assert not any("python_stdlib" in url for url in fetched)
+
+    page.get_by_role("button", name="Edit a rule").click()
+    page.get_by_label("the rule in Python").fill("import statistics\nstatistics.mean([])")
+    button(page, "run-rule").click()
+    shows(page, ".rl-rule-error", "at least one data point (line 2 of the edited rule)")
 
 
 def test_the_run_is_in_sight_in_each_size_and_a_failed_download_gets_a_sentence(visit):

@@ -44,7 +44,7 @@ def build(folder: Path) -> None:
     for name in ("library", "packages"):
         # Compressed as a whole, it is smaller than file by file. Not named .gz, since some servers
         # would make the browser unpack that.
-        packed = gzip.compress((work / f"{name}.zip").read_bytes(), mtime=0)
+        packed = gzip.compress((work / name).read_bytes(), mtime=0)
         (folder / f"{name}.bin").write_bytes(packed)
     for name in RUNTIME_FILES:
         shutil.copy(RUNTIME / name, folder / "pyodide")

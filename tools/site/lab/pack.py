@@ -1,8 +1,8 @@
 """Runs in Pyodide (pack.mjs), and writes to /work what the page loads.
 
 introduction.json   for each widget's model, what changes in each frame of the first minute
-library.zip         the packages of the standard library that this minute has imported
-packages.zip        everything in sources.zip
+library             a zip of the packages of the standard library that this minute has imported
+packages            everything in sources.zip
 
 Modules that this minute has imported are bytecode, since compiling takes most of the time of a
 start. The others stay source, which is smaller.
@@ -11,13 +11,15 @@ start. The others stay source, which is smaller.
 import json
 import marshal
 import sys
-from importlib.util import MAGIC_NUMBER
+from collections.abc import Iterator
+from importlib.util import MAGIC_NUMBER, cache_from_source
 from pathlib import Path
 from zipfile import ZipFile, ZipInfo
 
 import kernel
 
 # isort: split
+import traitlets.config  # noqa: F401  ipywidgets imports it to log an exception
 from page import Page
 
 WORK = Path("/work")
@@ -42,22 +44,40 @@ def record() -> dict[str, list[object]]:
     return {model: [frame.get(model, {}) for frame in frames] for model in frames[0]}
 
 
-def pack(source: Path, place: str, target: str, *, is_library: bool) -> None:
-    """place: the folder or archive from which the modules in `source` are imported."""
+def compiled(archive: Path, place: str, optimize: int) -> Iterator[tuple[str, bytes]]:
+    """The files of an archive. place: from where its modules are imported."""
     imported = {getattr(module, "__file__", None) for module in list(sys.modules.values())}
-    with ZipFile(source) as files, ZipFile(WORK / target, "w") as packed:
+    with ZipFile(archive) as files:
         for name in files.namelist():
-            if is_library and name.split("/")[0].removesuffix(".py") not in sys.modules:
-                continue
             content, path = files.read(name), f"{place}/{name}"
-            if name.endswith(".py") and path in imported and not name.startswith(SHOWN_SOURCE):
-                # the standard library needs neither its docstrings nor its assertions
-                code = compile(content, path, "exec", dont_inherit=True, optimize=2 * is_library)
-                packed.writestr(ZipInfo(f"{name}c"), UNCHECKED + marshal.dumps(code))
-            else:
-                packed.writestr(ZipInfo(name), content)
+            if not name.endswith(".py") or path not in imported:
+                yield name, content
+                continue
+            code = compile(content, path, "exec", dont_inherit=True, optimize=optimize)
+            is_shown = name.startswith(SHOWN_SOURCE)
+            if is_shown:
+                yield name, content
+            yield (
+                cache_from_source(name) if is_shown else f"{name}c",
+                UNCHECKED + marshal.dumps(code),
+            )
+
+
+def pack_library() -> None:
+    """Without docstrings and assertions."""
+    with ZipFile(WORK / "library", "w") as library:
+        for name, content in compiled(Path(kernel.LIBRARY), kernel.LIBRARY, optimize=2):
+            if name.split("/")[0].partition(".")[0] in sys.modules:
+                library.writestr(ZipInfo(name), content)
+
+
+def pack_packages() -> None:
+    """A line of JSON with names and sizes, and then the files. A zip takes long to unpack."""
+    files = dict(compiled(WORK / "sources.zip", str(Path.cwd()), optimize=0))
+    sizes = json.dumps([(name, len(content)) for name, content in files.items()])
+    (WORK / "packages").write_bytes(b"".join([f"{sizes}\n".encode(), *files.values()]))
 
 
 (WORK / "introduction.json").write_text(json.dumps(record(), separators=(",", ":")))
-pack(Path(kernel.LIBRARY), kernel.LIBRARY, "library.zip", is_library=True)
-pack(WORK / "sources.zip", str(Path(kernel.__file__).parent), "packages.zip", is_library=False)
+pack_library()
+pack_packages()

@@ -1,5 +1,7 @@
 // Starts Python, makes its `Page`, and passes on the messages of page.js in their order.
 
+export {}; // a module, whose types page.js imports
+
 /**
  * @typedef {{ model: string, json: string }} Command
  * @typedef {{ type: "RecordedFrame" } | { type: "TakeOver" | "Commands", commands: Command[] }}
@@ -30,6 +32,17 @@ function downloadLibrary(python, path) {
   python.FS.writeFile(path, new Uint8Array(request.response));
 }
 
+/** Into the working directory. @param {any} python @param {Uint8Array} packed as by pack.py */
+function writeFiles({ FS }, packed) {
+  let place = packed.indexOf("\n".charCodeAt(0)) + 1;
+  for (const [name, size] of JSON.parse(new TextDecoder().decode(packed.subarray(0, place)))) {
+    const path = `${FS.cwd()}/${name}`;
+    FS.mkdirTree(path.slice(0, path.lastIndexOf("/")));
+    FS.writeFile(path, packed.subarray(place, place + size));
+    place += size;
+  }
+}
+
 async function loadPython() {
   const [{ loadPyodide }, library] = await Promise.all([
     import(new URL("pyodide/pyodide.mjs", location.href).href),
@@ -40,7 +53,7 @@ async function loadPython() {
 
 async function start() {
   const [python, packages] = await Promise.all([loadPython(), unpacked("packages.bin")]);
-  python.unpackArchive(await packages.arrayBuffer(), "zip");
+  writeFiles(python, new Uint8Array(await packages.arrayBuffer()));
   const kernel = python.pyimport("kernel");
   kernel.report_errors((/** @type {string} */ text) => post({ type: "Error", text }));
   const { Page } = python.pyimport("page");

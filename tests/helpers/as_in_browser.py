@@ -40,7 +40,7 @@ def failures(shell: Any, notebook: Path) -> Iterator[tuple[int, str]]:
 async def main() -> None:
     shell = InteractiveShell.instance()
     load_ipython_extension(shell)
-    sys.modules.update(dict.fromkeys(LACKING))
+    sys.modules.update(dict.fromkeys(LACKING.keys() - {"_multiprocessing"}))
     sys.addaudithook(refuse_processes)
     import widgets  # noqa: F401, PLC0415  the standard library must still see the real platform
 

@@ -35,7 +35,7 @@ MISTAKEN = ENDLESS.replace("while True: random.choice([1])", "random.choice([])"
 
 def open_notebook(visit: Callable[..., Page], name: str) -> Page:
     page = visit(f"lite/lab/index.html?path={name}")
-    page.locator(".jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for()
+    page.get_by_text("Python (Pyodide) | Idle").wait_for()
     return page
 
 
@@ -60,6 +60,10 @@ def test_the_tour_docks_its_lab_and_plots_without_plotly(visit: Callable[..., Pa
     run_in_first_cell(page, code_cells("00_tour.ipynb")[-2])
     page.locator(".rl-live-plot").scroll_into_view_if_needed()
     page.get_by_alt_text("a line for each number").wait_for()
+    lab = page.locator(".jupyterlab-sidecar")
+    shows(lab, "S4 is crashed")
+    lab.get_by_role("button", name="Submit").click()  # its command has a null
+    shows(lab, "ok, index 4")
 
 
 def test_an_exercise_is_solved_and_mistakes_get_their_sentences(visit: Callable[..., Page]) -> None:

@@ -46,6 +46,8 @@ def build(folder: Path) -> None:
     }
     page = {
         "appName": "Raft lab",
+        # its spinner turns whenever a lab plays, and the status bar says the same
+        "disabledExtensions": ["@jupyterlite/apputils-extension:kernel-status"],
         "litePluginSettings": {"@jupyterlite/pyodide-kernel-extension:kernel": kernel},
     }
     installed = Path(sys.prefix, "share", "jupyter", "labextensions")
@@ -67,6 +69,17 @@ def build(folder: Path) -> None:
     if done.returncode:
         sys.exit(done.stdout + done.stderr)
     shutil.move(source / "pyodide", folder)
+    _leave_file_browser_closed(folder)
+
+
+def _leave_file_browser_closed(folder: Path) -> None:
+    """JupyterLite opens it for `?path=`, and has no setting for that. The lab needs the room."""
+    scripts = (folder / "build").glob("*.js")
+    [opener] = (it for it in scripts if b"Opens documents from URL path" in it.read_bytes())
+    call = rb'\w+\.execute\("docmanager:show-in-file-browser"\),'
+    script, count = re.subn(call, b"", opener.read_bytes())
+    assert count == 1, "this version of JupyterLite opens the file browser in another way"
+    opener.write_bytes(script)
 
 
 def _copy_course(files: Path) -> None:
@@ -77,7 +90,7 @@ def _copy_course(files: Path) -> None:
         shutil.copy(document, files / "docs")
     for path in LABS.rglob("*.ipynb"):
         if (copy := files / path.relative_to(LABS)).exists():
-            text = path.read_text(encoding="utf-8")
+            text = path.read_text(encoding="utf-8").replace('"name": "python3"', '"name": "python"')
             for link in LINK_UPWARDS.findall(text):
                 if not (target := (path.parent / link).resolve()).is_relative_to(LABS):
                     (files / target.relative_to(ROOT)).parent.mkdir(parents=True, exist_ok=True)

@@ -49,6 +49,9 @@ def write_kernel(folder: Path, work: Path) -> dict[str, object]:
     code = (HERE / "write_bytecode.py").read_text(encoding="utf-8")
     subprocess.run([*node, (RUNTIME / "pyodide.mjs").as_uri(), work, SITE_PACKAGES, code], check=True)
 
+    for compiled in (work / "stdlib").rglob("*.pyc"):
+        compiled.with_suffix(".py").unlink()
+
     folder.mkdir()
     for name in ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm"):
         shutil.copy(RUNTIME / name, folder)
@@ -59,7 +62,11 @@ def write_kernel(folder: Path, work: Path) -> dict[str, object]:
         name: _lock_entry(name, folder / "empty.zip", ["raft-lab"]) for name in PRELOADED
     }
     (folder / "pyodide-lock.json").write_text(json.dumps(lock), encoding="utf-8")
-    return {"packages": PRELOADED, "env": {"PYTHONSTARTUP": f"{SITE_PACKAGES}/startup.py"}}
+    return {
+        "packages": PRELOADED,
+        "env": {"PYTHONSTARTUP": f"{SITE_PACKAGES}/startup.py"},
+        "convertNullToNone": True,  # else the kernel passes on `jsnull` in the views' commands
+    }
 
 
 def _collect(packages: Path, micropip_version: str) -> None:

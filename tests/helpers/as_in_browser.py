@@ -2,11 +2,12 @@
 without threads. It prints what each cell that fails would show, after the number of its part.
 """
 
+import asyncio
 import errno
 import json
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +22,7 @@ def refuse_processes(event: str, _arguments: object) -> None:
         raise OSError(errno.ENOTSUP, "emscripten does not support processes.")
 
 
-def failures(shell: Any, notebook: Path) -> Iterator[tuple[int, str]]:
+async def failures(shell: Any, notebook: Path) -> AsyncIterator[tuple[int, str]]:
     shown: list[str] = []
     shell._showtraceback = lambda _kind, _error, lines: shown.extend(lines)
     part = 0
@@ -29,7 +30,7 @@ def failures(shell: Any, notebook: Path) -> Iterator[tuple[int, str]]:
         source = "".join(cell["source"])
         if cell["cell_type"] == "code":
             with capture_output(display=False):
-                shell.run_cell(source)
+                await shell.run_cell_async(source, transformed_cell=shell.transform_cell(source))
             if shown:
                 yield part, "\n".join(shown)
                 shown.clear()
@@ -40,15 +41,14 @@ def failures(shell: Any, notebook: Path) -> Iterator[tuple[int, str]]:
 async def main() -> None:
     shell = InteractiveShell.instance()
     load_ipython_extension(shell)
+    # Pyodide imports multiprocessing without that module
     sys.modules.update(dict.fromkeys(LACKING.keys() - {"_multiprocessing"}))
     sys.addaudithook(refuse_processes)
     import widgets  # noqa: F401, PLC0415  the standard library must still see the real platform
 
     sys.platform = "emscripten"
-    print(json.dumps(list(failures(shell, Path(sys.argv[1])))))
+    print(json.dumps([it async for it in failures(shell, Path(sys.argv[1]))]))
 
 
 if __name__ == "__main__":
-    import asyncio
-
     asyncio.run(main())

@@ -47,7 +47,9 @@ def write_kernel(folder: Path, work: Path) -> dict[str, object]:
     shutil.unpack_archive(RUNTIME / "python_stdlib.zip", work / "stdlib")
     node = ["node", "--input-type=module", "--eval", RUN_IN_PYODIDE]
     code = (HERE / "write_bytecode.py").read_text(encoding="utf-8")
-    subprocess.run([*node, (RUNTIME / "pyodide.mjs").as_uri(), work, SITE_PACKAGES, code], check=True)
+    subprocess.run(
+        [*node, (RUNTIME / "pyodide.mjs").as_uri(), work, SITE_PACKAGES, code], check=True
+    )
 
     for compiled in (work / "stdlib").rglob("*.pyc"):
         compiled.with_suffix(".py").unlink()
@@ -76,6 +78,8 @@ def _collect(packages: Path, micropip_version: str) -> None:
             if not is_for_jupyterlab and file.suffix not in (".pyc", ".so", ".pyd"):
                 (packages / file).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(file.locate(), packages / file)
+    # It asks for a kind of clock that a browser does not have. The lab gives it its own anyway.
+    (packages / "pysyncobj" / "monotonic.py").write_text("from time import monotonic\n")
     own = Path(sys.prefix, "share/jupyter/labextensions/@jupyterlite/pyodide-kernel-extension")
     for file in (wheel("msgspec"), wheel(f"micropip=={micropip_version}"), *own.rglob("*.whl")):
         if not file.name.startswith("widgetsnbextension"):

@@ -2,8 +2,9 @@
 sentence instead of a traceback.
 """
 
+import ast
 import errno
-from symtable import symtable
+from collections.abc import Iterator
 
 LACKING = {
     "pandas": "pandas",
@@ -17,9 +18,14 @@ LACKING = {
 
 
 def load_ipython_extension(shell) -> None:
+    cell = ""
     undefined: dict[str, str] = {}  # the names that such cells would have defined, and their lack
 
-    def lack_behind(error: BaseException | None) -> str | None:
+    def begin(info) -> None:
+        nonlocal cell
+        cell = info.raw_cell
+
+    def lack_behind(error: BaseException) -> str | None:
         match error:
             case ModuleNotFoundError():
                 return LACKING.get(error.name)
@@ -31,16 +37,19 @@ def load_ipython_extension(shell) -> None:
 
     def show(_shell, kind, error, traceback, tb_offset=None) -> None:
         if lack := lack_behind(error):
+            undefined.update(dict.fromkeys(_defined_names(shell.transform_cell(cell)), lack))
             sentence = f"This cell needs the installed lab: in the browser, Python has no {lack}."
             error._render_traceback_ = lambda: [sentence]  # noqa: SLF001  IPython documents it
         shell.showtraceback((kind, error, traceback), tb_offset=tb_offset)
 
-    def note_names(result) -> None:
-        if lack := lack_behind(result.error_in_exec):
-            names = symtable(shell.transform_cell(result.info.raw_cell), "cell", "exec")
-            for name in names.get_symbols():
-                if name.is_assigned() or name.is_imported():
-                    undefined[name.get_name()] = lack
-
+    shell.events.register("pre_run_cell", begin)
     shell.set_custom_exc((ModuleNotFoundError, OSError, NameError), show)
-    shell.events.register("post_run_cell", note_names)
+
+
+def _defined_names(code: str) -> Iterator[str]:
+    for node in ast.walk(ast.parse(code)):
+        match node:
+            case ast.Name(name, ast.Store()) | ast.FunctionDef(name) | ast.ClassDef(name):
+                yield name
+            case ast.alias(name, other_name):
+                yield other_name or name

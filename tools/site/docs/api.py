@@ -7,8 +7,10 @@ from importlib import import_module
 from pathlib import Path
 from textwrap import indent
 
+from ipywidgets import Widget
 from msgspec import Struct
 from sphinx.pycode import ModuleAnalyzer
+from sphinx.util.inspect import signature, stringify_signature
 
 import raftcore
 from tools.site.docs.docstrings import as_rst
@@ -58,7 +60,14 @@ def _entry(module: str, name: str, value: object) -> tuple[str, str]:
         return "Errors", f".. autoexception:: {name}\n   :show-inheritance:"
     if module != "raftcore" and vars(raftcore).get(name) is value:
         return "Classes", f"``{name}`` is :py:class:`raftcore.{name}`."
-    return "Classes", "\n   ".join([f".. autoclass:: {name}", ":members:", *_options(value)])
+    directive = f".. autoclass:: {name}{_signature(value) if issubclass(value, Widget) else ''}"
+    return "Classes", "\n   ".join([directive, ":members:", *_options(value)])
+
+
+def _signature(widget: type[Widget]) -> str:
+    """That of `__init__`. Autodoc would show the `*args` of the `__new__` of traitlets."""
+    found = signature(widget.__init__, bound_method=True)
+    return stringify_signature(found, show_return_annotation=False, unqualified_typehints=True)
 
 
 def _options(kind: type) -> list[str]:

@@ -33,5 +33,12 @@ def convert_docstring(_app: Sphinx, *event: object) -> None:
     lines[:] = as_rst("\n".join(lines)).split("\n")
 
 
+def omit_navigation(app: Sphinx, page: str, _template: str, context: dict, _tree: object) -> None:
+    """From the pages of source files, where it would take a fifth of the time of the build."""
+    if "orphan" in app.env.metadata.get(page, {}):
+        del context["toctree"]
+
+
 def setup(app: Sphinx) -> None:
     app.connect("autodoc-process-docstring", convert_docstring)
+    app.connect("html-page-context", omit_navigation, priority=400)  # before furo

@@ -72,7 +72,7 @@ class RuleEditor(View):
     edited: the text to begin with, in the place of Raft's own.
     """
 
-    rules = traitlets.List().tag(sync=True)
+    rules: "traitlets.List[RuleText]" = traitlets.List().tag(sync=True)
     suggestion = traitlets.Dict().tag(sync=True)
     _esm = read_assets("js/dist/rule_editor.js")
     _css = read_assets("views/rule_editor/rule_editor.css")
@@ -170,7 +170,7 @@ class RuleEditor(View):
 
     def view_state(self, frame: Frame) -> RuleEditorState:
         cluster = self._cluster
-        error = self._error or (ending_error(cluster) if cluster else "")
+        error = self._error or (ending_error(cluster).removeprefix("RuleError: ") if cluster else "")
         place = re.search(rf"line (\d+) of {FILE}", error)
         return {
             "status": "" if error else self._status,

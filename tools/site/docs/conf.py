@@ -1,5 +1,7 @@
 """The settings of Sphinx."""
 
+import re
+
 from sphinx.application import Sphinx
 
 from tools.site.docs.docstrings import as_rst
@@ -13,6 +15,8 @@ highlight_language = "text"  # of indented blocks, which are commands and diagra
 smartquotes = False  # it would turn --option into a dash
 
 add_module_names = False
+# LiveCluster.program has the path of the Python that builds the site.
+autodoc_default_options = {"exclude-members": "program"}
 autodoc_member_order = "bysource"
 autodoc_preserve_defaults = True
 autodoc_inherit_docstrings = False
@@ -33,6 +37,16 @@ def convert_docstring(_app: Sphinx, *event: object) -> None:
     lines[:] = as_rst("\n".join(lines)).split("\n")
 
 
+def shorten_defaults(_app: Sphinx, *event: object) -> tuple[str, object] | None:
+    """Sphinx formats a signature only if it is Python, which `<factory>` is not."""
+    *_, signature, returned = event
+    if not isinstance(signature, str):
+        return None
+    signature = re.sub(r"<function (\w+)[^<>]*>", r"\1", signature)
+    signature = re.sub(r"\bConfig\((?:[^()]|\([^()]*\))+\)", "Config(...)", signature)
+    return re.sub(r"<[^<>]*>", "...", signature).replace("~typing.~", ""), returned
+
+
 def omit_navigation(app: Sphinx, page: str, _template: str, context: dict, _tree: object) -> None:
     """From the pages of source files, where it would take a fifth of the time of the build."""
     if "orphan" in app.env.metadata.get(page, {}):
@@ -42,3 +56,4 @@ def omit_navigation(app: Sphinx, page: str, _template: str, context: dict, _tree
 def setup(app: Sphinx) -> None:
     app.connect("autodoc-process-docstring", convert_docstring)
     app.connect("html-page-context", omit_navigation, priority=400)  # before furo
+    app.connect("autodoc-process-signature", shorten_defaults)

@@ -38,7 +38,7 @@ help:
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome, and Node.js for the site'
 	@echo 'make check    check format, lint, types, and imports between packages'
-	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and ask each prediction 50 times (20 minutes of processor time)'
+	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with 50 seeds (over an hour of processor time)'
 	@echo 'make site     build the documents, the lab as a page and the course for JupyterLite in build/site, which needs Node.js'
 	@echo 'make serve-site    show that site on 127.0.0.1 (SITE_PORT=$(SITE_PORT))'
 	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'

@@ -51,6 +51,9 @@ def write_kernel(folder: Path, work: Path) -> dict[str, object]:
         [*node, (RUNTIME / "pyodide.mjs").as_uri(), work, SITE_PACKAGES, code], check=True
     )
 
+    for compiled in (work / "stdlib").rglob("*.pyc"):
+        compiled.with_suffix(".py").unlink()
+
     folder.mkdir()
     for name in ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm"):
         shutil.copy(RUNTIME / name, folder)
@@ -61,7 +64,11 @@ def write_kernel(folder: Path, work: Path) -> dict[str, object]:
         name: _lock_entry(name, folder / "empty.zip", ["raft-lab"]) for name in PRELOADED
     }
     (folder / "pyodide-lock.json").write_text(json.dumps(lock), encoding="utf-8")
-    return {"packages": PRELOADED, "env": {"PYTHONSTARTUP": f"{SITE_PACKAGES}/startup.py"}}
+    return {
+        "packages": PRELOADED,
+        "env": {"PYTHONSTARTUP": f"{SITE_PACKAGES}/startup.py"},
+        "convertNullToNone": True,  # else the kernel passes on `jsnull` in the views' commands
+    }
 
 
 def _collect(packages: Path, micropip_version: str) -> None:
@@ -71,6 +78,8 @@ def _collect(packages: Path, micropip_version: str) -> None:
             if not is_for_jupyterlab and file.suffix not in (".pyc", ".so", ".pyd"):
                 (packages / file).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(file.locate(), packages / file)
+    # It asks for a kind of clock that a browser does not have. The lab gives it its own anyway.
+    (packages / "pysyncobj" / "monotonic.py").write_text("from time import monotonic\n")
     own = Path(sys.prefix, "share/jupyter/labextensions/@jupyterlite/pyodide-kernel-extension")
     for file in (wheel("msgspec"), wheel(f"micropip=={micropip_version}"), *own.rglob("*.whl")):
         if not file.name.startswith("widgetsnbextension"):

@@ -8,6 +8,7 @@ import json
 import re
 import sys
 from collections.abc import AsyncIterator
+from importlib.machinery import PathFinder
 from pathlib import Path
 from typing import Any
 
@@ -17,16 +18,24 @@ from IPython.utils.capture import capture_output
 from tools.site.lite.needs_installed_lab import LACKING, load_ipython_extension
 
 
+class FinderOfLess(PathFinder):
+    @classmethod
+    def find_spec(cls, name: str, *arguments: Any) -> Any:
+        # Pyodide's multiprocessing can be imported without its private module
+        is_lacking = name in LACKING and name != "_multiprocessing"
+        return None if is_lacking else super().find_spec(name, *arguments)
+
+
 def refuse_processes(event: str, _arguments: object) -> None:
     if event in ("subprocess.Popen", "os.fork", "os.posix_spawn"):
         raise OSError(errno.ENOTSUP, "emscripten does not support processes.")
 
 
-async def failures(shell: Any, notebook: Path) -> AsyncIterator[tuple[int, str]]:
+async def failures(shell: Any, notebook: str) -> AsyncIterator[tuple[int, str]]:
     shown: list[str] = []
     shell._showtraceback = lambda _kind, _error, lines: shown.extend(lines)
     part = 0
-    for cell in json.loads(notebook.read_text(encoding="utf-8"))["cells"]:
+    for cell in json.loads(notebook)["cells"]:
         source = "".join(cell["source"])
         if cell["cell_type"] == "code":
             with capture_output(display=False):
@@ -41,13 +50,13 @@ async def failures(shell: Any, notebook: Path) -> AsyncIterator[tuple[int, str]]
 async def main() -> None:
     shell = InteractiveShell.instance()
     load_ipython_extension(shell)
-    # Pyodide imports multiprocessing without that module
-    sys.modules.update(dict.fromkeys(LACKING.keys() - {"_multiprocessing"}))
+    sys.meta_path[sys.meta_path.index(PathFinder)] = FinderOfLess
     sys.addaudithook(refuse_processes)
     import widgets  # noqa: F401, PLC0415  the standard library must still see the real platform
 
     sys.platform = "emscripten"
-    print(json.dumps([it async for it in failures(shell, Path(sys.argv[1]))]))
+    notebook = Path(sys.argv[1]).read_text(encoding="utf-8")  # noqa: ASYNC240
+    print(json.dumps([it async for it in failures(shell, notebook)]))
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ false about a crashed server.
 
 import json
 from collections.abc import Iterator
+from xml.etree import ElementTree as ET
 
 import pytest
 from helpers.waiting import wait_until
@@ -245,3 +246,17 @@ def test_an_endless_function_is_stopped_and_not_called_again(
     wait_until(lambda: plot.state)
     assert "has not returned" in plot.state["problem"]
     assert len(calls) == 1
+
+
+def test_without_plotly_a_function_is_drawn_as_plain_lines(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+):
+    monkeypatch.setattr(live_plot, "find_spec", lambda _name: None)
+    plot = LivePlot(cluster, lambda view: {"a < b": -2 if view.at_ms > 500 else None})
+    wait_until(lambda: plot.state)
+    picture = ET.fromstring(plot.state["figure"])
+    assert {"a < b", "-2", "0", "1,300 ms"} <= set(picture.itertext())
+    [line] = picture.findall("{*}path")
+    assert line.attrib["d"].startswith("M22")  # after the gap
+    with pytest.raises(ModuleNotFoundError, match="need plotly"):
+        _ = plot.data

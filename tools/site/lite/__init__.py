@@ -65,7 +65,7 @@ def build(folder: Path) -> None:
     }.items():
         (source / name).write_text(json.dumps(content), encoding="utf-8")
     command = [sys.executable, "-m", "jupyterlite_core", "build"]
-    done = subprocess.run(command, cwd=source, capture_output=True, text=True, check=False)
+    done = subprocess.run(command, cwd=source, capture_output=True, text=True, check=False)  # noqa: S603
     if done.returncode:
         sys.exit(done.stdout + done.stderr)
     shutil.move(source / "pyodide", folder)

@@ -47,7 +47,7 @@ def write_kernel(folder: Path, work: Path) -> dict[str, object]:
     shutil.unpack_archive(RUNTIME / "python_stdlib.zip", work / "stdlib")
     node = ["node", "--input-type=module", "--eval", RUN_IN_PYODIDE]
     code = (HERE / "write_bytecode.py").read_text(encoding="utf-8")
-    subprocess.run(
+    subprocess.run(  # noqa: S603
         [*node, (RUNTIME / "pyodide.mjs").as_uri(), work, SITE_PACKAGES, code], check=True
     )
 

@@ -14,6 +14,7 @@ from typing import Any
 
 from IPython.core.interactiveshell import InteractiveShell
 from IPython.utils.capture import capture_output
+from traitlets.config import Config
 
 from tools.site.lite.needs_installed_lab import LACKING, load_ipython_extension
 
@@ -21,14 +22,14 @@ from tools.site.lite.needs_installed_lab import LACKING, load_ipython_extension
 class FinderOfLess(PathFinder):
     @classmethod
     def find_spec(cls, name: str, *arguments: Any) -> Any:
-        # Pyodide's multiprocessing can be imported without its private module
-        is_lacking = name in LACKING and name != "_multiprocessing"
-        return None if is_lacking else super().find_spec(name, *arguments)
+        return None if name in LACKING else super().find_spec(name, *arguments)
 
 
-def refuse_processes(event: str, _arguments: object) -> None:
+def refuse_processes_and_threads(event: str, _arguments: object) -> None:
     if event in ("subprocess.Popen", "os.fork", "os.posix_spawn"):
         raise OSError(errno.ENOTSUP, "emscripten does not support processes.")
+    if event in ("_thread.start_new_thread", "_thread.start_joinable_thread"):
+        raise RuntimeError("can't start new thread")
 
 
 async def failures(shell: Any, notebook: str) -> AsyncIterator[tuple[int, str]]:
@@ -48,10 +49,10 @@ async def failures(shell: Any, notebook: str) -> AsyncIterator[tuple[int, str]]:
 
 
 async def main() -> None:
-    shell = InteractiveShell.instance()
+    shell = InteractiveShell.instance(config=Config(HistoryManager={"enabled": False}))
     load_ipython_extension(shell)
     sys.meta_path[sys.meta_path.index(PathFinder)] = FinderOfLess
-    sys.addaudithook(refuse_processes)
+    sys.addaudithook(refuse_processes_and_threads)
     import widgets  # noqa: F401, PLC0415  the standard library must still see the real platform
 
     sys.platform = "emscripten"

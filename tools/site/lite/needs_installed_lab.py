@@ -12,7 +12,6 @@ LACKING = {
     "pyarrow": "pyarrow",
     "plotly": "plotly",
     "raftcore.live": "processes",
-    "_multiprocessing": "processes",
 }
 """What to call the lack of each module."""
 
@@ -31,6 +30,8 @@ def load_ipython_extension(shell) -> None:
                 return LACKING.get(error.name)
             case OSError(errno=errno.ENOTSUP) if "processes" in str(error):
                 return "processes"
+            case RuntimeError(args=["can't start new thread"]):
+                return "threads"
             case NameError():
                 return undefined.get(error.name)
         return None
@@ -43,7 +44,7 @@ def load_ipython_extension(shell) -> None:
         shell.showtraceback((kind, error, traceback), tb_offset=tb_offset)
 
     shell.events.register("pre_run_cell", begin)
-    shell.set_custom_exc((ModuleNotFoundError, OSError, NameError), show)
+    shell.set_custom_exc((ModuleNotFoundError, OSError, RuntimeError, NameError), show)
 
 
 def _defined_names(code: str) -> Iterator[str]:

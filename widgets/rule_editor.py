@@ -164,13 +164,15 @@ class RuleEditor(View):
         open_run(player, cluster, playing=False)
         actions = counted(len(found.scenario.actions), "action")
         return (
-            f"{violation_text(found.violation)}. The lab shows this run of {actions} at that "
+            f"{violation_text(found.violation)}. This run of {actions} has opened in the lab at that "
             "moment: rewind it to see how it happened."
         )
 
     def view_state(self, frame: Frame) -> RuleEditorState:
         cluster = self._cluster
-        error = self._error or (ending_error(cluster).removeprefix("RuleError: ") if cluster else "")
+        error = self._error or (
+            ending_error(cluster).removeprefix("RuleError: ") if cluster else ""
+        )
         place = re.search(rf"line (\d+) of {FILE}", error)
         return {
             "status": "" if error else self._status,

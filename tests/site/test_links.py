@@ -34,7 +34,7 @@ def copy_link(page: Page) -> str:
 
 
 def shows(page: Page, selector: str, text: str | re.Pattern[str]) -> None:
-    expect(page.locator(selector)).to_contain_text(text, timeout=WAIT_MS)
+    page.locator(selector).filter(has_text=text).wait_for(timeout=WAIT_MS)
 
 
 def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
@@ -83,10 +83,11 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
     shows(other, "#problem", "damaged or incomplete")
 
     other.goto(with_code)
-    expect(other.locator("#code")).to_have_text(code, timeout=WAIT_MS)
+    other.locator("#code").wait_for()
+    assert other.locator("#code").text_content() == code
     other.get_by_role("button", name="Don't run it").click()
     assert copy_link(other) == plain
-    other.evaluate("dispatchEvent(new Event('hashchange'))")
+    other.evaluate("dispatchEvent(new Event('hashchange'))")  # as if it were opened again
     other.get_by_role("button", name="Run the code").click()
     shows(other, ".rl-lab", "Leader Completeness is violated")
     assert copy_link(other) == with_code
@@ -96,7 +97,7 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
     ahead.run_for(700)
     ahead.crash("S2")
     other.goto(ahead.to_url(site))
-    expect(other.locator(".rl-lab")).not_to_contain_text("is violated", timeout=WAIT_MS)
+    shows(other, ".rl-transport", "seed 4")
     expect(other.locator("#problem")).to_be_empty()
     click(other, "step")
     continued = Cluster.from_url(copy_link(other))

@@ -47,7 +47,9 @@ def write_kernel(folder: Path, work: Path) -> dict[str, object]:
     shutil.unpack_archive(RUNTIME / "python_stdlib.zip", work / "stdlib")
     node = ["node", "--input-type=module", "--eval", RUN_IN_PYODIDE]
     code = (HERE / "write_bytecode.py").read_text(encoding="utf-8")
-    subprocess.run([*node, (RUNTIME / "pyodide.mjs").as_uri(), work, SITE_PACKAGES, code], check=True)
+    subprocess.run(
+        [*node, (RUNTIME / "pyodide.mjs").as_uri(), work, SITE_PACKAGES, code], check=True
+    )
 
     folder.mkdir()
     for name in ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm"):

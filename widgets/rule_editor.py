@@ -164,8 +164,8 @@ class RuleEditor(View):
         open_run(player, cluster, playing=False)
         actions = counted(len(found.scenario.actions), "action")
         return (
-            f"{violation_text(found.violation)}. This run of {actions} has opened in the lab at that "
-            "moment: rewind it to see how it happened."
+            f"{violation_text(found.violation)}. This run of {actions} has opened in the lab "
+            "at that moment: rewind it to see how it happened."
         )
 
     def view_state(self, frame: Frame) -> RuleEditorState:

@@ -104,7 +104,7 @@ interface CommitPlotState {
   drawing: number;
 }
 
-/** figure: plotly's JSON.
+/** figure: plotly's JSON, or an SVG where there is no plotly.
 
 moment: the time shown, in words. problem: what went wrong in the user's function, or "". */
 interface LivePlotState {

@@ -64,9 +64,7 @@ class LivePlot(View):
     def __init__(self, run: Run, what: Part | Measure | None = None) -> None:
         require_run(run)
         _require_subject(what)
-        self._live = (
-            PlainLines(what) if callable(what) and not find_spec("plotly") else _plotly(what)
-        )
+        self._live = PlainLines(what) if callable(what) and not find_spec("plotly") else _plotly(what)
         self._drawing = RLock()  # held while the figure changes; the player never waits for it
         self._zoom: Span | None = None
         self._is_stale = True

@@ -61,9 +61,7 @@ def _draw(samples: list[Sample], names: list[str], end_ms: float) -> str:
             is_gap = isnan(value)
         # earlier lines are wider, so that equal ones do not hide each other
         width = 1.8 + 0.8 * (len(lines) - 1 - place)
-        shapes.append(
-            f'<path d="{path}" fill="none" stroke="{SERVERS[place]}" stroke-width="{width:g}"/>'
-        )
+        shapes.append(f'<path d="{path}" fill="none" stroke="{SERVERS[place]}" stroke-width="{width:g}"/>')
         x = LEFT + (RIGHT - LEFT) * place / len(lines)
         shapes.append(svg.box(x, HEIGHT - 15, 14, 4, fill=SERVERS[place]))
         shapes.append(svg.text(x + 18, HEIGHT - 9, name, anchor="start"))

@@ -44,7 +44,7 @@ def test_readme_examples_run(capsys, tmp_path, monkeypatch):
 def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     page = (ROOT / "docs" / "python.md").read_text(encoding="utf-8")
-    control, options, data, rule, search = examples(page)
+    control, options, link, data, rule, search = examples(page)
     names: dict[str, object] = {}
 
     exec(control, names)
@@ -53,6 +53,9 @@ def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
     assert cluster.view.servers["S1"].kv_store["x"] == "1"
     assert names["fork"].now_ms == 1_000
     assert cluster.violations == ()
+
+    exec(link, names)
+    assert names["again"].trace.to_bytes() == cluster.trace.to_bytes()
 
     exec(options, names)
     view = names["small"].view

@@ -42,6 +42,7 @@ def test_an_unchanged_rule_has_no_counterexample(editor: RuleEditor, rule: str, 
     assert editor.state["status"].startswith("No violation in 3 runs")
 
 
+@pytest.mark.slow
 def test_the_suggested_change_has_a_counterexample_which_opens_in_the_lab(
     lab: Lab, editor: RuleEditor
 ):

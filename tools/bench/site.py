@@ -102,6 +102,6 @@ def tour_measurement() -> Measurement:
 
 
 def measurements() -> list[Measurement]:
-    if not SITE.is_dir():
+    if not all((SITE / part).is_dir() for part in ("lab", "lite")):
         raise FileNotFoundError("build the site first: make site")
     return [*page_measurements(), tour_measurement()]

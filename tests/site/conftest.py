@@ -72,4 +72,6 @@ def visit(site: str, browser: Browser) -> Iterator[Callable[..., Page]]:
     yield open_page
     for visitor in visitors:
         visitor.close()
-    assert [url for url in requested if not url.startswith((site, "blob:", "data:"))] == []
+    # JupyterLite's service worker answers this address itself, whatever the base path is
+    own = (site, "blob:", "data:", site.replace(BASE, "/api/service-worker-heartbeat"))
+    assert [url for url in requested if not url.startswith(own)] == []

@@ -9,7 +9,7 @@ from widgets.play.frame import Frame
 from widgets.views import svg
 
 WIDTH, HEIGHT = 520, 200
-LEFT, RIGHT, TOP, BOTTOM = 45, 510, 10, 155
+LEFT, RIGHT, TOP, BOTTOM = 45.0, 510.0, 10.0, 155.0
 
 
 class PlainLines:

@@ -90,3 +90,8 @@ def test_the_reference_has_each_public_name():
         text = (SITE / "api" / f"{module}.html").read_text(encoding="utf-8")
         names = import_module(module).__all__
         assert [name for name in names if f">{name}<" not in text] == []
+
+
+def test_the_site_has_no_model_solution():
+    solutions = ("tests/helpers", "tests/nodes/go_raft")
+    assert [name for name in solutions if (SITE / name).exists()] == []

@@ -29,4 +29,4 @@ def wheel(name: str) -> Path:
 
 def _pip(*words: str) -> None:
     command = [sys.executable, "-m", "pip", "--disable-pip-version-check", "-qq", *words]
-    subprocess.run(command, check=True)
+    subprocess.run(command, check=True)  # noqa: S603  pip, with this file's own arguments

@@ -7,20 +7,8 @@ from pathlib import Path
 
 import pytest
 from helpers.paths import ROOT
+from helpers.public_modules import PUBLIC
 
-PACKAGES = (
-    "consensus",
-    "checks",
-    "fuzz",
-    "modelcheck",
-    "bugs",
-    "study",
-    "live",
-    "course",
-    "nodes",
-    "conformance",
-)
-PUBLIC = ("raftcore", *(f"raftcore.{name}" for name in PACKAGES), "widgets", "widgets.figures")
 IMPORT = re.compile(r"\bfrom ((?:raftcore|widgets)[\w.]*) import (?:\(([^)]*)\)|([\w, ]+))")
 PLAIN_IMPORT = re.compile(r"^\s*import ((?:raftcore|widgets)[\w.]*)", re.MULTILINE)
 FILES = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("labs/**/*.ipynb")]

@@ -7,8 +7,8 @@ from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 from helpers.paths import ROOT
+from helpers.public_modules import PUBLIC
 from playwright.sync_api import Page, expect
-from test_public_interface import PUBLIC
 
 from tools.site.paths import SITE
 

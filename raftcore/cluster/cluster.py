@@ -6,6 +6,7 @@ A lab's thread and a notebook cell may use the same cluster: one lock, held for 
 at a time, puts their actions in order.
 """
 
+import re
 import weakref
 from collections.abc import Callable, Container, Iterable, Mapping
 from collections.abc import Set as AbstractSet
@@ -171,7 +172,7 @@ class Cluster(ActionMethods):
         Raises ControlError for a run with your own functions or nodes, or without a trace.
         """
         given: object = site
-        if not isinstance(given, str) or not given or "#" in given:
+        if not isinstance(given, str) or not re.fullmatch(r"[^\s#?]+", given):
             raise ConfigError(
                 f"site={short_repr(site)} must be the address of the site's front page, "
                 'such as "https://example.org/raft/"'

@@ -54,7 +54,7 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
     ) -> "Link":
         """The link to a moment of a run. rules: those of all servers at its start.
 
-        Raises ControlError if the run has code that no link can carry.
+        Raises ControlError if the run has code or an action that no link can carry.
         """
         past = run.scenario.until(at_ms)
         edited = next(
@@ -73,6 +73,10 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
                     "copy the run as code instead"
                 )
         scenario = replace(past, rules=named, actions=actions)
+        try:
+            check_scenario(scenario)  # a scheduled action may name a server that will not exist
+        except ConfigError as error:
+            raise ControlError(f"this run has no link, since {error}") from None
         return cls(scenario, at_ms, trace_digest(run.trace, at_ms), edited, full_checks)
 
     def fragment(self) -> str:

@@ -74,6 +74,13 @@ def test_what_was_scheduled_is_still_to_come():
     assert opened.trace.to_bytes() == cluster.trace.to_bytes()
 
 
+def test_a_scheduled_action_that_no_link_could_open_is_refused_at_once():
+    cluster = Cluster(size=3)
+    cluster.act(Crash(300.0, "S4"))
+    with pytest.raises(ControlError, match=r"no link.*Crash at 300 ms.*names 'S4'"):
+        cluster.to_url(SITE)
+
+
 def test_a_link_that_is_cut_or_changed_anywhere_is_called_damaged(url: str):
     for place in range(url.index("#") + 1, len(url) - 4):
         other = "A" if url[place] != "A" else "B"
@@ -107,8 +114,9 @@ def test_decompression_is_bounded():
 def test_an_address_without_a_run_and_a_site_with_one_are_refused(url: str):
     with pytest.raises(ConfigError, match="not a link to a run"):
         Cluster.from_url(SITE)
-    with pytest.raises(ConfigError, match="front page"):
-        Cluster().to_url(url)
+    for site in (url, f"{SITE}lite/lab/index.html?path=00_tour.ipynb", f"{SITE} "):
+        with pytest.raises(ConfigError, match="front page"):
+            Cluster().to_url(site)
 
 
 @pytest.mark.parametrize("rule", ["start_election", "server", "node"])

@@ -7,13 +7,20 @@ import { HeldText, VISIBLE_MS } from "../../../widgets/views/narration/narration
  */
 function held(hold_ms = 1000) {
   let now = 0;
-  mock.timers.enable({ apis: ["setTimeout"] });
+  // mock.timers does not clear timers rightly in Node.js 18, which Debian 12 has
+  const timers = new Set();
+  mock.method(globalThis, "setTimeout", (run, ms) => {
+    const timer = { run, at: now + ms };
+    timers.add(timer);
+    return timer;
+  });
+  mock.method(globalThis, "clearTimeout", (timer) => timers.delete(timer));
   mock.method(performance, "now", () => now);
   /** @type {string[]} */
   const shown = [];
   const pass = (/** @type {number} */ ms) => {
     now += ms;
-    mock.timers.tick(ms);
+    for (const timer of timers) if (timer.at <= now && timers.delete(timer)) timer.run();
   };
   return { shown, text: new HeldText(hold_ms, (told) => shown.push(told)), pass };
 }
@@ -29,7 +36,6 @@ test("while time passes, each text stays for a while, and the latest one follows
   pass(400);
   assert.deepEqual(shown, ["a", "c"]);
   mock.reset();
-  mock.timers.reset();
 });
 
 test("at the default speed, no step of a write is shown late or left out", () => {
@@ -40,7 +46,6 @@ test("at the default speed, no step of a write is shown late or left out", () =>
     pass(10 * 30); // the fastest message
   }
   mock.reset();
-  mock.timers.reset();
 });
 
 test("after a step, the text is shown at once", () => {
@@ -51,5 +56,4 @@ test("after a step, the text is shown at once", () => {
   pass(2000);
   assert.deepEqual(shown, ["a", "c"]);
   mock.reset();
-  mock.timers.reset();
 });

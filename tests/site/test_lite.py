@@ -1,10 +1,14 @@
-"""The course in JupyterLite. Each test starts one kernel."""
+"""The course in JupyterLite. Each test with a browser starts one kernel."""
 
+import re
 from collections.abc import Callable
 
+from browser.lab_page import button
 from browser.notebook_page import run_cell
 from helpers.notebooks import code_cells
 from playwright.sync_api import Locator, Page, expect
+
+from tools.site.paths import SITE
 
 LIMIT_MS = 240_000
 
@@ -51,7 +55,9 @@ def shows(place: Locator, text: str) -> None:
     expect(place).to_contain_text(text, timeout=LIMIT_MS)
 
 
-def test_the_tour_docks_its_lab_and_plots_without_plotly(visit: Callable[..., Page]) -> None:
+def test_the_tour_docks_its_lab_and_plots_without_plotly(
+    visit: Callable[..., Page], site: str
+) -> None:
     page = open_notebook(visit, "00_tour.ipynb")
     run_cell(page, "introduction=True")
     shows(page.locator(".jupyterlab-sidecar"), "x=1")
@@ -64,6 +70,22 @@ def test_the_tour_docks_its_lab_and_plots_without_plotly(visit: Callable[..., Pa
     shows(lab, "S4 is crashed")
     lab.get_by_role("button", name="Submit").click()  # its command has a null
     shows(lab, "ok, index 4")
+
+    for name in ("more-controls", "share", "copy-link"):
+        button(lab, name).click()
+    link = re.compile(rf"^{re.escape(site)}lab/#\S+$")
+    expect(lab.get_by_label("the run as text")).to_have_value(link, timeout=LIMIT_MS)
+
+
+def test_each_link_of_a_notebook_or_document_leads_to_a_file_that_jupyterlite_has() -> None:
+    files = SITE / "lite" / "files"
+    targets = {
+        (path.parent / link).resolve()
+        for path in (*files.rglob("*.ipynb"), *files.rglob("*.md"))
+        for link in re.findall(r"\]\(([\w.-]*[./][\w./-]+)[)#]", path.read_text(encoding="utf-8"))
+    }
+    assert [it for it in targets if not it.exists()] == []
+    assert files / "repository" / "raftcore" / "consensus" / "election.py" in targets
 
 
 def test_an_exercise_is_solved_and_mistakes_get_their_sentences(visit: Callable[..., Page]) -> None:

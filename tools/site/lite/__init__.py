@@ -1,10 +1,12 @@
 """The course in JupyterLite. docs/decisions/0022-jupyterlite.md has the reasons."""
 
 import json
+import os
 import re
 import shutil
 import subprocess
 import sys
+from functools import partial
 from pathlib import Path
 
 from tools.site.lite.kernel import write_kernel
@@ -19,7 +21,7 @@ EXTENSIONS = (
     "anywidget",
 )
 
-LINK_UPWARDS = re.compile(r"\]\((\.\./[^)#]+)")
+RELATIVE_LINK = re.compile(r"(?<=\]\()[\w.][\w./-]*(?=[)#])")
 
 
 def runs_in_browser(notebook: Path) -> bool:
@@ -70,6 +72,7 @@ def build(folder: Path) -> None:
         sys.exit(done.stdout + done.stderr)
     shutil.move(source / "pyodide", folder)
     _leave_file_browser_closed(folder)
+    _name_the_labs_page(folder / "lab" / "index.html")
 
 
 def _leave_file_browser_closed(folder: Path) -> None:
@@ -82,18 +85,42 @@ def _leave_file_browser_closed(folder: Path) -> None:
     opener.write_bytes(script)
 
 
+def _name_the_labs_page(index: Path) -> None:
+    """Share → Copy link makes its links from that address."""
+    page = index.read_text(encoding="utf-8")
+    assert page.count("<html>") == 1, "this version of JupyterLite begins its page in another way"
+    index.write_text(page.replace("<html>", '<html data-rl-page="../../lab/">'), encoding="utf-8")
+
+
 def _copy_course(files: Path) -> None:
-    """JupyterLab opens a relative link among its own files, so the documents are copied too."""
-    shutil.copytree(LABS, files, ignore=shutil.ignore_patterns(".*", "__pycache__"))
-    (files / "docs").mkdir()
-    for document in (ROOT / "docs").glob("*.md"):
-        shutil.copy(document, files / "docs")
-    for path in LABS.rglob("*.ipynb"):
-        if (copy := files / path.relative_to(LABS)).exists():
+    """JupyterLab opens a relative link among its own files, so all that is linked is copied too."""
+    waiting = [LABS]
+    copied: set[Path] = set()
+
+    def place(path: Path) -> Path:
+        if path.is_relative_to(LABS):
+            return files / path.relative_to(LABS)
+        # in a folder of its own, so that a notebook does not import the copies of source files
+        return files / "repository" / path.relative_to(ROOT)
+
+    def follow(path: Path, link: re.Match[str]) -> str:
+        target = (path.parent / link[0]).resolve()
+        if not target.exists():  # code, such as `rules[0](me)`
+            return link[0]
+        waiting.append(target)
+        return Path(os.path.relpath(place(target), place(path).parent)).as_posix()
+
+    while waiting:
+        path = waiting.pop()
+        if path in copied:
+            continue
+        copied.add(path)
+        copy = place(path)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        if path.is_dir():
+            waiting += (it for it in path.iterdir() if not it.name.startswith((".", "__pycache__")))
+        elif path.suffix in (".ipynb", ".md"):
             text = path.read_text(encoding="utf-8").replace('"name": "python3"', '"name": "python"')
-            for link in LINK_UPWARDS.findall(text):
-                if not (target := (path.parent / link).resolve()).is_relative_to(LABS):
-                    (files / target.relative_to(ROOT)).parent.mkdir(parents=True, exist_ok=True)
-                    shutil.copy(target, files / target.relative_to(ROOT))
-                    text = text.replace(f"]({link}", f"]({link.removeprefix('../')}")
-            copy.write_text(text, encoding="utf-8")
+            copy.write_text(RELATIVE_LINK.sub(partial(follow, path), text), encoding="utf-8")
+        else:
+            shutil.copy(path, copy)

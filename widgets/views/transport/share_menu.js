@@ -6,12 +6,15 @@ import { SHARE } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-/** Whether the lab is a page of its own. It has an address then, and no files. */
+/** Whether the lab is a page of its own. It has no files then. */
 const IS_PAGE = document.documentElement.hasAttribute("data-rl-standalone");
+
+/** The relative address of the page that opens links. Only the pages of a site name it. */
+const PAGE = document.documentElement.getAttribute("data-rl-page");
 
 /** @type {{ label: string, what: "link" | "code" | "test", title: string }[]} */
 const COPIES = [
-  { label: "Copy link", what: "link", title: IS_PAGE ? SHARE.link : SHARE.fragment },
+  { label: "Copy link", what: "link", title: PAGE ? SHARE.link : SHARE.fragment },
   { label: "Copy as code", what: "code", title: SHARE.code },
   { label: "Copy as test", what: "test", title: SHARE.test },
 ];
@@ -55,8 +58,8 @@ export class ShareMenu {
     this.number = number;
     setAttributes(this.text, { hidden: text === "" });
     const isFragment = /^#\S+$/.test(text);
-    const isLink = isFragment && IS_PAGE;
-    this.text.value = isLink ? new URL(text, location.href).href : text;
+    const isLink = isFragment && PAGE;
+    this.text.value = isLink ? new URL(PAGE + text, location.href).href : text;
     const done = isLink ? SHARE.copiedLink : isFragment ? SHARE.copiedFragment : SHARE.copied;
     if (text && this.panel.matches(":popover-open")) this.copy(done);
   }

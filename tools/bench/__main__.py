@@ -39,6 +39,7 @@ NAMES = (
     "scaling",
     "time_travel",
     "live_lab",
+    "site",
     "failover",
     "memory",
     "recording",

@@ -1,4 +1,4 @@
-// `node pack.mjs FOLDER` runs pack.py in Pyodide, with this folder as /work.
+// `node pack.mjs FOLDER` runs pack.py in Pyodide, with this folder as /mount.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { loadPyodide } from "pyodide";
 const work = process.argv[2];
 // Bytecode without the columns of each instruction is smaller. Tracebacks still have their lines.
 const python = await loadPyodide({ env: { PYTHONNODEBUGRANGES: "1" } });
-python.mountNodeFS("/work", work);
+python.mountNodeFS("/mount", work);
 python.unpackArchive(new Uint8Array(readFileSync(join(work, "sources.zip"))), "zip");
 try {
   await python.runPythonAsync(readFileSync(new URL("pack.py", import.meta.url), "utf-8"));

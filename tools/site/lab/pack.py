@@ -1,4 +1,4 @@
-"""Runs in Pyodide (pack.mjs), and writes to /work what the page loads.
+"""Runs in Pyodide (pack.mjs), and writes to /mount what the page loads.
 
 introduction.json   for each widget's model, what changes in each frame of the first minute
 library             a zip of the packages of the standard library that this minute has imported
@@ -22,7 +22,7 @@ import kernel
 import traitlets.config  # noqa: F401  ipywidgets imports it to log an exception
 from page import Page
 
-WORK = Path("/work")
+WORK = Path("/mount")
 FRAMES = 600
 
 SHOWN_SOURCE = "raftcore/consensus/"

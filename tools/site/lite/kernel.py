@@ -34,7 +34,7 @@ RUN_IN_PYODIDE = """
 const [runtime, work, packages, code] = process.argv.slice(1);
 process.on("uncaughtException", (error) => { console.error(error.message); process.exit(1); });
 const python = await (await import(runtime)).loadPyodide();
-python.mountNodeFS("/work", work);
+python.mountNodeFS("/mount", work);
 python.mountNodeFS(packages, `${work}/packages`);
 python.runPython(code);
 """

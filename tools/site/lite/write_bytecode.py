@@ -13,7 +13,7 @@ if __name__ == "__main__":
     for module in list(sys.modules.values()):
         source, target = str(getattr(module, "__file__", "")), None
         if source.endswith(".py"):
-            copy = source.replace(STDLIB, "/work/stdlib/")
+            copy = source.replace(STDLIB, "/mount/stdlib/")
             if source.startswith(STDLIB):  # a zip file has no __pycache__
                 target = f"{copy}c"
             mode = PycInvalidationMode.UNCHECKED_HASH

@@ -121,6 +121,13 @@ def test_right_solutions_get_all_points_with_every_seed(seed: int) -> None:
 
 
 @pytest.mark.slow
+def test_a_function_that_follows_figure_2_meets_no_reply_of_a_removed_server() -> None:
+    function = dict(solutions("05", "RIGHT"))["with the role first"]
+    report = grade(4, handle_append_entries_reply=function)
+    assert report.points == report.max_points, report
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("rule, function, sentence", list(wrong_ones()))
 def test_a_wrong_solution_loses_points_and_is_told_why(
     rule: str, function: Callable[..., Any], sentence: str, monkeypatch: pytest.MonkeyPatch

@@ -23,6 +23,7 @@ PLAIN_FAULTS = FaultMix(
     bit_flips=0,
     reads=0,
     partial_partitions=0,
+    split_brains=0,  # they change the membership too
     **dict.fromkeys(RECOVERIES, 0),
 )
 """Faults that Raft tolerates as in Figure 2, without its extensions."""

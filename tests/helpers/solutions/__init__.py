@@ -29,7 +29,7 @@ COMMON_MISTAKES = {
         "calls = 0",
         "global calls; calls += 1\n    if calls % 7 == 0: return None",
     ),
-    "uses random numbers": ("import random", "if random.random() < 0.01: return None"),
+    "uses random numbers": ("import random", "if random.random() < 0.1: return None"),
     "has a typing error": ("", "print(mee)"),
 }
 """Mistakes that each function may have: a line before it, and its first line; {call} is a call of

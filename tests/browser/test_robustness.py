@@ -38,7 +38,8 @@ def ask_kernel(jupyter: Jupyter, expression: str, code: str = "") -> str:
         )
     )
     client.load_connection_file()
-    client.start_channels()
+    # a heartbeat thread that is stopped while it starts opens sockets until none are left
+    client.start_channels(hb=False)
     try:
         reply = client.execute(code, user_expressions={"it": expression}, reply=True, timeout=20)
         return str(reply["content"]["user_expressions"]["it"]["data"]["text/plain"])

@@ -37,7 +37,7 @@ help:
 	@echo 'make etcd     build the node Etcd, which needs the Debian packages golang-go and golang-etcd-server-dev'
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome, and Node.js for the site'
-	@echo 'make check    check format, lint, types, and imports between packages'
+	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with 50 seeds (over an hour of processor time)'
 	@echo 'make site     build the documents, the lab as a page and the course for JupyterLite in build/site, which needs Node.js'
 	@echo 'make serve-site    show that site on 127.0.0.1 (SITE_PORT=$(SITE_PORT))'
@@ -48,7 +48,7 @@ help:
 	@echo 'make bench    measure speed and memory'
 	@echo 'make bench-check    do the same, and fail where a ratio is 30 % worse than at the latest make bench-publish'
 	@echo 'make pictures make the pictures of README.md in a real browser'
-	@echo 'make tidy     format the code, write generated files, and clear notebook outputs'
+	@echo 'make tidy     format the code, write generated files, and clear the outputs of tracked notebooks'
 	@echo 'make setup    only install, in .venv (PYTHON=$(PYTHON)); the commands above do this too'
 	@echo 'make pins     update the versions in constraints.txt'
 	@echo 'make clean    remove .venv and all other generated folders'
@@ -104,7 +104,7 @@ etcd: $(READY)
 	@echo 'Etcd is built: Cluster(node=Etcd)'
 
 # If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait for ever.
-PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0
+PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0 --ignore=tests/test_tidy.py
 
 test: $(TOOLS)
 	@$(PYTEST) --ignore=tests/browser --ignore=tests/site -m 'not slow'
@@ -112,12 +112,18 @@ test: $(TOOLS)
 test-all: $(TOOLS) site
 	@$(PYTEST)
 
+# check and tidy leave a user's own files alone: they take only those that git tracks.
+tracked = $(or $(wildcard $(shell git ls-files $(1))),$(error make $@ needs a clone of the git repository))
+FOR_LINT = $(call tracked,'*.py' '*.ipynb' pyproject.toml)
+FOR_FORMAT = $(call tracked,'*.py' '*.ipynb' '*.md')
+NOTEBOOKS = $(call tracked,'*.ipynb')
+
 check: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
-	@$(HERE)/ruff format --check --quiet . || { echo 'make tidy formats these files:' >&2; $(HERE)/ruff format --check . >&2; exit 1; }
-	@$(HERE)/ruff check --quiet .
+	@$(HERE)/ruff format --check --quiet $(FOR_FORMAT) || { echo 'make tidy formats these files' >&2; exit 1; }
+	@$(HERE)/ruff check --quiet $(FOR_LINT)
 	@$(HERE)/python -m mypy --no-error-summary
 	@$(HERE)/lint-imports --no-logo
-	@find labs -name '*.ipynb' -not -path '*/.*' -exec $(HERE)/nbstripout --verify {} + || \
+	@$(HERE)/nbstripout --verify $(NOTEBOOKS) || \
 	    { echo 'make tidy clears the outputs of these notebooks' >&2; exit 1; }
 	@$(HERE)/python -m pytest -q tests/test_tidy.py tests/test_layers.py
 	@$(if $(NPM),npm run --silent check,echo 'npm is not installed: the JavaScript is not checked.')
@@ -198,9 +204,9 @@ WRITE_NODE_SCHEMA = import json; from raftcore.nodes.protocol import json_schema
     print(json.dumps(json_schema(), indent=2))
 
 tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
-	@$(HERE)/ruff check --fix --quiet .
-	@$(HERE)/ruff format --quiet .
-	@find labs -name '*.ipynb' -not -path '*/.*' -exec $(HERE)/nbstripout {} +
+	@$(HERE)/ruff check --fix --quiet $(FOR_LINT)
+	@$(HERE)/ruff format --quiet $(FOR_FORMAT)
+	@$(HERE)/nbstripout $(NOTEBOOKS)
 	@$(HERE)/python -m widgets.js.write_types
 	@$(HERE)/python -c '$(WRITE_SCHEMA)' > docs/scenario.schema.json
 	@$(HERE)/python -c '$(WRITE_NODE_SCHEMA)' > docs/nodes.schema.json

@@ -7,10 +7,14 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from helpers.tracked import git, use_staged_labs
 from hypothesis import settings
 from xdist.scheduler import LoadScopeScheduling
 
 from raftcore.workers import count_cores
+
+# Using the labs changes the files in `labs`, and that must not change the result of a test.
+use_staged_labs()
 
 # A slow machine is no failure, and a test that is run twice finds the same thing.
 settings.register_profile("steady", deadline=None, derandomize=True)
@@ -33,6 +37,13 @@ def pytest_collection_finish() -> None:
     gc.freeze()
     gc.enable()
     gc.set_threshold(50_000, 20, 100)
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    if changed := git("ls-files", "--modified", "--others", "--exclude-standard", "labs"):
+        terminalreporter.write_line(
+            f"The tests ignored your changes to {', '.join(changed)}. To test them, use git add."
+        )
 
 
 @pytest.fixture(autouse=True)

@@ -9,9 +9,15 @@ import pytest
 from helpers.paths import ROOT
 from helpers.public_modules import PUBLIC
 
+from raftcore.course.copy_labs import LABS
+
 IMPORT = re.compile(r"\bfrom ((?:raftcore|widgets)[\w.]*) import (?:\(([^)]*)\)|([\w, ]+))")
 PLAIN_IMPORT = re.compile(r"^\s*import ((?:raftcore|widgets)[\w.]*)", re.MULTILINE)
-FILES = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("labs/**/*.ipynb")]
+FILES = [
+    *(ROOT / name for name in ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md")),
+    *(path for path in ROOT.glob("docs/**/*.md") if path.parent.name != ".ipynb_checkpoints"),
+    *LABS.glob("**/*.ipynb"),
+]
 
 
 def text_of(path: Path) -> str:

@@ -9,6 +9,7 @@ from helpers.plain_raft import PlainRaft
 
 from raftcore import Cluster
 from raftcore.course.challenges import CHALLENGES, cluster_with_leader, verify
+from raftcore.course.copy_labs import LABS
 from raftcore.recording.exports import SHIVIZ_PARSER
 from raftcore.study import LocalProcesses
 
@@ -177,20 +178,6 @@ def test_every_make_command_exists():
     assert wanted <= set(re.findall(r"^([a-z-]+):", makefile, re.MULTILINE))
 
 
-def test_links_lead_to_files():
-    pages = [
-        *ROOT.glob("*.md"),
-        *ROOT.glob("labs/**/*.ipynb"),
-        *ROOT.glob("docs/**/*.md"),
-        *ROOT.glob("tests/transcripts/*.md"),
-    ]
-    for page in pages:
-        for target in re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8")):
-            assert target.startswith("https:") or (page.parent / target).exists(), (
-                f"{page.name}: {target}"
-            )
-
-
 def test_buttons_have_the_names_that_the_documents_use():
     scripts = [path for path in ROOT.glob("widgets/**/*.js") if path.parent.name != "dist"]
     tabs = ROOT / "widgets" / "views" / "drawer" / "drawer.py"
@@ -198,7 +185,7 @@ def test_buttons_have_the_names_that_the_documents_use():
     texts = [
         README,
         (ROOT / "docs" / "python.md").read_text(encoding="utf-8"),
-        *(path.read_text(encoding="utf-8") for path in ROOT.glob("labs/**/*.ipynb")),
+        *(path.read_text(encoding="utf-8") for path in LABS.glob("**/*.ipynb")),
     ]
     buttons = {
         name for text in texts for name in re.findall(r"\*\*([A-Z][a-z]+(?: [a-z]+)*\??)\*\*", text)

@@ -1,12 +1,11 @@
-"""The state of every file: no notes to self, no notebook with outputs."""
+"""Checks of the tracked files before a commit. `make check` runs them; `make test` does not."""
 
 import json
-import os
 import re
-from collections.abc import Iterator
 from pathlib import Path
 
 from helpers.paths import ROOT
+from helpers.tracked import tracked
 
 NOTES_TO_SELF = re.compile("|".join([r"\bTO" + "DO", r"\bFIX" + "ME", r"\bX" + r"XX\b"]))
 LAB_LINE = 65
@@ -16,18 +15,6 @@ without the file browser.
 
 CELL_LINES = 18
 """What students read before they run a cell."""
-
-NOT_OURS = {"build", "node_modules", "__pycache__"}
-
-
-def files(*endings: str) -> Iterator[Path]:
-    for folder, folders, names in os.walk(ROOT):
-        folders[:] = sorted(
-            name
-            for name in folders
-            if name not in NOT_OURS and not name.startswith(".") and not name.endswith(".egg-info")
-        )
-        yield from (Path(folder, name) for name in sorted(names) if name.endswith(endings))
 
 
 def short(path: Path) -> str:
@@ -39,7 +26,7 @@ def listed(lines: list[str]) -> str:
 
 
 def test_nothing_is_left_as_a_note_to_self():
-    texts = files(".py", ".js", ".css", ".md", ".toml", ".yml", ".ipynb", "Makefile")
+    texts = tracked("*.py", "*.js", "*.css", "*.md", "*.toml", "*.yml", "*.ipynb", "Makefile")
     notes = [
         f"{short(path)}: {line.strip()}"
         for path in texts
@@ -52,8 +39,7 @@ def test_nothing_is_left_as_a_note_to_self():
 def test_code_of_labs_fits_beside_a_docked_lab():
     cells = [
         (short(path), "".join(cell["source"]).splitlines())
-        for folder in ("labs", "labs/exercises", "labs/project")
-        for path in sorted((ROOT / folder).glob("*.ipynb"))
+        for path in tracked("labs/*.ipynb", ":!labs/studies")
         for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]
         if cell["cell_type"] == "code"
     ]
@@ -68,11 +54,20 @@ def test_code_of_labs_fits_beside_a_docked_lab():
     assert not long, listed(long)
 
 
-def test_notebooks_are_kept_without_their_outputs():
-    used = [
-        short(path)
-        for path in files(".ipynb")
-        for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]
-        if cell.get("outputs") or cell.get("execution_count")
+def test_links_lead_to_files():
+    broken = [
+        f"{short(page)}: {target}"
+        for page in tracked("*.md", "*.ipynb", ":!tools")  # the site checks its own pages
+        for target in re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8"))
+        if not target.startswith("https:") and not (page.parent / target).exists()
     ]
-    assert not used, listed(["make tidy clears the outputs of", *used])
+    assert not broken, listed(broken)
+
+
+def test_no_test_reads_the_labs_that_a_user_works_in():
+    direct = [
+        short(path)
+        for path in tracked("tests/*.py")
+        if re.search(r'ROOT( / |\.glob\()"labs', path.read_text(encoding="utf-8"))
+    ]
+    assert not direct, listed(["use LABS of raftcore.course.copy_labs in", *direct])

@@ -3,13 +3,16 @@ starters. It replaces no file.
 """
 
 import argparse
+import os
 import sys
 from pathlib import Path
 
 from raftcore._support.atomic_files import save_atomically
 
-LABS = Path(__file__).parents[2] / "labs"
-"""It is beside `raftcore` in the repository, and pip installs it there too."""
+LABS = Path(os.environ.get("RAFT_LAB_NOTEBOOKS", Path(__file__).parents[2] / "labs"))
+"""It is beside `raftcore` in the repository, and pip installs it there too. The tests set the
+variable to a copy without a user's changes.
+"""
 
 TOUR = "00_tour.ipynb"
 COPIED = "**/*.ipynb", "project/*.py", "project/*.go"

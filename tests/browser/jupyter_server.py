@@ -15,8 +15,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from helpers.paths import ROOT
 from playwright.sync_api import ViewportSize
+
+from raftcore.course.copy_labs import LABS
 
 SETTINGS = {
     "apputils-extension/notification": {"fetchNews": "false", "checkForUpdates": False},
@@ -65,12 +66,9 @@ def run_jupyter(home: Path) -> Iterator[Jupyter]:
     """A JupyterLab on a copy of the labs; its kernels end with it."""
     folder = home / "project"
     folder.mkdir()
-    if (ROOT / "labs").is_dir():
-        shutil.copytree(
-            ROOT / "labs",
-            folder / "labs",
-            ignore=shutil.ignore_patterns(".ipynb_checkpoints", "__pycache__"),
-        )
+    shutil.copytree(
+        LABS, folder / "labs", ignore=shutil.ignore_patterns(".ipynb_checkpoints", "__pycache__")
+    )
     for name, value in SETTINGS.items():
         path = home / "settings" / "@jupyterlab" / f"{name}.jupyterlab-settings"
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -1,15 +1,15 @@
 """A student works through parts of lab 01, and the kernel crashes in between."""
 
 import nbformat
-from helpers.paths import ROOT
 from playwright.sync_api import Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, leader, server
 from browser.notebook_page import CONNECTED, PUT_CELLS
+from raftcore.course.copy_labs import LABS
 
 CELLS = [
     cell.source
-    for cell in nbformat.read(ROOT / "labs" / "01_elections.ipynb", 4).cells
+    for cell in nbformat.read(LABS / "01_elections.ipynb", 4).cells
     if cell.cell_type == "code"
 ]
 QUESTION = "Which servers become candidates in the next term?"

@@ -3,10 +3,10 @@
 from pathlib import Path
 
 import pytest
-from helpers.paths import ROOT
 
 from raftcore.__main__ import main
 from raftcore.course import copy_labs
+from raftcore.course.copy_labs import LABS
 
 
 def contents(folder: Path) -> dict[Path, bytes]:
@@ -20,7 +20,7 @@ def contents(folder: Path) -> dict[Path, bytes]:
 def test_all_notebooks_and_starters_are_copied_into_a_new_folder(tmp_path: Path) -> None:
     assert main(["labs", str(tmp_path / "course" / "raft")]) == 0
 
-    assert contents(tmp_path / "course" / "raft") == contents(ROOT / "labs")
+    assert contents(tmp_path / "course" / "raft") == contents(LABS)
 
 
 def test_a_changed_notebook_is_kept_and_a_removed_one_returns(
@@ -35,7 +35,7 @@ def test_a_changed_notebook_is_kept_and_a_removed_one_returns(
     assert main(["labs", str(tmp_path)]) == 0
 
     assert homework.read_bytes() == b"my work"
-    assert tour.read_bytes() == (ROOT / "labs" / tour.name).read_bytes()
+    assert tour.read_bytes() == (LABS / tour.name).read_bytes()
     assert capsys.readouterr().out.splitlines() == [
         f"kept {homework}, which differs; remove it to get the original",
         f"files copied: 1. Open {tour} in JupyterLab.",

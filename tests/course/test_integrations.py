@@ -16,6 +16,8 @@ from zipfile import ZipFile
 import pytest
 from helpers.paths import ROOT
 
+from raftcore.course.copy_labs import LABS
+
 TOOLS = os.environ.get("COURSE_TOOLS", "")
 pytestmark = pytest.mark.skipif(not TOOLS, reason="make course-check runs this")
 
@@ -152,8 +154,8 @@ def test_otter_grades_in_a_fresh_process_with_partial_credit(tmp_path: Path) -> 
         assert sum(test.get("score", 0) for test in results["tests"]) == points
 
 
-PART = ROOT / "labs/project/01_elections.ipynb"
-RAFTS = {ROOT / "tests/helpers/project_part_1.py": 20, ROOT / "labs/project/raft.py": 0}
+PART = LABS / "project/01_elections.ipynb"
+RAFTS = {ROOT / "tests/helpers/project_part_1.py": 20, LABS / "project/raft.py": 0}
 """Files of students, and their points."""
 
 

@@ -3,7 +3,6 @@ raftcore.checks.
 """
 
 from helpers.raft_network import FIGURE_2_CONFIG, RULES_WITHOUT_NO_OP, RaftNetwork
-
 from raftcore.checks.monitor import Monitor
 from raftcore.consensus.node_io import Ready
 from raftcore.consensus.rule_table import Rules

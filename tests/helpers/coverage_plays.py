@@ -3,7 +3,6 @@
 from collections.abc import Callable
 
 from helpers.trace_builder import TraceBuilder, no_op, put
-
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import REPLICATE
 from raftcore.vocabulary.commands import Cas, Get, ReadMode, Set

@@ -4,11 +4,12 @@ import shutil
 from pathlib import Path
 
 from raftcore.course import load_raft
+from raftcore.course.copy_labs import LABS
 from raftcore.nodes import Program
 
 ROOT = Path(__file__).parents[2]
 SOURCE = ROOT / "tests" / "nodes" / "go_raft" / "raft.go"
-PROTOCOL = ROOT / "labs" / "project" / "protocol.go"
+PROTOCOL = LABS / "project" / "protocol.go"
 
 
 def build_go_raft(folder: Path) -> Program:

@@ -2,9 +2,9 @@
 
 import random
 
-from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
+from helpers.plain_raft import PlainRaft
 from raftcore.nodes import AppendEntries, Role, Saved
 
 # ---- not finished

@@ -1,8 +1,8 @@
 """Correct Rafts that differ from PlainRaft in what the paper leaves open."""
 
-from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
+from helpers.plain_raft import PlainRaft
 from raftcore.nodes import AppendEntries, AppendEntriesReply, ClientCommand, Entry, Saved, State
 
 

@@ -4,15 +4,14 @@ import json
 from pathlib import Path
 from typing import Any
 
-from helpers.paths import ROOT
-
 from raftcore import Cluster
+from raftcore.course.copy_labs import LABS
 from widgets.jupyter.dock_pane import dock_pane
 
 
 def code_cells(name: str) -> list[str]:
     """The code of each code cell of this notebook in `labs`."""
-    cells = json.loads((ROOT / "labs" / name).read_text(encoding="utf-8"))["cells"]
+    cells = json.loads((LABS / name).read_text(encoding="utf-8"))["cells"]
     return ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
 
 

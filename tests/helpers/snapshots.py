@@ -1,7 +1,6 @@
 """A follower that needs a snapshot, and the chunks that it receives."""
 
 from helpers.raft_network import RaftNetwork, network_led_by_s1
-
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (

@@ -5,11 +5,11 @@ tests/transcripts/README.md documents the format.
 
 from itertools import product
 
+from msgspec.structs import replace
+
 from helpers.checked_network import CheckedNetwork
 from helpers.raft_network import start_leading_without_no_op
 from helpers.transcript_format import Letter, describe_event, describe_messages, describe_server
-from msgspec.structs import replace
-
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus.node_io import DeadlineReached, ProposeConfChange, ProposeTransfer
 from raftcore.consensus.rule_table import Rules

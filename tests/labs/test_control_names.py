@@ -6,7 +6,8 @@ import re
 import pytest
 from helpers.paths import ROOT
 
-LABS = sorted((ROOT / "labs").glob("*.ipynb"))
+from raftcore.course.copy_labs import LABS
+
 NO_TEXT = {"Shift + Enter", "‹", "›", "×", "←"}
 """A key of the keyboard, and buttons with icons."""
 SOURCES = [
@@ -21,7 +22,7 @@ SHOWN = {
 }
 
 
-@pytest.mark.parametrize("lab", LABS, ids=lambda path: path.stem)
+@pytest.mark.parametrize("lab", sorted(LABS.glob("[0-9]*.ipynb")), ids=lambda path: path.stem)
 def test_a_control_has_the_name_that_the_lab_says(lab):
     cells = json.loads(lab.read_text(encoding="utf-8"))["cells"]
     bold = re.findall(

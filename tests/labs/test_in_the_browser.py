@@ -13,7 +13,8 @@ from pathlib import Path
 import pytest
 from helpers.paths import ROOT
 
-from tools.site.lite import LABS, runs_in_browser
+from raftcore.course.copy_labs import LABS
+from tools.site.lite import runs_in_browser
 
 # The other exercises and parts of the project call the same functions, and grading takes long.
 PATTERNS = ("*.ipynb", "studies/*.ipynb", "exercises/[0h][1o]*.ipynb", "project/01*.ipynb")

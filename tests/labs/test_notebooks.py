@@ -6,10 +6,10 @@ from pathlib import Path
 
 import nbformat
 import pytest
-from helpers.paths import ROOT
 from nbclient import NotebookClient
 
-LABS = ROOT / "labs"
+from raftcore.course.copy_labs import LABS
+
 # Grading takes long, so `make course-check` runs the other exercises.
 EXERCISES = "exercises/*.ipynb" if "COURSE_TOOLS" in os.environ else "exercises/0[14]*.ipynb"
 
@@ -27,7 +27,7 @@ def run(name: str, folder: Path) -> None:
     NotebookClient(notebook, timeout=120, record_timing=False).execute(cwd=folder)
 
 
-@pytest.mark.parametrize("name", notebooks("*.ipynb"))
+@pytest.mark.parametrize("name", notebooks("[0-9]*.ipynb"))
 def test_a_lab_runs(name: str, tmp_path: Path) -> None:
     run(name, tmp_path)
 

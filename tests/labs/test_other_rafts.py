@@ -6,9 +6,9 @@ from typing import Any
 import nbformat
 import pytest
 from helpers.notebooks import code_cells, names_after
-from helpers.paths import ROOT
 
 from raftcore.course import Tutorial
+from raftcore.course.copy_labs import LABS
 from raftcore.fuzz import hunt
 from raftcore.nodes import Etcd
 from raftcore.vocabulary.commands import Set
@@ -23,7 +23,7 @@ def cells_with(*texts: str) -> str:
 @pytest.fixture(scope="module")
 def answers() -> dict[str, Any]:
     """`check`, and the four classes as the folded answers have them."""
-    text = "\n".join(cell.source for cell in nbformat.read(ROOT / "labs" / LAB, 4).cells)
+    text = "\n".join(cell.source for cell in nbformat.read(LABS / LAB, 4).cells)
     imports = re.findall(r"^from raftcore.*", text, re.MULTILINE)
     classes = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
     return names_after("\n".join([*imports, cells_with("def check"), *classes]))

@@ -6,10 +6,10 @@ from importlib import import_module
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from helpers.paths import ROOT
 from helpers.public_modules import PUBLIC
 from playwright.sync_api import Page, expect
 
+from tools.site.lite import LABS
 from tools.site.paths import SITE
 
 PATIENT = {"timeout": 60_000}
@@ -78,8 +78,8 @@ def test_each_link_leads_to_a_file_of_the_site_and_nothing_is_loaded_from_elsewh
 
 def test_each_tutorial_has_a_picture_and_says_how_to_run_it():
     for pattern in ("*.ipynb", "exercises/*.ipynb", "project/*.ipynb"):
-        for notebook in (ROOT / "labs").glob(pattern):
-            page = (SITE / notebook.relative_to(ROOT)).with_suffix(".html")
+        for notebook in LABS.glob(pattern):
+            page = (SITE / "labs" / notebook.relative_to(LABS)).with_suffix(".html")
             text = page.read_text(encoding="utf-8")
             assert 'alt="A still picture' in text, page
             assert ("Run it in your browser" in text) != ("Install the lab to run it" in text), page

@@ -8,9 +8,9 @@ import json
 from typing import Any
 
 import pytest
-from helpers.paths import ROOT
 
 from raftcore.course.classroom.assignment_notebooks import nbgrader_notebook, otter_notebook
+from raftcore.course.copy_labs import LABS
 from raftcore.course.project import PARTS
 from raftcore.vocabulary.errors import ConfigError
 
@@ -60,7 +60,7 @@ def test_a_notebook_without_an_exercise_is_refused() -> None:
 
 @pytest.mark.parametrize("part", PARTS)
 def test_the_notebook_of_a_part_grades_raft_py_once(part: str) -> None:
-    original = json.loads((ROOT / "labs/project" / PARTS[part].notebook).read_text("utf-8"))
+    original = json.loads((LABS / "project" / PARTS[part].notebook).read_text("utf-8"))
     (points,) = (it for it in nbgrader_notebook(original)["cells"] if is_grading(it))
     assert f'grade_project(load_raft("raft.py"), "{part}")' in points["source"]
     assert points["metadata"]["nbgrader"]["points"] == PARTS[part].max_points

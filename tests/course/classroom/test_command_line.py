@@ -18,6 +18,7 @@ from raftcore.__main__ import main
 from raftcore.consensus import election
 from raftcore.course.classroom.course_file import load_course
 from raftcore.course.classroom.tasks import ExerciseTask
+from raftcore.course.copy_labs import LABS
 
 GUIDE = (ROOT / "docs/teaching.md").read_text(encoding="utf-8")
 GIT = ["git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org"]
@@ -145,8 +146,8 @@ def test_what_can_not_be_graded_is_refused(
 
 
 def copy_lab(folder: Path) -> None:
-    for package in ("raftcore", "labs"):
-        shutil.copytree(ROOT / package, folder / package)
+    for package in (ROOT / "raftcore", LABS):
+        shutil.copytree(package, folder / package.name)
 
 
 @pytest.mark.slow
@@ -172,7 +173,7 @@ def test_the_autograder_for_github_grades_the_project_with_the_time_of_the_commi
     files = {
         "teacher/autograder.py": script.replace('["--exercise", "01"]  # or ', ""),
         "student/msgspec.py": "raise SystemExit('a file of the student has run')",
-        "student/raft.py": (ROOT / "labs/project/raft.py").read_text(encoding="utf-8"),
+        "student/raft.py": (LABS / "project/raft.py").read_text(encoding="utf-8"),
     }
     write_files(tmp_path, files)
     copy_lab(tmp_path / "teacher")

@@ -12,6 +12,7 @@ from raftcore.__main__ import main
 from raftcore.course import student_seed
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.handout import homework_cells, write_handout
+from raftcore.course.copy_labs import LABS
 
 HANDOUT = ["handout", str(ROOT / "docs/grading/course.toml")]
 
@@ -23,7 +24,7 @@ def test_the_homework_in_the_labs_is_one_of_a_handout() -> None:
         "Can the old leader still commit its newest entry?",
     )
     made = homework_cells(Assignment("", questions=questions, challenges=("Two leaders",)), [])
-    kept = json.loads((ROOT / "labs/exercises/homework.ipynb").read_text(encoding="utf-8"))
+    kept = json.loads((LABS / "exercises/homework.ipynb").read_text(encoding="utf-8"))
     assert ["".join(it["source"]) for it in kept["cells"]] == [it["source"] for it in made]
 
 

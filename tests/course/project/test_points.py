@@ -6,16 +6,16 @@ import re
 import pytest
 from helpers import node_mistakes as mistakes
 from helpers import project_part_1
-from helpers.paths import ROOT
 from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
 from raftcore.conformance import SCENARIOS, check_node, suite
 from raftcore.course import grade_project, load_raft
+from raftcore.course.copy_labs import LABS
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.vocabulary.errors import ConfigError, ControlError
 
-PROJECT = ROOT / "labs" / "project"
+PROJECT = LABS / "project"
 IS_COURSE_CHECK = "COURSE_TOOLS" in os.environ
 UNFINISHED = mistakes.OnlyElections, mistakes.WithoutRestarts, mistakes.WithoutSnapshots
 MISTAKES = (

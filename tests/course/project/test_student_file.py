@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 from helpers import project_part_1
-from helpers.paths import ROOT
 
 from raftcore import Cluster
 from raftcore.course import grade_project, load_raft
+from raftcore.course.copy_labs import LABS
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.workers import pack
 
@@ -19,7 +19,7 @@ GO_START = "r.role = Follower"
 
 @pytest.fixture
 def python_file(tmp_path: Path) -> Path:
-    return Path(shutil.copy(ROOT / "labs" / "project" / "raft.py", tmp_path))
+    return Path(shutil.copy(LABS / "project" / "raft.py", tmp_path))
 
 
 @pytest.fixture
@@ -27,7 +27,7 @@ def go_file(tmp_path: Path) -> Path:
     if not shutil.which("go"):
         (pytest.fail if os.environ.get("CI") else pytest.skip)("Go is not installed")
     for name in ("raft.go", "protocol.go"):
-        shutil.copy(ROOT / "labs" / "project" / name, tmp_path)
+        shutil.copy(LABS / "project" / name, tmp_path)
     return tmp_path / "raft.go"
 
 

@@ -79,7 +79,7 @@ def only_the_majority_commits(cluster: Cluster, _: Names) -> None:
     assert stores(cluster.view)[1] == {"x": "1", "y": "1"}
     assert stores(cluster.view)[4] == {"x": "1", "y": "2"}
     unhealed = cluster.fork(cluster.now_ms)
-    unhealed.run_for(300)  # of about ten seconds at the usual speed
+    unhealed.run_for(300)  # of about six seconds at the usual speed
     assert stores(unhealed.view)[4] == {"x": "2", "y": "2"}
     uncommitted = cluster.view.servers["S2"].log.last_index
     cluster.heal()

@@ -5,7 +5,7 @@ import re
 from helpers.notebooks import code_cells
 from playwright.sync_api import Page, expect
 
-from browser.lab_page import LIMIT_MS, leader, opened, server
+from browser.lab_page import LIMIT_MS, leader, opened, printed, server, submit
 
 _, _, CRASH, SPLIT, _, BROKEN_RULE, *_ = code_cells("00_tour.ipynb")
 
@@ -23,6 +23,17 @@ def test_a_crashed_leader_returns_as_a_follower(notebook: Page):
     expect(server(notebook, "S2")).to_have_accessible_name(
         re.compile("follows S1"), timeout=LIMIT_MS
     )
+
+
+def test_a_command_goes_to_the_leader_on_the_screen_or_to_the_clients_guess(notebook: Page):
+    opened(notebook, f"{CRASH}\ncluster.run_for(400)")
+    assert leader(notebook, other_than="S2") == "S1"
+    submit(notebook, "x", "2")
+    for choice in ("client's guess", "to S1"):
+        notebook.get_by_label("through").select_option(label=choice)
+        submit(notebook, "x", "3")
+    servers = printed(notebook, "*[it.through for it in cluster.scenario.actions[-3:]]")
+    assert servers == "S1 None S1"
 
 
 def test_after_heal_the_old_leader_follows_the_new_one(notebook: Page):

@@ -207,9 +207,12 @@ interface OutcomeState {
   ok: boolean | null;
 }
 
-/** What clients can send, and the outcomes of what they sent. */
+/** What clients can send, and the outcomes of what they sent.
+
+leader: the running leader of the latest term, which gets a command "to leader". */
 interface CommandBarState {
   servers: string[];
+  leader: string | null;
   clients: string[];
   reads: ReadModeState[];
   pending: PendingState[];

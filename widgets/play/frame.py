@@ -21,6 +21,7 @@ from raftcore.vocabulary.events import (
 from widgets.play.commands import AutopilotStrength
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
+from widgets.play.speed import DEFAULT_SPEED
 
 REPLACES_STORE = (Crashed, Created, Halted, Restarted, SnapshotInstalled)
 
@@ -84,7 +85,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     """
 
     playing: bool = False
-    speed: float = 1 / 30
+    speed: float = DEFAULT_SPEED
     autopilot: AutopilotStrength = "off"
     notice: str = ""
     confirmation: str = ""

@@ -10,12 +10,11 @@ from widgets.play.branch import Branch
 from widgets.play.commands import SubmitText
 from widgets.play.speed import DEFAULT_SPEED
 
-ELECTION_SPEED = 1 / 90
-"""From 20 ms before the first timeout to a leader it takes about 50 ms, so four to six seconds;
-with pre-vote nine.
+SLOW_SPEED = 1 / 75
+"""For the election and the write. From 20 ms before the first timeout to a leader it takes about
+50 ms, so four seconds; with pre-vote about seven.
 """
 
-WRITE_SPEED = 1 / 75
 KEY, VALUE = "x", "1"
 
 
@@ -29,7 +28,7 @@ class Introduction:
         self._branch, self._cluster = branch, cluster
         self._given = len(given_actions(cluster))
         self._has_written = False
-        self.speed, self.invitation = ELECTION_SPEED, ""
+        self.speed, self.invitation = SLOW_SPEED, ""
 
     def follow(self, selected: Branch) -> bool:
         """Take the next step if the run is ready for it.
@@ -48,7 +47,7 @@ class Introduction:
                 f"Your turn: click the leader, {leader.id}, and then Crash.",
             )
         elif self._has_written:
-            self.speed = WRITE_SPEED if has_the_write(leader) else DEFAULT_SPEED
+            self.speed = SLOW_SPEED if has_the_write(leader) else DEFAULT_SPEED
         else:
             self._branch.execute(SubmitText("C1", f"SET {KEY} {VALUE}", through=leader.id))
             self._given, self._has_written = len(given_actions(self._cluster)), True

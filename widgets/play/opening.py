@@ -5,7 +5,7 @@ from raftcore import Cluster
 LEAD_MS = 20.0
 """Simulated time before the first election timeout.
 
-An election takes up to 80 ms, so a leader appears within 3 s at the default speed.
+An election takes up to 80 ms, so a leader appears within 2 s at the default speed.
 """
 
 MOST_MS = 60_000.0

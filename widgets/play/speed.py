@@ -7,7 +7,9 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import is_number
 
-DEFAULT_SPEED = 1 / 30
+DEFAULT_SPEED = 1 / 20
+"""A message is visible for about 0.3 s, and a crashed leader is replaced in about 4 s."""
+
 SLOWEST, FASTEST = 1 / 1000, 10.0
 
 

@@ -178,6 +178,10 @@ export const COMMANDS = {
   type: "Type the command instead",
   through: "The server that gets the command first",
   leader: "to leader",
+  aboutLeader:
+    "The server marked L; of two, the one in the later term. Without one, the client guesses.",
+  guess: "client's guess",
+  aboutGuess: "The server that the client asked last. It follows redirects, and retries elsewhere.",
   whyWaiting: "What does it wait for?",
 };
 

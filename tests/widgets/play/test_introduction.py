@@ -3,7 +3,8 @@
 Whatever a person does ends it.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from statistics import median
 
 import pytest
 
@@ -21,17 +22,24 @@ from widgets.play.speed import DEFAULT_SPEED
 TICK_S = 0.02
 
 
-@pytest.fixture
-def player(monkeypatch: pytest.MonkeyPatch) -> Iterator[Player]:
-    """That of the tour's first cell. Its time passes only in `watch`."""
+@pytest.fixture(autouse=True)
+def _time_passes_only_in_watch(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(player_module, "start_pacer", lambda _: start_pacer(lambda _: None))
+
+
+def open_the_tour() -> Player:
+    """The player of the tour's first cell."""
     cluster = Cluster(seed=2, config=BASIC)
     skip_to_first_election(cluster)
     player = Player.of(cluster)
     player.play()
     player.introduce()
-    yield player
-    player.close()
+    return player
+
+
+@pytest.fixture
+def player() -> Player:
+    return open_the_tour()
 
 
 def watch(player: Player, until: Callable[[ClusterView], object], limit_s: float = 60) -> float:
@@ -47,8 +55,8 @@ def invitation(player: Player) -> str:
     return player.lab_state(player.playhead.moments).invitation
 
 
-def test_an_election_of_four_to_six_seconds_then_one_write_then_the_invitation(player: Player):
-    assert 4 <= watch(player, lambda view: view.leaders) <= 6
+def test_an_election_of_three_to_five_seconds_then_one_write_then_the_invitation(player: Player):
+    assert 3 <= watch(player, lambda view: view.leaders) <= 5
     assert watch(player, lambda _: invitation(player)) < 15
     assert invitation(player) == "Your turn: click the leader, S2, and then Crash."
     assert [dict(server.kv_store) for server in player.cluster.view.servers.values()] == [
@@ -56,6 +64,40 @@ def test_an_election_of_four_to_six_seconds_then_one_write_then_the_invitation(p
     ] * 5
     watch(player, lambda _: False, limit_s=30)
     assert (len(player.cluster.scenario.actions), player.speed) == (1, DEFAULT_SPEED)
+
+
+def follow_the_readme(player: Player, pause_s: float) -> dict[str, float]:
+    """The seconds from each click of the README's first minute to its effect.
+
+    pause_s: how long the reader takes before each click.
+    """
+
+    def click(until: Callable[[ClusterView], object], **command: object) -> float:
+        watch(player, lambda _: False, limit_s=pause_s)
+        handle_command(player, command)
+        return watch(player, until)
+
+    def stores_2(name: str) -> Callable[[ClusterView], bool]:
+        return lambda view: view.servers[name].kv_store.get("x") == "2"
+
+    watch(player, lambda _: invitation(player))
+    seconds = {"Crash": click(lambda view: view.leaders, type="Crash", server="S2")}
+    new = player.cluster.view.leaders[0].id
+    submit = {"type": "SubmitText", "client": "C1", "text": "SET x 2", "through": new}
+    return seconds | {
+        "Submit": click(lambda view: len(view.completed) == 2, **submit),
+        "Restart": click(stores_2("S2"), type="Restart", server="S2"),
+        "Isolate": click(lambda view: len(view.leaders) == 2, type="Isolate", server=new),
+        "Heal": click(lambda view: len(view.leaders) == 1, type="Heal"),
+    }
+
+
+def test_each_step_of_the_readme_shows_its_effect_within_five_seconds():
+    readers = [follow_the_readme(open_the_tour(), pause_s) for pause_s in range(1, 10)]
+    for step in ("Submit", "Restart", "Heal"):
+        assert max(seconds[step] for seconds in readers) <= 5, step
+    for step in ("Crash", "Isolate"):  # timeouts are random, and a split vote doubles the time
+        assert median(seconds[step] for seconds in readers) <= 5, step
 
 
 @pytest.mark.parametrize(

@@ -9,14 +9,14 @@ from widgets.play.speed import DEFAULT_SPEED
 
 
 @pytest.mark.parametrize("size", [1, 3, 5, 9])
-def test_a_leader_appears_within_three_seconds_at_the_default_speed(size: int):
+def test_a_leader_appears_within_two_seconds_at_the_default_speed(size: int):
     for seed in range(1, 20):
         cluster = Cluster(size=size, seed=seed)
         skip_to_first_election(cluster)
         opened_ms = cluster.now_ms
         assert not any(server.current_term for server in cluster.view.servers.values())
         cluster.run_until(lambda view: view.leaders)
-        assert cluster.now_ms - opened_ms < 3_000 * DEFAULT_SPEED
+        assert cluster.now_ms - opened_ms < 2_000 * DEFAULT_SPEED
 
 
 def test_nothing_is_skipped_in_a_run_that_has_begun():

@@ -256,7 +256,7 @@ def test_a_speed_that_is_no_number_is_refused(cluster: Cluster, speed):
             lab.speed = speed
         handle_command(Player.of(cluster), {"type": "SetSpeed", "speed": speed})
         assert "must be a number" in lab.notice
-        assert (lab.playing, lab.speed) == (True, 1 / 30)
+        assert (lab.playing, lab.speed) == (True, 1 / 20)
 
 
 class Broken(FrameObserver):

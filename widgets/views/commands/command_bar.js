@@ -61,11 +61,13 @@ class CommandBar {
       { "data-do": "type", "aria-pressed": "false", title, onclick: () => this.toggleTyping() },
       icon("keyboard"),
     );
-    const anyServer = html("option", { value: "" }, COMMANDS.leader);
+    // Its value is the leader on the screen. Without a server as the value, the client chooses.
+    this.toLeader = html("option", { value: "", title: COMMANDS.aboutLeader }, COMMANDS.leader);
     this.through = html(
       "select",
       { "aria-label": "through", title: COMMANDS.through, "data-field": "through" },
-      anyServer,
+      this.toLeader,
+      html("option", { value: "", title: COMMANDS.aboutGuess }, COMMANDS.guess),
     );
     const submit = html(
       "button",
@@ -169,7 +171,9 @@ class CommandBar {
   /** @param {CommandBarState} state */
   update(state) {
     addOptions(this.client, state.clients);
-    const known = new Set([...this.through.options].map((option) => option.value));
+    setAttributes(this.toLeader, { value: state.leader ?? "" });
+    const fixed = [...this.through.options].filter((option) => option !== this.toLeader);
+    const known = new Set(fixed.map((option) => option.value));
     const added = state.servers.filter((id) => !known.has(id));
     this.through.append(...added.map((id) => html("option", { value: id }, `to ${id}`)));
     if (!this.mode.options.length) {

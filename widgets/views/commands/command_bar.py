@@ -24,8 +24,11 @@ class CommandBar(View):
     def view_state(self, frame: Frame) -> CommandBarState:
         view = frame.view
         latest = view.completed[-OUTCOMES:]
+        # Not view.leader: the screen marks a winner as leader before a majority follows it.
+        leader = max(view.leaders, key=lambda server: server.current_term, default=None)
         return {
             "servers": list(view.servers),
+            "leader": leader.id if leader else None,
             "clients": sorted({*CLIENTS, *view.pending}),
             "reads": read_mode_options(view.config.reads, view.has_nodes),
             "pending": [

@@ -28,9 +28,13 @@ class OutcomeState(TypedDict):
 
 
 class CommandBarState(TypedDict):
-    """What clients can send, and the outcomes of what they sent."""
+    """What clients can send, and the outcomes of what they sent.
+
+    leader: the running leader of the latest term, which gets a command "to leader".
+    """
 
     servers: list[ServerId]
+    leader: ServerId | None
     clients: list[ClientId]
     reads: list[ReadModeState]
     pending: list[PendingState]

@@ -1,14 +1,16 @@
-"""Plotly figures of whole runs. They need no kernel, so a saved or exported notebook shows them.
+"""Plotly figures of whole runs. They need no kernel, so a saved notebook shows them.
 
 `sweep` and `distributions` show the table of a campaign (raftcore.study). Each other function takes
 a cluster or a recording, and raises ConfigError if the argument is no run. A figure has a bounded
 size, however long the run is. Your own plotly figures look like these with `template=TEMPLATE`.
+
+They are ordinary plotly figures, and the lab changes none of plotly's settings. So before you
+export a notebook as HTML, run it with `plotly.io.renderers.default = "plotly_mimetype+notebook"`.
 """
 
 from widgets.figures.campaigns import distributions, sweep
 from widgets.figures.canvas import TEMPLATE
 from widgets.figures.history import history_figure
-from widgets.figures.html_renderer import install
 from widgets.figures.latency import latency
 from widgets.figures.log_grid import log_grid
 from widgets.figures.message_matrix import message_matrix
@@ -28,5 +30,3 @@ __all__ = [
     "throughput",
     "timeline",
 ]
-
-install()  # exported notebooks show figures too, also those that plotly itself makes

@@ -11,7 +11,7 @@ from raftcore.study.published import Lines, check_columns
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import as_list
-from widgets.figures.canvas import BLUE, GRID, ORANGE, PINK, Figure, Numbers, canvas, empty
+from widgets.figures.canvas import BLUE, ORANGE, PINK, Figure, Numbers, canvas, empty
 
 COLOURS = (BLUE, ORANGE, PINK, "#009e73", "#d55e00", "#8a7fd1", "#b59a2b", "#5f8f3a", "#c26a8f")
 POINTS = 200
@@ -66,7 +66,7 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
         if summary is _share
         else f"{y}: median, and the range of 90 % of the runs"
     )
-    axes = {"xaxis": {"title": x, **GRID}, "yaxis": {"title": y, "rangemode": "tozero", **GRID}}
+    axes = {"xaxis": {"title": x}, "yaxis": {"title": y, "rangemode": "tozero"}}
     legend = {"title": ", ".join(map(str, names))}
     return canvas(lines, what, height=340, showlegend=bool(names), legend=legend, **axes)
 
@@ -155,9 +155,8 @@ def distributions(
         "exponentformat": "none",
         "separatethousands": True,
         **(LOGARITHMIC if log else {}),
-        **GRID,
     }
-    yaxis = {"title": "share of runs", "ticksuffix": " %", **GRID}
+    yaxis = {"title": "share of runs", "ticksuffix": " %"}
     title = title or ("lines: these runs; circles: published" if published else "")
     return canvas(
         traces,

@@ -11,6 +11,7 @@ from numpy.typing import NDArray
 from raftcore import Cluster
 from raftcore.recording.recording import Recording
 from raftcore.trace.run import Run, require_run
+from widgets.palette import SERVERS
 
 Figure: TypeAlias = Any  # plotly has no types
 Props: TypeAlias = dict[str, Any]
@@ -23,63 +24,45 @@ GREY, RED = "#77838f", "#d0453b"  # readable on light and on dark
 BLUE, ORANGE, PINK = "#56b4e9", "#e69f00", "#cc79a7"
 FAINT = "rgba(119, 131, 143, 0.35)"
 CLEAR = "rgba(0, 0, 0, 0)"
-MARGIN = {"l": 64, "r": 14, "t": 40, "b": 44}
-GRID = {"gridcolor": "rgba(119, 131, 143, 0.22)", "zeroline": False, "showline": False}
-
-
-LOOK: Props = {
-    "template": {},
-    "autosize": True,
-    "paper_bgcolor": CLEAR,
-    "plot_bgcolor": CLEAR,
-    "font": {"size": 11, "color": GREY},
-    "showlegend": False,
-    "hovermode": "closest",
-    "hoverlabel": {"align": "left", "font": {"size": 12}},
-    "modebar": {
-        "remove": ["select2d", "lasso2d", "autoScale2d", "zoomIn2d", "zoomOut2d", "toImage"],
-        "bgcolor": CLEAR,
-        "color": GREY,
-    },
+_AXIS: Props = {
+    "gridcolor": "rgba(119, 131, 143, 0.22)",
+    "zeroline": False,
+    "automargin": True,
+    "separatethousands": True,
+    "exponentformat": "none",
+    "title": {"font": {"size": 12}, "standoff": 8},
 }
-"""The layout of all figures: transparent, with text that is readable on light and on dark."""
 
 TEMPLATE = go.layout.Template(
     layout={
         "paper_bgcolor": CLEAR,
         "plot_bgcolor": CLEAR,
-        "font": {"color": GREY},
-        "colorway": [BLUE, ORANGE, PINK, "#009e73", "#d55e00"],
-        "modebar": {"bgcolor": CLEAR, "color": GREY},
-        "xaxis": GRID,
-        "yaxis": GRID,
-        "margin": {"t": 30},
+        "font": {"family": "system-ui, Helvetica, Arial, sans-serif", "size": 12, "color": GREY},
+        "title": {"font": {"size": 14, "weight": 600}, "x": 0, "pad": {"l": 8}},
+        "colorway": SERVERS,
         "height": 320,
+        "margin": {"l": 56, "r": 16, "t": 40, "b": 32},
+        "xaxis": _AXIS,
+        "yaxis": _AXIS,
+        "hoverlabel": {"align": "left"},
+        "modebar": {
+            "remove": ["select2d", "lasso2d", "autoScale2d", "zoomIn2d", "zoomOut2d"],
+            "bgcolor": CLEAR,
+            "color": GREY,
+            "activecolor": BLUE,
+        },
     }
 )
-"""The lab's look for a notebook's own plotly figures: px.line(…, template=TEMPLATE)."""
+"""The look of all the lab's figures: transparent, readable on light and on dark, and with lines in
+the colours of the servers. Give it to your own with `px.line(…, template=TEMPLATE)`.
+"""
 
-TIME_AXIS: Props = {
-    "showgrid": False,
-    "zeroline": False,
-    "separatethousands": True,
-    "exponentformat": "none",
-    "ticksuffix": " ms",
-    "nticks": 9,
-}
+TIME_AXIS: Props = {"showgrid": False, "ticksuffix": " ms", "nticks": 9}
 
 
 def canvas(traces: list[Any], title: str, **layout: Any) -> Figure:
-    """A figure with the common layout."""
-    said = {
-        "text": title,
-        "x": 0.008,
-        "xanchor": "left",
-        "y": 0.98,
-        "yanchor": "top",
-        "font": {"size": 13},
-    }
-    return go.Figure(data=traces, layout={**LOOK, "margin": MARGIN, "title": said, **layout})
+    """A figure with the lab's template, and without a legend unless `layout` asks for one."""
+    return go.Figure(traces, {"template": TEMPLATE, "title": title, "showlegend": False, **layout})
 
 
 def empty(words: str) -> Figure:

@@ -29,7 +29,7 @@ from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from widgets.figures.background import Background, background_of
-from widgets.figures.canvas import CLEAR, GREY, LOOK, RED, TIME_AXIS, Figure, plain
+from widgets.figures.canvas import CLEAR, GREY, RED, TEMPLATE, TIME_AXIS, Figure, plain
 from widgets.palette import term_colours
 from widgets.text.commands import command_label
 from widgets.text.format import clip
@@ -154,7 +154,8 @@ class _HistoryPlot:
             "range": [self._rows, -FAULT_NAMES],
         }
         return {
-            **LOOK,
+            "template": TEMPLATE,
+            "showlegend": False,
             "height": height,
             "margin": {"l": 64, "r": 14, "t": TOP, "b": BOTTOM},
             # a label that does not fit its bar is left out

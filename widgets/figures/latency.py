@@ -6,7 +6,7 @@ import numpy as np
 import plotly.graph_objects as go
 
 from raftcore.trace.run import Run
-from widgets.figures.canvas import BLUE, GREY, GRID, Figure, Numbers, canvas, empty, recorded
+from widgets.figures.canvas import BLUE, GREY, Figure, Numbers, canvas, empty, recorded
 
 BINS = 50
 POINTS = 200
@@ -40,16 +40,15 @@ def latency(run: Run) -> Figure:
     ticks = [tick for tick in TICKS if tick <= last_percentile(len(waited))]
     figure.update_layout(
         xaxis={"domain": [0, 0.47], "title": "latency, ms", "showgrid": False, "zeroline": False},
-        yaxis={"title": "commands", **GRID},
+        yaxis={"title": "commands"},
         xaxis2={
             "domain": [0.56, 1],
             "anchor": "y2",
             "title": "percentile",
             "tickvals": list(map(nines, ticks)),
             "ticktext": [f"{tick:g}" for tick in ticks],
-            **GRID,
         },
-        yaxis2={"anchor": "x2", "title": "latency, ms", "rangemode": "tozero", **GRID},
+        yaxis2={"anchor": "x2", "title": "latency, ms", "rangemode": "tozero"},
     )
     return figure
 

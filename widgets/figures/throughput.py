@@ -8,8 +8,6 @@ from raftcore.trace.run import Run
 from widgets.figures.canvas import (
     BLUE,
     FAINT,
-    GRID,
-    MARGIN,
     RED,
     TIME_AXIS,
     Figure,
@@ -54,10 +52,9 @@ def throughput(run: Run) -> Figure:
         f"Commands answered a second (mean {mean:,.1f}) · shaded: no leader that a majority follows"
         + (" · red: given up" * bool(unknown.any())),
         height=260,
-        margin={**MARGIN, "b": 30},
         shapes=[shade(begin, end) for begin, end, _ in bands],
         xaxis={**TIME_AXIS, "range": [0, run.now_ms]},
-        yaxis={"rangemode": "tozero", **GRID},
+        yaxis={"rangemode": "tozero"},
     )
 
 

@@ -9,7 +9,7 @@ import plotly.graph_objects as go
 import plotly.io as pio
 
 from raftcore.trace.view import ClusterView
-from widgets.figures.canvas import CLEAR, LOOK, Figure, Props
+from widgets.figures.canvas import CLEAR, TEMPLATE, Figure, Props
 from widgets.live_plot.panels import CommitIndexes, Lines, Logs, Panel, Stores, Trace
 from widgets.live_plot.samples import Measure, Span
 from widgets.play.frame import Frame
@@ -20,7 +20,7 @@ OWN = "live plot"
 """Marks the traces that updates change. The user may add others."""
 
 LAYOUT: Props = {
-    **LOOK,
+    "template": TEMPLATE,
     "margin": {"l": 44, "r": 14, "t": TITLE_PX, "b": AXIS_PX},
     "barmode": "overlay",
     "showlegend": True,

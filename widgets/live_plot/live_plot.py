@@ -7,6 +7,8 @@ share one plotly.js, and the browser draws only the latest update.
 A plot has a pacer of its own, so neither plotly nor the user's function delays the lab.
 """
 
+import gzip
+from base64 import b64encode
 from functools import partial
 from importlib.util import find_spec
 from inspect import signature
@@ -198,11 +200,13 @@ class LivePlot(View):
 
 def _plotly(what: Part | Measure | None) -> "LiveFigure":
     # plotly and pandas take seconds to load, and a lab does not need them
-    from widgets.figures.html_renderer import packed_plotly  # noqa: PLC0415
+    from plotly.offline import get_plotlyjs  # noqa: PLC0415
+
     from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
 
     if not LivePlot._esm.startswith("window.rlPackedPlotly"):  # noqa: SLF001
-        LivePlot._esm = f"window.rlPackedPlotly = '{packed_plotly()}';\n{LivePlot._esm}"  # noqa: SLF001
+        packed = b64encode(gzip.compress(get_plotlyjs().encode(), mtime=0)).decode()  # 2 MB
+        LivePlot._esm = f"window.rlPackedPlotly = '{packed}';\n{LivePlot._esm}"  # noqa: SLF001
     return LiveFigure(what)
 
 

@@ -17,7 +17,7 @@ from msgspec import Struct
 from msgspec.structs import astuple
 
 from raftcore.trace.view import ClusterView, ServerView
-from widgets.figures.canvas import CLEAR, FAINT, GREY, GRID, TIME_AXIS, Props, plain
+from widgets.figures.canvas import CLEAR, FAINT, GREY, TIME_AXIS, Props, plain
 from widgets.live_plot import tables
 from widgets.live_plot.samples import Measure, Sample, Sampler, Span, failure_text
 from widgets.palette import SERVERS, server_colour, term_colours
@@ -305,7 +305,6 @@ class Lines(Panel):
         "spikecolor": GREY,
     }
     yaxis: Props = {  # noqa: RUF012
-        **GRID,
         "autorangeoptions": {"include": 0},
         "nticks": 6,
         "exponentformat": "none",

@@ -91,7 +91,7 @@ def test_a_figure_is_transparent_and_the_same_for_a_cluster_its_recording_and_it
     figure = draw(recorded())
     recorded().save(tmp_path / "run.parquet")
     assert type(figure) is Figure
-    assert figure.layout.paper_bgcolor == figure.layout.plot_bgcolor == CLEAR
+    assert figure.layout.template == figures.TEMPLATE
     assert (
         figure.to_json()
         == draw(eventful()).to_json()

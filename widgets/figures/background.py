@@ -1,10 +1,13 @@
 """Who led when, and what was wrong when: the background of a figure of clients' operations."""
 
+import plotly.graph_objects as go
 from msgspec import Struct
 
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
+from widgets.figures.canvas import BAR_LABEL, CLEAR, RED, Span, plain
+from widgets.timeline.drawing import period as span_text
 from widgets.timeline.series import Condition, Fault, TimelineSeries, series_of
 
 
@@ -39,6 +42,35 @@ def background_of(run: Run) -> Background:
     return Background(
         run.now_ms, tuple(series.faults.bands), _lanes(leadership_periods(series)), run.trace
     )
+
+
+def fault_bars(faults: tuple[Fault, ...], window: Span, names: Span, foot: float) -> list[go.Bar]:
+    """A pale band for each fault, and its name. On the y axis, the names lie between the two values
+    of `names`, and the bands reach from the first of them to `foot`.
+    """
+    begins = [max(it.begin_ms, window[0]) for it in faults]
+    lengths = [min(it.end_ms, window[1]) - begin for it, begin in zip(faults, begins, strict=True)]
+
+    def bars(name: str, top: float, bottom: float) -> go.Bar:
+        y, width = [(top + bottom) / 2] * len(faults), abs(top - bottom)
+        return go.Bar(
+            name=name, orientation="h", base=begins, x=lengths, y=y, width=width, showlegend=False
+        )
+
+    return [
+        bars("faults", names[0], foot).update(
+            marker={"color": RED, "opacity": 0.1, "line_width": 0}, hoverinfo="skip"
+        ),
+        bars("fault labels", *names).update(
+            BAR_LABEL,
+            marker={"color": CLEAR, "line_width": 0},
+            text=[plain(it.label) for it in faults],
+            textfont={"color": RED},
+            hovertext=[
+                f"{plain(it.label)}<br>{span_text(it.begin_ms, it.end_ms)}" for it in faults
+            ],
+        ),
+    ]
 
 
 def leadership_periods(series: TimelineSeries) -> list[LeadershipPeriod]:

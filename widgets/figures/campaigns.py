@@ -1,6 +1,7 @@
 """The results of campaigns: how a measure depends on a parameter, and how it is distributed."""
 
 from collections.abc import Sequence
+from itertools import cycle
 from typing import Any
 
 import numpy as np
@@ -11,14 +12,11 @@ from raftcore.study.published import Lines, check_columns
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import as_list
-from widgets.figures.canvas import BLUE, ORANGE, PINK, Figure, Numbers, canvas, empty
+from widgets.figures.canvas import Figure, Numbers, canvas, empty
+from widgets.palette import SERVERS
 
-COLOURS = (BLUE, ORANGE, PINK, "#009e73", "#d55e00", "#8a7fd1", "#b59a2b", "#5f8f3a", "#c26a8f")
+SYMBOLS = ("circle", "square", "diamond", "triangle-up", "triangle-down")  # for print in grey
 POINTS = 200
-LOGARITHMIC = {
-    "type": "log",
-    "tickvals": [step * 10**power for power in range(-3, 9) for step in (1, 2, 5)],
-}
 ERROR = 1.96  # standard errors on each side of a 95 % interval
 
 
@@ -41,7 +39,7 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
     mode = "lines+markers" if in_order else "markers"  # nothing lies between two texts
     lines = []
     groups = known.groupby(names, sort=False, dropna=False) if names else [((y,), known)]
-    for colour, (cells, runs) in zip(COLOURS * len(table), groups, strict=False):
+    for symbol, (cells, runs) in zip(cycle(SYMBOLS), groups, strict=False):
         rows = [(at, *summary(one[y])) for at, one in runs.groupby(x, sort=in_order)]
         at, low, middle, high = zip(*rows, strict=True)
         bars = {
@@ -50,25 +48,29 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
             "thickness": 1.2,
             "width": 4,
         }
-        line = {"color": colour, "width": 2}
         lines.append(
             go.Scatter(
                 x=at,
                 y=middle,
                 name=", ".join(map(str, cells)),
                 mode=mode,
-                line=line,
+                marker={"symbol": symbol, "size": 7},
                 error_y={"type": "data", **bars},
             )
         )
-    what = (
-        f"share of {y}, with 95 % confidence"
-        if summary is _share
-        else f"{y}: median, and the range of 90 % of the runs"
+    is_share = summary is _share
+    return canvas(
+        lines,
+        f"{y} by {x}",
+        "Share of the runs, with its 95 % confidence interval"
+        if is_share
+        else "Median, and the range of the middle 90 % of the runs",
+        height=360,
+        showlegend=bool(names),
+        legend={"title": ", ".join(map(str, names))},
+        xaxis={"title": x, "showgrid": False},
+        yaxis={"title": y, "rangemode": "tozero", "tickformat": "~%" if is_share else ""},
     )
-    axes = {"xaxis": {"title": x}, "yaxis": {"title": y, "rangemode": "tozero"}}
-    legend = {"title": ", ".join(map(str, names))}
-    return canvas(lines, what, height=340, showlegend=bool(names), legend=legend, **axes)
 
 
 def _column_names(by: object) -> list[Any]:
@@ -128,7 +130,7 @@ def distributions(
     check_columns(table, x, *names)
     traces = []
     groups = table.groupby(names, sort=False, dropna=False) if names else [((x,), table)]
-    for colour, (cells, runs) in zip(COLOURS * len(table), groups, strict=False):
+    for colour, (cells, runs) in zip(cycle(SERVERS), groups, strict=False):
         label = ", ".join(map(str, cells))
         values = _numbers(runs[x])
         if not values.size:
@@ -150,20 +152,13 @@ def distributions(
                     x=[*points.values()], y=[*points], mode="markers", marker=marker, **circles
                 )
             )
-    xaxis = {
-        "title": x,
-        "exponentformat": "none",
-        "separatethousands": True,
-        **(LOGARITHMIC if log else {}),
-    }
-    yaxis = {"title": "share of runs", "ticksuffix": " %"}
-    title = title or ("lines: these runs; circles: published" if published else "")
     return canvas(
         traces,
-        title,
+        title or f"Distribution of {x}",
+        "Lines: these runs. Circles: published results." if published else "",
         height=380,
         showlegend=bool(names),
         legend={"title": ", ".join(names)},
-        xaxis=xaxis,
-        yaxis=yaxis,
+        xaxis={"title": x, "type": "log" if log else "linear"},
+        yaxis={"title": "share of runs", "ticksuffix": " %"},
     )

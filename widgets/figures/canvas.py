@@ -1,7 +1,7 @@
 """What all figures share: types, colours, layout and small helpers."""
 
-from collections.abc import Iterable
 from html import escape
+from textwrap import wrap
 from typing import Any, TypeAlias
 
 import numpy as np
@@ -15,7 +15,6 @@ from widgets.palette import SERVERS
 
 Figure: TypeAlias = Any  # plotly has no types
 Props: TypeAlias = dict[str, Any]
-FigureData: TypeAlias = dict[str, Props]
 Numbers: TypeAlias = NDArray[np.float64]
 Span: TypeAlias = tuple[float, float]
 
@@ -30,6 +29,7 @@ _AXIS: Props = {
     "automargin": True,
     "separatethousands": True,
     "exponentformat": "none",
+    "ticklabelstandoff": 4,
     "title": {"font": {"size": 12}, "standoff": 8},
 }
 
@@ -38,7 +38,15 @@ TEMPLATE = go.layout.Template(
         "paper_bgcolor": CLEAR,
         "plot_bgcolor": CLEAR,
         "font": {"family": "system-ui, Helvetica, Arial, sans-serif", "size": 12, "color": GREY},
-        "title": {"font": {"size": 14, "weight": 600}, "x": 0, "pad": {"l": 8}},
+        "title": {
+            "font": {"size": 14, "weight": 600},
+            "subtitle": {"font": {"size": 12}},
+            "x": 0,
+            "y": 1,
+            "yanchor": "top",
+            "pad": {"l": 8, "t": 10},
+        },
+        "legend": {"title": {"font": {"size": 12}}, "tracegroupgap": 0},
         "colorway": SERVERS,
         "height": 320,
         "margin": {"l": 56, "r": 16, "t": 40, "b": 32},
@@ -57,12 +65,36 @@ TEMPLATE = go.layout.Template(
 the colours of the servers. Give it to your own with `px.line(…, template=TEMPLATE)`.
 """
 
-TIME_AXIS: Props = {"showgrid": False, "ticksuffix": " ms", "nticks": 9}
+TIME_AXIS: Props = {"showgrid": False, "ticksuffix": " ms", "nticks": 8}
 
 
-def canvas(traces: list[Any], title: str, **layout: Any) -> Figure:
-    """A figure with the lab's template, and without a legend unless `layout` asks for one."""
-    return go.Figure(traces, {"template": TEMPLATE, "title": title, "showlegend": False, **layout})
+BAR_LABEL: Props = {
+    "textposition": "inside",
+    "insidetextanchor": "start",
+    "textangle": 0,
+    "hoverinfo": "text",
+}
+BARS: Props = {"barmode": "overlay", "uniformtext": {"minsize": 11, "mode": "hide"}}
+"""The layout of a figure with such labels: one that does not fit its bar is left out."""
+
+NOTE_CHARACTERS, NOTE_PX = 78, 16
+"""A line below the title: so many characters fit beside a docked lab, and it is so high."""
+
+LEGEND: Props = {"orientation": "h", "x": 0, "y": 0, "yref": "container", "yanchor": "bottom"}
+"""A legend below the figure, which wraps in a narrow one."""
+
+
+def canvas(traces: list[Any], title: str, note: str = "", **layout: Any) -> Figure:
+    """A figure with the lab's template, and without a legend unless `layout` asks for one.
+
+    title: a few words, since plotly cuts off what does not fit. note: plain text of any length,
+    which is wrapped below the title. The height in `layout` includes both.
+    """
+    lines = [plain(line) for part in note.splitlines() for line in wrap(part, NOTE_CHARACTERS)]
+    # each line ends with a break, since plotly sets a single one too low
+    heading = {"text": title, "subtitle": {"text": "".join(f"{line}<br>" for line in lines)}}
+    figure = go.Figure(traces, {"template": TEMPLATE, "title": heading, "showlegend": False})
+    return figure.update_layout({"margin_t": 40 + NOTE_PX * len(lines), **layout})
 
 
 def empty(words: str) -> Figure:
@@ -80,15 +112,6 @@ def empty(words: str) -> Figure:
     return canvas([], "", height=120, xaxis=hidden, yaxis=hidden, annotations=[note])
 
 
-def fill(figure: Figure, picture: FigureData) -> None:
-    """Put this data into the figure's traces, by name."""
-    for trace in figure.data:
-        for name, value in picture[trace.name].items():
-            trace[name] = value
-    for name, value in picture.get("layout", {}).items():
-        figure.layout[name] = value
-
-
 def recorded(run: Run) -> Recording:
     """The recording of a run, which has its tables.
 
@@ -98,15 +121,6 @@ def recorded(run: Run) -> Recording:
     if isinstance(run, Recording):
         return run
     return run.recording if isinstance(run, Cluster) else Recording(run)
-
-
-def lines(spans: Iterable[tuple[float, float, float]], window: Span) -> tuple[Numbers, Numbers]:
-    """Separate horizontal lines (begin, end, height) as one trace, with NaN between them."""
-    begin, end, height = np.array(list(spans)).reshape(-1, 3).T
-    gap = np.full(len(begin), np.nan)
-    return np.stack([begin.clip(*window), end.clip(*window), gap], axis=1).ravel(), np.stack(
-        [height, height, gap], axis=1
-    ).ravel()
 
 
 def plain(text: str) -> str:

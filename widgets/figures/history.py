@@ -9,7 +9,6 @@ order are pale.
 from collections.abc import Iterable, Sequence
 from itertools import accumulate
 from math import inf, isfinite
-from textwrap import wrap
 from typing import Any
 
 import plotly.graph_objects as go
@@ -28,8 +27,18 @@ from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
-from widgets.figures.background import Background, background_of
-from widgets.figures.canvas import CLEAR, GREY, RED, TEMPLATE, TIME_AXIS, Figure, plain
+from widgets.figures.background import Background, background_of, fault_bars
+from widgets.figures.canvas import (
+    BAR_LABEL,
+    BARS,
+    CLEAR,
+    GREY,
+    RED,
+    TIME_AXIS,
+    Figure,
+    canvas,
+    plain,
+)
 from widgets.palette import term_colours
 from widgets.text.commands import command_label
 from widgets.text.format import clip
@@ -38,23 +47,22 @@ from widgets.timeline.drawing import period
 # white reads on slate, and slate on light and on dark
 SLATE, PAPER, INK = "#5b6770", "#ffffff", "#1f2a33"
 PALE = 0.35
-ROW, TOP, BOTTOM = 34, 64, 40
-FAULT_NAMES, BAR, OPEN_BAR, DISC = 0.7, 0.62, 0.12, 0.31
+ROW, BOTTOM = 38, 40
+FAULT_NAMES, BAR, OPEN_BAR, DISC = 0.7, 0.62, 0.12, 0.37
 """Shares of a row's height.
 
 An operation without an outcome stays open while its client goes on, so its bar is thin and lies
 below.
 """
 
-LINE, LINES = 60, 3
-"""The title has at most so many lines of so many characters, which fit beside a docked lab."""
+KEY = "Filled: write. Hollow: read or failed write. Circle: linearization point."
+LONGEST_SENTENCE = 180
 
 MAX_OPERATIONS = 2_000
 
 NUMBERED = 60
 """Up to so many operations have numbered discs."""
 
-LABEL = {"textposition": "inside", "insidetextanchor": "start", "textangle": 0}
 WORDS = {
     Verdict.LINEARIZABLE: "✓ Linearizable",
     Verdict.NOT_LINEARIZABLE: "✗ Not linearizable",
@@ -119,16 +127,22 @@ class _HistoryPlot:
         clients = dict.fromkeys(it.client for it in shown)
         self._row_of = {client: self._lanes + row for row, client in enumerate(clients)}
         self._rows = self._lanes + len(clients)
+        self._top = -FAULT_NAMES if background.faults else 0.0
         self._placed = set(result.longest_prefix)
 
     def figure(self) -> Figure:
+        window, names = (self._begin, self._end), (self._top, 0)
         traces = [
-            *self._fault_bars(),
+            *fault_bars(self._background.faults, window, names, self._rows),
             *self._leader_bars(),
             *self._operation_bars(),
             *self._order(),
         ]
-        return go.Figure(data=traces, layout=self._layout())
+        sentence = clip(self._result.sentence, LONGEST_SENTENCE)
+        note = f"{sentence[:1].upper()}{sentence[1:]}.\n{KEY}"
+        figure = canvas(traces, WORDS[self._result.verdict], note, **BARS, **self._layout())
+        height = figure.layout.margin.t + BOTTOM + ROW * (self._rows - self._top)
+        return figure.update_layout(height=height)
 
     def _layout(self) -> dict[str, Any]:
         names = [
@@ -137,38 +151,20 @@ class _HistoryPlot:
             *map(plain, self._row_of),
         ]
         unit = {} if self._background.end_ms else {"ticksuffix": "", "title": {"text": "line"}}
-        font = {"size": 13, "color": RED if self._result.cannot_follow else GREY}
-        height = TOP + BOTTOM + ROW * (self._rows + FAULT_NAMES)
-        title = {
-            "text": self._title(),
-            "font": font,
-            "x": 0,
-            "xref": "paper",
-            "y": 1 - 10 / height,
-            "yref": "container",
-            "yanchor": "top",
-        }
         rows = {
             "tickvals": [row + 0.5 for row in range(self._rows)],
             "ticktext": names,
-            "range": [self._rows, -FAULT_NAMES],
+            "range": [self._rows, self._top],
         }
         return {
-            "template": TEMPLATE,
-            "showlegend": False,
-            "height": height,
-            "margin": {"l": 64, "r": 14, "t": TOP, "b": BOTTOM},
-            # a label that does not fit its bar is left out
-            "uniformtext": {"minsize": 11, "mode": "hide"},
-            "barmode": "overlay",
-            "title": title,
+            "title_font_color": RED if self._result.cannot_follow else None,
             "annotations": self._contradiction(),
             "xaxis": {
                 **TIME_AXIS,
                 **unit,
                 "range": [self._begin, self._end + 0.005 * (self._end - self._begin)],
             },
-            "yaxis": {"showgrid": False, "zeroline": False, **rows, "fixedrange": True},
+            "yaxis": {"showgrid": False, **rows, "fixedrange": True},
         }
 
     def _contradiction(self) -> list[dict[str, Any]]:
@@ -189,56 +185,7 @@ class _HistoryPlot:
             }
         ]
 
-    def _title(self) -> str:
-        lines = wrap(
-            f"{WORDS[self._result.verdict]}: {clip(self._result.sentence, LINES * LINE)}",
-            LINE,
-            max_lines=LINES,
-            placeholder=" …",
-        )
-        return "<br>".join(map(plain, lines))
-
     # ---- behind the operations
-
-    def _fault_bars(self) -> list[Any]:
-        faults = self._background.faults
-        hatch = {
-            "shape": "/",
-            "size": 8,
-            "solidity": 0.12,
-            "fgcolor": GREY,
-            "bgcolor": CLEAR,
-            "fillmode": "overlay",
-        }
-        place = self._spans((fault.begin_ms, fault.end_ms) for fault in faults)
-        middle, invisible = (self._rows - FAULT_NAMES) / 2, {"color": CLEAR, "line": {"width": 0}}
-        labels = {
-            "text": [plain(fault.label) for fault in faults],
-            "hovertext": [
-                f"{plain(fault.label)}<br>{period(fault.begin_ms, fault.end_ms)}"
-                for fault in faults
-            ],
-            "insidetextfont": {"color": GREY, "size": 11},
-        }
-        over_all = {
-            "y": [middle] * len(faults),
-            "width": self._rows + FAULT_NAMES,
-            "marker": {**invisible, "pattern": hatch},
-            "hoverinfo": "skip",
-        }
-        return [
-            go.Bar(name="faults", **place, **over_all),
-            go.Bar(
-                name="fault labels",
-                **place,
-                **labels,
-                **LABEL,
-                y=[-FAULT_NAMES / 2] * len(faults),
-                width=FAULT_NAMES,
-                marker=invisible,
-                hoverinfo="text",
-            ),
-        ]
 
     def _leader_bars(self) -> list[Any]:
         shown = [
@@ -266,11 +213,10 @@ class _HistoryPlot:
                 name="leaders",
                 **place,
                 **texts,
-                **LABEL,
+                **BAR_LABEL,
                 y=y,
                 width=BAR,
                 marker=marker,
-                hoverinfo="text",
             )
         ]
 
@@ -306,11 +252,10 @@ class _HistoryPlot:
                 name="operations",
                 **place,
                 **texts,
-                **LABEL,
+                **BAR_LABEL,
                 y=y,
                 width=width,
                 marker=marker,
-                hoverinfo="text",
             )
         ]
 

@@ -6,7 +6,7 @@ import numpy as np
 import plotly.graph_objects as go
 
 from raftcore.trace.run import Run
-from widgets.figures.canvas import BLUE, GREY, Figure, Numbers, canvas, empty, recorded
+from widgets.figures.canvas import BLUE, Figure, Numbers, canvas, empty, recorded
 
 BINS = 50
 POINTS = 200
@@ -28,21 +28,16 @@ def latency(run: Run) -> Figure:
         return empty("No command was answered in this run.")
     others = len(operations) - len(waited)
     median, p99 = np.percentile(waited, [50, 99], method="inverted_cdf")
-    title = (
-        f"{len(waited):,} commands answered · median {median:,.1f} ms · 99th "
-        f"percentile {p99:,.1f} ms"
-    )
-    figure = canvas(
-        [histogram(waited), distribution(waited)],
-        title + (f" · {others:,} without an answer" if others else ""),
-        height=300,
-    )
+    note = f"{len(waited):,} answered · median {median:,.1f} ms · 99th percentile {p99:,.1f} ms"
     ticks = [tick for tick in TICKS if tick <= last_percentile(len(waited))]
-    figure.update_layout(
-        xaxis={"domain": [0, 0.47], "title": "latency, ms", "showgrid": False, "zeroline": False},
+    return canvas(
+        [histogram(waited), distribution(waited)],
+        "Latency of commands",
+        note + (f" · {others:,} without an answer" if others else ""),
+        xaxis={"domain": [0, 0.42], "title": "latency, ms", "showgrid": False},
         yaxis={"title": "commands"},
         xaxis2={
-            "domain": [0.56, 1],
+            "domain": [0.58, 1],
             "anchor": "y2",
             "title": "percentile",
             "tickvals": list(map(nines, ticks)),
@@ -50,7 +45,6 @@ def latency(run: Run) -> Figure:
         },
         yaxis2={"anchor": "x2", "title": "latency, ms", "rangemode": "tozero"},
     )
-    return figure
 
 
 def histogram(waited: Numbers) -> go.Bar:
@@ -84,7 +78,7 @@ def distribution(waited: Numbers) -> go.Scatter:
         x=[nines(share) for share in shares],
         y=values,
         mode="lines",
-        line={"shape": "hv", "width": 2, "color": GREY},
+        line={"shape": "hv", "width": 2, "color": BLUE},
         hoverinfo="text",
         hovertext=[
             f"{share:.6g} % took at most {value:,.1f} ms"

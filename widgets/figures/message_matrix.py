@@ -5,10 +5,10 @@ import pandas as pd
 import plotly.graph_objects as go
 
 from raftcore.trace.run import Run
-from widgets.figures.canvas import Figure, Numbers, canvas, empty, plain, recorded
+from widgets.figures.canvas import BLUE, Figure, Numbers, canvas, empty, plain, recorded
 
 CLIENTS = "clients"
-SCALE = "Cividis"
+PALE, INK = "#eef1f4", "#1f2a33"
 
 
 def message_matrix(run: Run) -> Figure:
@@ -28,30 +28,20 @@ def message_matrix(run: Run) -> Figure:
     )
     share = 100 * np.nan_to_num(lost) / arrived_or_not
     labels = list(map(plain, names))
-    figure = canvas(
-        [heat("sent", sent, labels, "{:,.0f}"), heat("dropped", share, labels, "{:.3g} %", "2")],
-        (
-            f"{len(messages):,} messages, from row to column · left: sent · right: "
-            f"share dropped ({np.nansum(lost):,.0f} in all)"
-        ),
-        height=70 + 36 * len(names),
-        margin={"l": 64, "r": 14, "t": 62, "b": 10},
+    columns = {"showgrid": False, "ticks": "", "side": "top"}
+    rows = {"showgrid": False, "ticks": "", "autorange": "reversed"}
+    return canvas(
+        [
+            heat("sent", sent, labels, "{:,.0f}", BLUE),
+            heat("% dropped", share, labels, "{:.3g}", "#ee8077").update(xaxis="x2"),
+        ],
+        f"Messages: {len(messages):,} sent, {np.nansum(lost):,.0f} dropped",
+        height=100 + 34 * len(names),
+        margin={"t": 84, "b": 10},
+        xaxis={**columns, "domain": [0, 0.48], "title": "number sent to"},
+        xaxis2={**columns, "domain": [0.52, 1], "title": "% dropped on the way to"},
+        yaxis={**rows, "title": "from"},
     )
-    plain_axis = {"showgrid": False, "zeroline": False, "ticks": "", "showline": False}
-    for number, domain in (("", [0, 0.47]), ("2", [0.53, 1])):
-        figure.layout[f"xaxis{number}"] = {
-            **plain_axis,
-            "domain": domain,
-            "anchor": f"y{number}",
-            "side": "top",
-        }
-        figure.layout[f"yaxis{number}"] = {
-            **plain_axis,
-            "anchor": f"x{number}",
-            "autorange": "reversed",
-            "showticklabels": not number,
-        }
-    return figure
 
 
 def crossed(messages: pd.DataFrame, names: list[str]) -> Numbers:
@@ -64,22 +54,21 @@ def crossed(messages: pd.DataFrame, names: list[str]) -> Numbers:
     return np.where(counts > 0, counts, np.nan)
 
 
-def heat(name: str, values: Numbers, labels: list[str], form: str, axis: str = "") -> go.Heatmap:
+def heat(name: str, values: Numbers, labels: list[str], form: str, colour: str) -> go.Heatmap:
     """One of the two matrices; a pair without messages stays empty."""
     return go.Heatmap(
         name=name,
         x=labels,
         y=labels,
         z=values,
-        xaxis=f"x{axis}",
-        yaxis=f"y{axis}",
         zmin=0,
         zmax=max(np.nanmax(values, initial=0), 1),
-        colorscale=SCALE,
+        colorscale=[PALE, colour],
         showscale=False,
         xgap=2,
         ygap=2,
         text=[["" if np.isnan(value) else form.format(value) for value in line] for line in values],
+        textfont={"color": INK, "size": 11},
         texttemplate="%{text}",
         hovertemplate=f"%{{y}} → %{{x}}: %{{text}} {name}<extra></extra>",
         hoverongaps=False,

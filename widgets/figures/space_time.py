@@ -4,7 +4,6 @@ them (Lamport 1978).
 
 from collections.abc import Iterator, Mapping, Sequence
 from math import isinf
-from typing import Any
 
 import numpy as np
 import plotly.graph_objects as go
@@ -19,43 +18,54 @@ from widgets.figures.canvas import (
     BLUE,
     FAINT,
     GREY,
+    LEGEND,
     ORANGE,
     PINK,
     RED,
     TIME_AXIS,
     Figure,
-    FigureData,
-    Props,
     Span,
     canvas,
-    fill,
-    lines,
     plain,
 )
-from widgets.figures.causality import CausalCone, cone_of
+from widgets.figures.causality import cone_of
 from widgets.views.space_time.scene import MAX_MESSAGES, MessageFlight, Scene, scene_of
 
 LANE_PX = 48
 ABOVE = 0.18
-NOBODY = CausalCone(frozenset(), frozenset(), {}, {})
+"""Of a lane's height: other events lie so far above their lane, where no message ends."""
 
 
 def space_time(run: Run, from_ms: float, to_ms: float, highlight: int | None = None) -> Figure:
-    """Messages as lines from sending (ring) to receiving (disc) or loss (cross).
+    """Messages as arrows from sender to receiver; a lost one ends with a cross.
 
     from_ms, to_ms: simulated milliseconds. highlight: the id of a message, as in `run.messages`;
     its causal past is blue and its causal future orange. Bounded: after 800 messages the window
-    ends early, and the title says so; of other events it has the first 400. Raises ConfigError for
+    ends early, and the figure says so; of other events it has the first 400. Raises ConfigError for
     an empty window or an unknown message.
     """
     from_ms, to_ms = window_of(run, from_ms, to_ms)
     scene = scene_of(run.trace, run.server_ids, from_ms, to_ms)
-    figure = canvas(list(traces()), title(scene, to_ms), **layout(scene))
-    fill(figure, picture(scene, highlight))
-    return figure
-
-
-# ---- what happened
+    chosen = chosen_flight(scene, highlight)
+    notes = [f"Selected: {chosen.text}"] if chosen else []
+    if scene.to_ms < to_ms:
+        notes.append(f"{MAX_MESSAGES} messages at most, so not up to {to_ms:,.0f} ms")
+    return canvas(
+        list(traces(scene, chosen)),
+        f"{len(scene.flights):,} messages, {scene.from_ms:,.0f} to {scene.to_ms:,.0f} ms",
+        " · ".join(notes),
+        height=130 + LANE_PX * len(scene.lanes),
+        showlegend=True,
+        legend=LEGEND,
+        xaxis={**TIME_AXIS, "range": [scene.from_ms, scene.to_ms]},
+        yaxis={
+            "range": [len(scene.lanes) - 0.6, -0.4],
+            "tickvals": list(range(len(scene.lanes))),
+            "ticktext": [plain(name) for name in scene.lanes],
+            "gridcolor": FAINT,
+            "gridwidth": 2,
+        },
+    )
 
 
 def window_of(run: Run, from_ms: float, to_ms: float) -> Span:
@@ -73,125 +83,91 @@ def window_of(run: Run, from_ms: float, to_ms: float) -> Span:
     return begin_ms, end_ms
 
 
-# ---- the figure
-
-
-def traces() -> Iterator[Any]:
-    """From the bottom: the lanes, the causal cones on them, the messages, and the points with hover
-    texts.
-    """
-    quiet = {"mode": "lines", "hoverinfo": "skip"}
-    yield go.Scatter(name="lanes", line={"color": FAINT, "width": 2}, **quiet)
-    yield go.Scatter(name="past lanes", line={"color": BLUE, "width": 5}, **quiet)
-    yield go.Scatter(name="future lanes", line={"color": ORANGE, "width": 5}, **quiet)
-    yield go.Scatter(name="others", line={"color": GREY, "width": 1}, **quiet)
-    yield go.Scatter(name="past", line={"color": BLUE, "width": 2}, **quiet)
-    yield go.Scatter(name="future", line={"color": ORANGE, "width": 2}, **quiet)
-    yield go.Scatter(name="chosen", line={"color": PINK, "width": 4}, **quiet)
-    yield go.Scatter(
-        name="messages",
-        mode="markers",
-        hoverinfo="text",
-        marker={"color": GREY, "line": {"width": 1.2}},
-    )
-    yield go.Scatter(
-        name="events",
-        mode="markers",
-        hoverinfo="text",
-        marker={"symbol": "square", "size": 6, "color": GREY},
-    )
-
-
-def layout(scene: Scene) -> dict[str, Any]:
-    """The axes: time to the right, a lane for each server and client."""
-    return {
-        "height": 76 + LANE_PX * len(scene.lanes),
-        "margin": {"l": 52, "r": 14, "t": 40, "b": 28},
-        "xaxis": {**TIME_AXIS, "range": [scene.from_ms, scene.to_ms]},
-        "yaxis": {
-            "range": [len(scene.lanes) - 0.6, -0.4],
-            "tickvals": list(range(len(scene.lanes))),
-            "ticktext": [plain(name) for name in scene.lanes],
-            "showgrid": False,
-            "zeroline": False,
-        },
-    }
-
-
-def title(scene: Scene, to_ms: float) -> str:
-    """What the window contains, and whether it was cut short."""
-    held = f"{len(scene.flights):,} messages, {scene.from_ms:,.0f} to {scene.to_ms:,.0f} ms"
-    cut = (
-        f" · {MAX_MESSAGES} messages at most, so not up to {to_ms:,.0f} ms"
-        if scene.to_ms < to_ms
-        else ""
-    )
-    return f"{held} · ring: sent · disc: received · cross: lost · square: something else{cut}"
-
-
-MIDDLE = 0.5
-PLACES = (0.0, MIDDLE, 1.0)
-"""The points of a message with a hover text: both ends, and the middle."""
-
-
-def picture(scene: Scene, highlight: int | None) -> FigureData:
-    """The data of every trace, with one message highlighted, or none.
-
-    Raises ConfigError if the window has no such message.
-    """
-    number = as_int(highlight)
-    chosen = next((flight for flight in scene.flights if flight.id == number), None)
+def chosen_flight(scene: Scene, highlight: int | None) -> MessageFlight | None:
+    """The message with this id. Raises ConfigError if the window has none."""
+    chosen = next((flight for flight in scene.flights if flight.id == as_int(highlight)), None)
     if highlight is not None and chosen is None:
         raise ConfigError(
             f"there is no message {short_repr(highlight)} between {scene.from_ms:g} and "
             f"{scene.to_ms:g} ms; run.messages has the ids"
         )
-    cone = cone_of(scene.flights, chosen) if chosen else NOBODY
+    return chosen
+
+
+def traces(scene: Scene, chosen: MessageFlight | None) -> Iterator[go.Scatter]:
+    """From the bottom: the causal cones on the lanes, the messages, and the marks."""
     row = {name: place for place, name in enumerate(scene.lanes)}
-    window = (scene.from_ms, scene.to_ms)
-    of_group = {flight.id: group_of(flight, cone, number) for flight in scene.flights}
-    past = [(scene.from_ms, end, row[name]) for name, end in cone.past_until.items()]
-    future = [(begin, scene.to_ms, row[name]) for name, begin in cone.future_since.items()]
-    slants = {
-        name: slanted([flight for flight in scene.flights if of_group[flight.id] == name], row)
-        for name in COLOURS
-    }
-    return {
-        **slants,
-        "others": {**slants["others"], "line.color": FAINT if chosen else GREY},
-        "lanes": level([(*window, place) for place in row.values()], window),
-        "past lanes": level(past, window),
-        "future lanes": level(future, window),
-        "messages": message_points(
-            scene.flights, row, [COLOURS[of_group[flight.id]] for flight in scene.flights]
-        ),
-        "events": event_points(scene, row),
-        "layout": {},
-    }
+    if chosen:
+        cone = cone_of(scene.flights, chosen)
+        for name, end_ms in cone.past_until.items():
+            yield lane(scene.from_ms, end_ms, row[name], BLUE)
+        for name, begin_ms in cone.future_since.items():
+            yield lane(begin_ms, scene.to_ms, row[name], ORANGE)
+        related = cone.past | cone.future | {chosen.id}
+        for name, colour, width, flights in (
+            ("concurrent", FAINT, 1, [it for it in scene.flights if it.id not in related]),
+            ("causal past", BLUE, 1.5, [it for it in scene.flights if it.id in cone.past]),
+            ("causal future", ORANGE, 1.5, [it for it in scene.flights if it.id in cone.future]),
+            ("selected", PINK, 4, [chosen]),
+        ):
+            yield arrows(flights, row, width).update(name=name, line_color=colour)
+    else:
+        yield arrows(scene.flights, row, 1).update(name="message", line_color=GREY)
+    lost = [flight for flight in scene.flights if flight.why_lost]
+    yield go.Scatter(
+        name="lost",
+        mode="markers",
+        x=[flight.end_ms for flight in lost],
+        y=[height(flight, 1, row) for flight in lost],
+        marker={"symbol": "x-thin", "size": 7, "line": {"color": RED, "width": 1.5}},
+        hoverinfo="skip",
+    )
+    yield go.Scatter(
+        name="other event",
+        mode="markers",
+        x=[point.at_ms for point in scene.points],
+        y=[row[point.place] - ABOVE for point in scene.points],
+        marker={"symbol": "square", "size": 4, "color": GREY},
+        hoverinfo="text",
+        hovertext=[f"{plain(point.text)}<br>{point.at_ms:,.1f} ms" for point in scene.points],
+    )
 
 
-COLOURS = {"others": GREY, "past": BLUE, "future": ORANGE, "chosen": PINK}
+def lane(begin_ms: float, end_ms: float, row: int, colour: str) -> go.Scatter:
+    line = {"color": colour, "width": 3}
+    return go.Scatter(
+        x=[begin_ms, end_ms],
+        y=[row, row],
+        mode="lines",
+        line=line,
+        hoverinfo="skip",
+        showlegend=False,
+    )
 
 
-def group_of(flight: MessageFlight, cone: CausalCone, highlight: int | None) -> str:
-    """Whether a message is the highlighted one, or in its past or future."""
-    if flight.id == highlight:
-        return "chosen"
-    return "past" if flight.id in cone.past else "future" if flight.id in cone.future else "others"
-
-
-def level(spans: Sequence[tuple[float, float, float]], window: Span) -> Props:
-    x, y = lines(spans, window)
-    return {"x": x, "y": y}
-
-
-def slanted(flights: Sequence[MessageFlight], row: Mapping[Address, int]) -> Props:
-    """The messages' lines as one trace, with NaN between them."""
-    x = np.array([[flight.sent_ms, flight.end_ms, np.nan] for flight in flights]).ravel()
-    y = np.array(
-        [[row[flight.source], height(flight, 1, row), np.nan] for flight in flights]
-    ).ravel()
-    return {"x": x, "y": y}
+def arrows(
+    flights: Sequence[MessageFlight], row: Mapping[Address, int], width: float
+) -> go.Scatter:
+    """The messages as one trace. Each has a hover text at both ends and in the middle, and NaN
+    after it. Only one that arrived has an arrowhead.
+    """
+    points = [(flight, share) for flight in flights for share in (0, 0.5, 1, np.nan)]
+    heads = [8 + 2 * width if it.arrived and share == 1 else 0 for it, share in points]
+    return go.Scatter(
+        mode="lines+markers",
+        x=np.array([it.sent_ms * (1 - share) + it.end_ms * share for it, share in points]),
+        y=np.array([height(it, share, row) for it, share in points]),
+        line={"width": width},
+        marker={
+            "symbol": "arrow",
+            "angleref": "previous",
+            "size": heads,
+            "opacity": 1,
+            "line_width": 0,
+        },
+        hoverinfo="text",
+        hovertext=[hover_text(it) for it, _ in points],
+    )
 
 
 def height(flight: MessageFlight, share: float, row: Mapping[Address, int]) -> float:
@@ -199,43 +175,6 @@ def height(flight: MessageFlight, share: float, row: Mapping[Address, int]) -> f
     lanes.
     """
     return row[flight.source] + share * flight.way * (row[flight.target] - row[flight.source])
-
-
-def message_points(
-    flights: Sequence[MessageFlight], row: Mapping[Address, int], colours: Sequence[str]
-) -> Props:
-    """Three points for each message: a ring where it was sent, an invisible one in the middle, and
-    how it ended.
-    """
-    points = [(flight, share) for flight in flights for share in PLACES]
-    drawn = [colour for colour in colours for _ in PLACES]
-    seen = [share != MIDDLE for _, share in points]
-    return {
-        "x": np.array(
-            [flight.sent_ms + share * (flight.end_ms - flight.sent_ms) for flight, share in points]
-        ),
-        "y": np.array([height(flight, share, row) for flight, share in points]),
-        "hovertext": [hover_text(flight) for flight, _ in points],
-        "marker.symbol": [
-            end_symbol(flight) if share == 1 else "circle-open" for flight, share in points
-        ],
-        "marker.size": np.where(seen, 7, 12),
-        "marker.opacity": np.where(seen, 1.0, 0.0),
-        "marker.color": [
-            RED if flight.why_lost and share == 1 else colour
-            for (flight, share), colour in zip(points, drawn, strict=True)
-        ],
-        "marker.line.color": [
-            RED if flight.why_lost and share == 1 else colour
-            for (flight, share), colour in zip(points, drawn, strict=True)
-        ],
-    }
-
-
-def end_symbol(flight: MessageFlight) -> str:
-    if flight.why_lost:
-        return "x-thin"
-    return "circle" if flight.arrived else "triangle-right-open"
 
 
 def hover_text(flight: MessageFlight) -> str:
@@ -251,12 +190,3 @@ def hover_text(flight: MessageFlight) -> str:
     return "<br>".join(
         plain(text) for text in (flight.text, flown, how, f"message {flight.id}") if text
     )
-
-
-def event_points(scene: Scene, row: Mapping[Address, int]) -> Props:
-    """Other events, a little above their lane, where no message ends."""
-    return {
-        "x": np.array([point.at_ms for point in scene.points]),
-        "y": np.array([row[point.place] - ABOVE for point in scene.points]),
-        "hovertext": [f"{plain(point.text)}<br>{point.at_ms:,.1f} ms" for point in scene.points],
-    }

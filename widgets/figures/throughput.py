@@ -5,9 +5,13 @@ import pandas as pd
 import plotly.graph_objects as go
 
 from raftcore.trace.run import Run
+from widgets.figures.background import background_of, fault_bars
 from widgets.figures.canvas import (
+    BARS,
     BLUE,
     FAINT,
+    GREY,
+    LEGEND,
     RED,
     TIME_AXIS,
     Figure,
@@ -28,8 +32,8 @@ def throughput(run: Run) -> Figure:
     """Commands per simulated second over the run: those that were answered, and above them those
     that clients gave up.
 
-    Shaded: no leader could reach a majority; the hover text says since when and why. Bounded: 120
-    steps, and the 60 longest outages.
+    Red bands are faults. In grey ones no leader could reach a majority; the hover text says since
+    when and why. Bounded: 120 steps, and the 60 longest outages.
     """
     recording = recorded(run)
     operations = recording.operations
@@ -47,14 +51,18 @@ def throughput(run: Run) -> Figure:
     ]
     mean = (~unknown).sum() / (run.now_ms / 1_000)
     bands = outage_bands(recording.outages, run.now_ms)
+    top = max(float((answered + given_up).max()), 1.0)
+    window, names = (0, run.now_ms), (1.26 * top, 1.12 * top)
     return canvas(
-        [*traces, causes(bands, float((answered + given_up).max()))],
-        f"Commands answered a second (mean {mean:,.1f}) · shaded: no leader that a majority follows"
-        + (" · red: given up" * bool(unknown.any())),
-        height=260,
+        [*fault_bars(background_of(run).faults, window, names, 0), *traces, causes(bands, top)],
+        f"Throughput: {mean:,.1f} answers a second on average",
+        height=300,
+        showlegend=True,
+        legend={**LEGEND, "traceorder": "normal"},
         shapes=[shade(begin, end) for begin, end, _ in bands],
-        xaxis={**TIME_AXIS, "range": [0, run.now_ms]},
-        yaxis={"rangemode": "tozero"},
+        xaxis={**TIME_AXIS, "range": window},
+        yaxis={"title": "commands a second", "range": [0, names[0]]},
+        **BARS,
     )
 
 
@@ -79,18 +87,19 @@ def steps(name: str, edges: Numbers, rates: Numbers, colour: str, down_to: str) 
 
 
 def shade(begin: float, end: float) -> dict[str, object]:
-    place = {"type": "rect", "xref": "x", "x0": begin, "x1": end, "yref": "paper", "y0": 0, "y1": 1}
-    return {**place, "fillcolor": FAINT, "line": {"width": 0}, "layer": "below"}
+    """It ends below the names of the faults."""
+    place = {"xref": "x", "x0": begin, "x1": end, "yref": "paper", "y0": 0, "y1": 0.88}
+    return {**place, "type": "rect", "fillcolor": FAINT, "line": {"width": 0}, "layer": "below"}
 
 
 def causes(bands: list[tuple[float, float, str]], top: float) -> go.Scatter:
     """A marker above each outage, with its cause."""
     return go.Scatter(
-        name="outages",
+        name="no leader with a majority",
         x=[(begin + end) / 2 for begin, end, _ in bands],
-        y=[top * 1.04] * len(bands),
+        y=[top * 1.06] * len(bands),
         mode="markers",
-        marker={"symbol": "triangle-down", "size": 8, "color": RED},
+        marker={"symbol": "triangle-down", "size": 9, "color": GREY},
         hoverinfo="text",
         hovertext=[
             f"no leader, {period(begin, end)}<br>{plain(cause)}" for begin, end, cause in bands

@@ -1,20 +1,43 @@
 """The timeline of a whole run as a plotly figure, made of the same shapes as the lab's."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
+from math import inf
+from operator import itemgetter
 
 import numpy as np
 import plotly.graph_objects as go
+from msgspec.structs import replace
 
 from raftcore.trace.run import Run
-from raftcore.vocabulary.basic_types import ServerId, Term
-from widgets.figures.canvas import CLEAR, GREY, RED, TIME_AXIS, Figure, canvas, plain
+from raftcore.vocabulary.basic_types import Term
+from widgets.figures.canvas import (
+    BAR_LABEL,
+    BARS,
+    CLEAR,
+    FAINT,
+    GREY,
+    LEGEND,
+    RED,
+    TIME_AXIS,
+    Figure,
+    Props,
+    canvas,
+    plain,
+)
 from widgets.palette import server_colour, term_colours
-from widgets.timeline.drawing import LOOKS, Bar, Drawing, Point, draw
-from widgets.timeline.series import Step, series_of
+from widgets.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title
+from widgets.timeline.series import Operation, Step, TimelineSeries, series_of
 
-SYMBOLS = {"disc": "circle", "cross": "x-thin", "diamond": "diamond-open"}
-COMMITS_PX = 150
-STRETCH = 1.6
+OUTCOMES = {True: "answered", False: "failed", None: "given up"}
+MARKERS = {
+    "answered": {"size": 4, "color": GREY},
+    "failed": {"size": 7, "color": RED, "symbol": "x"},
+    "given up": {"size": 7, "color": RED, "symbol": "diamond-open"},
+    "waiting": {"size": 7, "color": GREY, "symbol": "circle-open"},
+}
+PANEL_PX, GAP_PX = 120, 16
+STRETCH = 1.9
 """The figure is so much higher than the lab's timeline: plotly writes no text into a bar of 13
 pixels.
 """
@@ -24,8 +47,8 @@ NARROW = 0.2
 
 
 def timeline(run: Run) -> Figure:
-    """Who led in which term, what was broken, what clients asked for, and the commit index, in
-    simulated milliseconds.
+    """Who led in which term, what was broken, the commit indexes, and how long clients waited from
+    sending a command to its answer, in simulated milliseconds.
 
     Bounded: at most 1,000 bands of each server, beginning with the first that is kept; 2,000 steps
     of each commit index; 1,000 operations, and of more every other one.
@@ -33,44 +56,49 @@ def timeline(run: Run) -> Figure:
     series = series_of(run)
     drawing = draw(series)
     end_ms = run.now_ms or 1.0
-    traces = [
-        bar_trace(drawing.bars, end_ms),
-        *(
-            commit_trace(name, place, list(it.commits.steps), end_ms)
-            for place, (name, it) in enumerate(series.servers.items())
-        ),
-        point_trace(drawing.points),
+    operations = list(series.operations())
+    # a panel replaces the lab's lane of the clients, which is too low for a busy run
+    lanes_end = drawing.height - CLIENTS
+    names, middles = zip(*(lane for lane in drawing.lanes if lane[1] < lanes_end), strict=True)
+    panels = ["commit index", *["client's wait, ms"] * bool(operations)]
+    height = STRETCH * lanes_end + len(panels) * (GAP_PX + PANEL_PX)
+    bars = [
+        replace(bar, height=height / STRETCH) if bar.look == "fault" else bar
+        for bar in drawing.bars
+        if bar.top < lanes_end
     ]
-    return canvas(traces, "", barmode="overlay", **layout(drawing, end_ms))
-
-
-def layout(drawing: Drawing, end_ms: float) -> dict[str, object]:
-    """Time to the right, and pixels from the top, with the names of the lanes.
-
-    Below them is the axis of the commit index.
-    """
-    names, middles = zip(*drawing.lanes, strict=True)
-    still = {"fixedrange": True, "showgrid": False, "zeroline": False, "ticks": ""}
-    height = STRETCH * drawing.height + COMMITS_PX
-    lanes = {"range": [drawing.height, 0], "domain": [COMMITS_PX / height, 1]}
-    return {
-        "height": height + 32,
-        "margin": {"l": 64, "r": 14, "t": 8, "b": 24},
-        # a label that does not fit its bar is left out
-        "uniformtext": {"minsize": 11, "mode": "hide"},
-        "xaxis": {**TIME_AXIS, "range": [0, end_ms], "anchor": "y2"},
-        "yaxis": {
-            **still,
-            **lanes,
+    figure = canvas(
+        [
+            bar_trace(bars, end_ms),
+            point_trace(point for point in drawing.points if point.y < lanes_end),
+            *commit_traces(series, end_ms),
+            *wait_traces(operations, end_ms),
+        ],
+        "",
+        height=height + 80,
+        margin={"t": 8, "b": 72},
+        showlegend=True,
+        legend=LEGEND,
+        xaxis={**TIME_AXIS, "range": [0, end_ms]},
+        # pixels of the lab's timeline; it lies behind the panels too, and so do the faults
+        yaxis={
+            "range": [height / STRETCH, 0],
+            "fixedrange": True,
+            "showgrid": False,
             "tickvals": middles,
             "ticktext": [plain(name) for name in names],
         },
-        "yaxis2": {
-            "title": {"text": "commit index"},
-            "domain": [0, 0.92 * COMMITS_PX / height],
+        **BARS,
+    )
+    for place, title in enumerate(panels):
+        foot = (len(panels) - 1 - place) * (GAP_PX + PANEL_PX)
+        domain = [foot / height, (foot + PANEL_PX) / height]
+        figure.layout[f"yaxis{place + 2}"] = {
+            "title": title,
+            "domain": domain,
             "rangemode": "tozero",
-        },
-    }
+        }
+    return figure
 
 
 def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:
@@ -104,36 +132,33 @@ def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:
             plain(label_of(bar, width > NARROW * end_ms))
             for bar, width in zip(shown, widths, strict=True)
         ],
-        textposition="inside",
-        insidetextanchor="start",
-        textangle=0,
         textfont={
             "color": [colour(ink, bar.term) for bar, (_, ink) in zip(shown, paints, strict=True)]
         },
-        hoverinfo="text",
         hovertext=[hover_text(bar.title) for bar in shown],
+        showlegend=False,
+        **BAR_LABEL,
     )
 
 
 def label_of(bar: Bar, wide: bool) -> str:
-    return bar.labels[0 if wide else -1] if bar.labels else ""
+    label = bar.labels[0 if wide else -1] if bar.labels else ""
+    return f"  {label}" if bar.look == "crashed" else label  # clear of the cross
 
 
 def point_trace(points: Iterable[Point]) -> go.Scatter:
-    """Crashes, outcomes, snapshots and transfers."""
+    """Crashes, snapshots and transfers."""
     shown = list(points)
     colours = [RED if point.look == "cross" else GREY for point in shown]
     return go.Scatter(
         name="points",
+        showlegend=False,
         mode="markers",
         x=np.array([point.at_ms for point in shown]),
         y=np.array([point.y for point in shown]),
         marker={
             "size": 7,
-            "symbol": [
-                "circle-open" if point.look == "ring" else SYMBOLS.get(point.glyph, point.glyph)
-                for point in shown
-            ],
+            "symbol": ["x-thin" if point.glyph == "cross" else point.glyph for point in shown],
             "color": colours,
             "line": {"color": colours, "width": 1.5},
         },
@@ -142,18 +167,63 @@ def point_trace(points: Iterable[Point]) -> go.Scatter:
     )
 
 
-def commit_trace(server: ServerId, position: int, steps: list[Step], end_ms: float) -> go.Scatter:
-    """A server's commit index, with a gap while it is down."""
+def commit_traces(series: TimelineSeries, end_ms: float) -> Iterator[go.Scatter]:
+    """Each server's commit index, with a gap while it is down.
+
+    The highest so far lies on top, so servers that agree do not blend, and one that lags shows.
+    """
+    lines = {name: list(server.commits.steps) for name, server in series.servers.items()}
+    highest = [(0.0, 0)]
+    for at_ms, index in sorted(chain(*lines.values()), key=itemgetter(0)):
+        if index is not None and index > highest[-1][1]:
+            highest.append((at_ms, index))
+    for place, (name, steps) in enumerate(lines.items()):
+        yield commit_trace(name, steps, end_ms, {"color": server_colour(place), "width": 1.5})
+    yield commit_trace("committed", highest, end_ms, {"color": GREY, "width": 3.5})
+
+
+def commit_trace(name: str, steps: Sequence[Step], end_ms: float, line: Props) -> go.Scatter:
     times, indexes = zip(*steps, (end_ms, steps[-1][1]), strict=True)
     return go.Scatter(
-        name=server,
+        name=name,
         mode="lines",
         yaxis="y2",
-        line={"shape": "hv", "width": 1.5, "color": server_colour(position)},
+        line={"shape": "hv", **line},
         x=np.array(times),
         y=np.array(indexes, dtype=float),
-        hovertemplate=f"{plain(server)} has committed %{{y:,}}<br>%{{x:,.0f}} ms<extra></extra>",
+        hovertemplate=f"{plain(name)}: commit index %{{y:,}}<br>%{{x:,.0f}} ms<extra></extra>",
     )
+
+
+def wait_traces(operations: list[Operation], end_ms: float) -> Iterator[go.Scatter]:
+    """A line for each command, which rises while its client waits, and its outcome at the top."""
+    outcomes: dict[str, list[Operation]] = {}
+    for it in operations:
+        outcomes.setdefault("waiting" if it.end_ms == inf else OUTCOMES[it.ok], []).append(it)
+    for name, shown in outcomes.items():
+        begins = np.array([it.begin_ms for it in shown])
+        ends = np.minimum([it.end_ms for it in shown], end_ms)
+        gaps = np.full(len(shown), np.nan)
+        yield go.Scatter(
+            mode="lines",
+            yaxis="y3",
+            x=np.column_stack([begins, ends, gaps]).ravel(),
+            y=np.column_stack([0 * begins, ends - begins, gaps]).ravel(),
+            line={"color": FAINT, "width": 1},
+            hoverinfo="skip",
+            showlegend=False,
+        )
+        yield go.Scatter(
+            name=name,
+            mode="markers",
+            yaxis="y3",
+            x=ends,
+            y=ends - begins,
+            marker=MARKERS[name],
+            cliponaxis=False,
+            hoverinfo="text",
+            hovertext=[hover_text(operation_title(it)) for it in shown],
+        )
 
 
 def hover_text(title: str) -> str:

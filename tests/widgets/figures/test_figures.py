@@ -28,8 +28,6 @@ from widgets.palette import term_colours
 from widgets.timeline.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 from widgets.views.space_time.scene import BEFORE, MAX_MESSAGES, MessageFlight, scene_of
 
-CLEAR = "rgba(0, 0, 0, 0)"
-
 OF_CAMPAIGNS = {"distributions", "sweep"}
 FUNCTIONS = [
     name
@@ -107,7 +105,7 @@ def test_an_empty_run_has_figures(draw):
 @pytest.mark.slow
 @pytest.mark.parametrize("draw", FIGURES, ids=NAMES)
 def test_a_figure_does_not_grow_with_the_run(draw):
-    assert points(draw(long_run())) < 12_000
+    assert points(draw(long_run())) < 14_000
 
 
 @cache
@@ -156,6 +154,22 @@ def test_the_timeline_marks_crashes_and_names_faults():
     ]
     assert crashes == [event.at_ms for event in of(Crashed)]
     assert "partition S1 S2 S3 | S4 S5" in list(trace(figure, "bars").text)
+
+
+def test_the_timeline_shows_each_answer_at_the_height_of_its_wait():
+    dots = trace(timeline(recorded()), "answered")
+    answered = recorded().operations.query("outcome == 'ok'").sort_values("returned_at_ms")
+    assert list(dots.x) == list(answered["returned_at_ms"])
+    assert list(dots.y) == pytest.approx(
+        list(answered["returned_at_ms"] - answered["called_at_ms"])
+    )
+
+
+@pytest.mark.parametrize("draw", [*FIGURES[2:], figures.history_figure])
+def test_the_caption_fits_beside_a_docked_lab(draw):
+    title = draw(recorded()).layout.title
+    assert len(title.text) <= 60
+    assert all(len(line) <= 80 for line in title.subtitle.text.split("<br>"))
 
 
 def test_the_series_of_a_whole_run_keeps_the_latest_bands_and_knows_since_when():
@@ -235,7 +249,7 @@ def test_the_histogram_counts_every_answer_and_the_distribution_gives_its_percen
     assert (curve.y[0], curve.y[-1]) == (waited[0], waited[-1])
     assert set(curve.y) <= set(waited)
     median = float(np.percentile(waited, 50, method="inverted_cdf"))
-    assert f"median {median:,.1f} ms" in figure.layout.title.text
+    assert f"median {median:,.1f} ms" in figure.layout.title.subtitle.text
     assert min(y for x, y in zip(curve.x, curve.y, strict=True) if x >= -np.log10(0.5)) >= median
 
 
@@ -248,7 +262,7 @@ def test_the_throughput_over_all_steps_is_the_number_of_answers():
     assert total == pytest.approx(sum(event.ok is not None for event in of(Completed)))
     outages = recorded().outages
     assert sorted(shape.x0 for shape in figure.layout.shapes) == sorted(outages["from_ms"])
-    assert len(trace(figure, "outages").hovertext) == len(outages)
+    assert len(trace(figure, "no leader with a majority").hovertext) == len(outages)
 
 
 # ---- messages
@@ -256,7 +270,7 @@ def test_the_throughput_over_all_steps_is_the_number_of_answers():
 
 def test_the_matrix_counts_every_message_once_and_the_share_that_was_lost():
     figure = message_matrix(recorded())
-    sent, dropped = trace(figure, "sent"), trace(figure, "dropped")
+    sent, dropped = trace(figure, "sent"), trace(figure, "% dropped")
     assert np.nansum(sent.z) == len(of(MessageSent))
     pair = sum(event.source == "S1" and event.target == "S5" for event in of(MessageSent))
     assert sent.z[0][4] == pair
@@ -269,7 +283,7 @@ def test_the_matrix_counts_every_message_once_and_the_share_that_was_lost():
     assert lost > 0
     assert dropped.z[0][4] == pytest.approx(100 * lost / ended)
     assert np.isnan(sent.z[0][0])
-    assert dropped.text[0][1] == "0 %"
+    assert dropped.text[0][1] == "0"
 
 
 def test_the_diagram_draws_each_message_of_the_window_from_sender_to_receiver():
@@ -277,27 +291,20 @@ def test_the_diagram_draws_each_message_of_the_window_from_sender_to_receiver():
     within = [event for event in of(MessageSent) if 1_500 < event.at_ms <= 1_800]
     scene = scene_of(recorded().trace, recorded().server_ids, 1_500, 1_800)
     assert {event.id for event in within} <= {flight.id for flight in scene.flights}
-    lines = trace(figure, "others")
-    drawn = set(zip(lines.x[::3], lines.x[1::3], lines.y[::3], lines.y[1::3], strict=True))
+    lines = trace(figure, "message")
+    drawn = set(zip(lines.x[::4], lines.x[2::4], lines.y[::4], lines.y[2::4], strict=True))
     row = {name: place for place, name in enumerate(scene.lanes)}
     arrived = [flight for flight in scene.flights if flight.arrived]
     assert len(arrived) > 30
     for flight in arrived:
         assert (flight.sent_ms, flight.end_ms, row[flight.source], row[flight.target]) in drawn
-    assert any(
-        "message" in text and "AppendEntries" in text
-        for text in trace(figure, "messages").hovertext
-    )
+    assert any("message" in text and "AppendEntries" in text for text in lines.hovertext)
 
 
 def test_a_lost_message_ends_with_a_cross():
     lost = of(MessageDropped)[0]
     figure = space_time(recorded(), lost.at_ms - 50, lost.at_ms + 1)
-    ends = trace(figure, "messages")
-    crosses = [
-        x for x, symbol in zip(ends.x, ends.marker.symbol, strict=True) if symbol == "x-thin"
-    ]
-    assert lost.at_ms in crosses
+    assert lost.at_ms in trace(figure, "lost").x
 
 
 def test_a_message_that_was_held_ends_when_it_is_released():
@@ -331,9 +338,9 @@ def test_a_highlighted_message_has_its_causal_past_and_future_in_colours():
     figure = space_time(recorded(), asked.at_ms - 60, asked.at_ms + 100, highlight=asked.id)
     chosen = next(flight for flight in scene.flights if flight.id == asked.id)
     cone = cone_of(scene.flights, chosen)
-    assert len(trace(figure, "chosen").x) == 3
-    assert len(trace(figure, "past").x) == 3 * len(cone.past)
-    assert len(trace(figure, "future").x) == 3 * len(cone.future)
+    assert len(trace(figure, "selected").x) == 4
+    assert len(trace(figure, "causal past").x) == 4 * len(cone.past)
+    assert len(trace(figure, "causal future").x) == 4 * len(cone.future)
     assert cone.future
     assert all(
         flight.sent_ms >= chosen.end_ms for flight in scene.flights if flight.id in cone.future
@@ -349,7 +356,7 @@ def test_a_window_with_too_many_messages_ends_early_and_says_so():
     ]
     assert figure.layout.title.text.startswith(f"{MAX_MESSAGES} messages")
     assert figure.layout.xaxis.range[1] <= sent[MAX_MESSAGES]
-    assert "not up to 60,000 ms" in figure.layout.title.text
+    assert "not up to 60,000 ms" in figure.layout.title.subtitle.text
 
 
 @pytest.mark.parametrize(
@@ -428,4 +435,4 @@ def test_commands_that_were_not_sent_have_no_answer_and_have_not_ended():
     cluster.run_for(10)
     assert throughput(cluster).layout.annotations[0].text == "No command ended in this run."
     cluster.run_until(lambda view: bool(view.completed))
-    assert latency(cluster).layout.title.text.endswith("2 without an answer")
+    assert "2 without an answer" in latency(cluster).layout.title.subtitle.text

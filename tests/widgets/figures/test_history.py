@@ -89,9 +89,8 @@ def test_the_contradicting_operation_is_red_and_those_without_a_place_are_pale()
     assert [colour == RED for colour in bars.marker.color] == [False, True, False]
     assert list(bars.marker.opacity) == [1.0, 1.0, PALE]
     assert list(traces(figure)["moments"].text) == ["1"]
-    assert "Not linearizable: C2 GET x → absent contradicts" in figure.layout.title.text.replace(
-        "<br>", " "
-    )
+    assert "Not linearizable" in figure.layout.title.text
+    assert "C2 GET x → absent contradicts" in figure.layout.title.subtitle.text
     assert figure.layout.xaxis.title.text == "line"
 
 

@@ -27,7 +27,7 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     page = opened(notebook, DOCKED, "LivePlot(cluster)")
     plot = page.locator(".rl-live-plot")
     expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
-    plot.locator(".barlayer .point").first.hover(force=True)
+    plot.locator(".x2y2 .barlayer .point").first.hover(force=True)
     expect(plot.locator(".hoverlayer")).to_contain_text("S1, index 1, term 1", timeout=LIMIT_MS)
 
     area = plot.locator(".xy > .nsewdrag").bounding_box()
@@ -42,7 +42,7 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     wait_until(
         page,
         lambda: (
-            plot.get_by_role("figure").evaluate("(figure) => figure._fullData.at(-1).x.at(-1)")
+            plot.get_by_role("figure").evaluate("(figure) => figure._fullData.at(-1).x[0]")
             > 2_020
         ),
     )

@@ -10,7 +10,9 @@ export a notebook as HTML, run it with `plotly.io.renderers.default = "plotly_mi
 
 from widgets.figures.campaigns import distributions, sweep
 from widgets.figures.canvas import TEMPLATE
+from widgets.figures.commit_index import commit_index
 from widgets.figures.history import history_figure
+from widgets.figures.kv_store import kv_store
 from widgets.figures.latency import latency
 from widgets.figures.log_grid import log_grid
 from widgets.figures.message_matrix import message_matrix
@@ -20,8 +22,10 @@ from widgets.figures.timeline import timeline
 
 __all__ = [
     "TEMPLATE",
+    "commit_index",
     "distributions",
     "history_figure",
+    "kv_store",
     "latency",
     "log_grid",
     "message_matrix",

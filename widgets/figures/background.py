@@ -1,5 +1,7 @@
 """Who led when, and what was wrong when: the background of a figure of clients' operations."""
 
+from typing import TypeVar
+
 import plotly.graph_objects as go
 from msgspec import Struct
 
@@ -18,6 +20,9 @@ class LeadershipPeriod(Struct, frozen=True):
     end_ms: float
     server: ServerId
     term: Term
+
+
+Period = TypeVar("Period", LeadershipPeriod, Fault)
 
 
 class Background(Struct, frozen=True):
@@ -40,7 +45,7 @@ def background_of(run: Run) -> Background:
     """The leaders and the faults of a whole run."""
     series = series_of(run)
     return Background(
-        run.now_ms, tuple(series.faults.bands), _lanes(leadership_periods(series)), run.trace
+        run.now_ms, tuple(series.faults.bands), in_lanes(leadership_periods(series)), run.trace
     )
 
 
@@ -93,9 +98,9 @@ def leadership_periods(series: TimelineSeries) -> list[LeadershipPeriod]:
     return sorted(periods.values(), key=lambda period: period.begin_ms)
 
 
-def _lanes(periods: list[LeadershipPeriod]) -> tuple[tuple[LeadershipPeriod, ...], ...]:
+def in_lanes(periods: list[Period]) -> tuple[tuple[Period, ...], ...]:
     """Each period in the first lane that is free."""
-    lanes: list[list[LeadershipPeriod]] = []
+    lanes: list[list[Period]] = []
     for period in periods:
         free = next((lane for lane in lanes if lane[-1].end_ms <= period.begin_ms), None)
         if free is None:

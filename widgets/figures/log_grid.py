@@ -1,239 +1,188 @@
 """The logs of all servers at one moment."""
 
-from collections.abc import Iterator, Sequence
-from typing import Any
+from collections.abc import Iterator
 
-import numpy as np
-import plotly.graph_objects as go
+import pandas as pd
+from msgspec import Struct
 
-from raftcore.trace.run import Run, require_run
-from raftcore.vocabulary.basic_types import Index
+from raftcore.trace.run import Run
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
-from widgets.figures.canvas import CLEAR, GREY, Figure, canvas, plain
+from widgets.figures.canvas import GREY, Figure, Span, plain
+from widgets.figures.panels import (
+    SHADE,
+    Box,
+    Drawing,
+    Panel,
+    Trace,
+    boxes,
+    cell_table,
+    pale,
+    server_rows,
+    static_figure,
+)
 from widgets.palette import term_colours
-from widgets.text.format import clip
-from widgets.views.log.log_grid import log_state
-from widgets.views.log.state import LogRowState, LogState
+from widgets.play.frame import Frame
+from widgets.text.commands import command_label
+from widgets.text.format import LONGEST, clip
 
-COLUMNS = 14
-FITS = 8  # characters in a cell
-HIGH, WIDE = 0.64, 0.92  # of a row, and of a column
+FEWEST_COLUMNS, COLUMNS = 8, 12
+ROW_PX = 29
+HALF_WIDTH, HALF_HEIGHT = 0.47, 0.45  # of a cell, in columns and rows
+STATES = {
+    True: "committed",
+    False: "not known to be committed",
+    None: "a crashed server does not know what is committed",
+}
 
 
 def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = None) -> Figure:
-    """The logs at `at_ms` (simulated milliseconds), or at the end: 14 entries from `from_index` on,
+    """The logs at `at_ms` (simulated milliseconds), or at the end: 12 entries from `from_index` on,
     or the last ones.
 
-    Colour: term. Dashed: not known to be committed; a crashed server is shown as it was. Bar: the
-    commit index. Hatched:
-    compacted into the snapshot (§7). Raises ConfigError for an invalid time or index.
+    A cell has the entry's term, and below it the command if that fits; point at it for all of it.
+    Colour: term. Filled: the server knows that the entry is committed. Dashed: it does not. Pale
+    without a border: the server is crashed. Raises ConfigError for an invalid time or index.
     """
-    require_run(run)
     first = None if from_index is None else as_int(from_index)
     if first is None and from_index is not None:
         raise ConfigError(
             f"from_index={short_repr(from_index)} is not an index of a log; the first entry is 1"
         )
-    view = run.view if at_ms is None else run.trace.view_at(at_ms)
-    picture = log_state(view, first, columns=COLUMNS)
-    rows = list(enumerate(picture["servers"]))
-    shown = [cell for row, server in rows for cell in cells(row, server, picture)]
-    traces = [
-        entries(shown),
-        outlines([cell for cell in shown if cell["solid"]], "committed", "solid"),
-        outlines([cell for cell in shown if not cell["solid"]], "open", "dash"),
-        snapshots(rows, picture["first"]),
-        commit_marks(rows, picture),
-        progress(rows, picture),
-    ]
-    left = picture["first"] - (2.2 if any(server["snapshot"] for _, server in rows) else 0.6)
-    still = {"showgrid": False, "zeroline": False}
-    return canvas(
-        traces,
-        (
-            f"Logs at {view.at_ms:,.0f} ms · colour: term · dashed: "
-            "not known to be committed · bar: commit index"
-        ),
-        height=66 + 60 * len(rows),
-        barmode="overlay",
-        uniformtext={"minsize": 11, "mode": "hide"},
-        margin={"l": 128, "r": 14, "t": 54, "b": 8},
-        xaxis={
-            **still,
-            "side": "top",
-            "range": [left, picture["first"] + COLUMNS - 0.4],
-            "dtick": 1,
-            "tickformat": ",d",
-        },
-        yaxis={
-            **still,
-            "range": [len(rows) - 0.4, -0.5],
-            "tickvals": [row for row, _ in rows],
-            "ticktext": [heading(server) for _, server in rows],
-        },
-    )
+    return static_figure(Logs(first), run, at_ms)
 
 
-def heading(server: LogRowState) -> str:
-    """A server's name, role and term."""
-    if not server["alive"]:
-        return f"<b>{plain(server['id'])}</b> {'halted' if server['halted'] else 'crashed'}"
-    return f"<b>{plain(server['id'])}</b> {server['role']} · {server['term']}"
+class LogCell(Struct, frozen=True):
+    """An entry of a server.
+
+    committed: whether this server knows it to be committed; None while it is crashed.
+    """
+
+    server: ServerId
+    index: Index
+    term: Term
+    command: str
+    committed: bool | None
 
 
-def cells(row: int, server: LogRowState, picture: LogState) -> Iterator[dict[str, Any]]:
-    """The entries of a row."""
-    for index, number in enumerate(server["cells"], server["first"]):
-        term, brief, full, kind = picture["entries"][number]
-        yield {
-            "row": row,
-            "index": index,
-            "term": term,
-            "brief": kind if kind == "session" else clip(brief, FITS),
-            "full": full,
-            "solid": index <= server["commit"],
-            "server": server["id"],
-        }
+class Logs(Panel):
+    """A row of entries for each server, from the index `first` on, or up to the last one."""
 
+    name, number = "logs", "2"
 
-def entries(shown: Sequence[dict[str, Any]]) -> Any:
-    colours = [term_colours(cell["term"]) for cell in shown]
-    return go.Bar(
-        name="entries",
-        orientation="h",
-        base=np.array([cell["index"] - WIDE / 2 for cell in shown]),
-        x=np.full(len(shown), WIDE),
-        y=np.array([cell["row"] for cell in shown]),
-        width=HIGH,
-        marker={
-            "color": [
-                fill if cell["solid"] else pale(fill)
-                for cell, (fill, _) in zip(shown, colours, strict=True)
-            ],
-            "line": {"width": 0},
-        },
-        text=[f"<b>{cell['term']}</b><br>{plain(cell['brief'])}" for cell in shown],
-        textposition="inside",
-        insidetextanchor="middle",
-        textangle=0,
-        textfont={
-            "color": [
-                ink if cell["solid"] else GREY
-                for cell, (_, ink) in zip(shown, colours, strict=True)
-            ]
-        },
-        hoverinfo="text",
-        hovertext=[
-            f"{plain(cell['server'])} {cell['index']}: {plain(cell['full'])}<br>{commit_text(cell)}"
-            for cell in shown
-        ],
-    )
+    def __init__(self, first: Index | None = None) -> None:
+        self._first = first
 
-
-def commit_text(cell: dict[str, Any]) -> str:
-    return "committed" if cell["solid"] else "not known to be committed"
-
-
-def pale(colour: str) -> str:
-    red, green, blue = (int(colour[place : place + 2], 16) for place in (1, 3, 5))
-    return f"rgba({red}, {green}, {blue}, 0.22)"
-
-
-def outlines(shown: Sequence[dict[str, Any]], name: str, dash: str) -> Any:
-    """The borders of these cells as one trace, with NaN between them."""
-    half, tall = WIDE / 2, HIGH / 2
-    middle = np.array([[cell["index"], cell["row"]] for cell in shown], dtype=float).reshape(
-        -1, 1, 2
-    )
-    corners = np.array(
-        [
-            [-half, -tall],
-            [half, -tall],
-            [half, tall],
-            [-half, tall],
-            [-half, -tall],
-            [np.nan, np.nan],
+    def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
+        view = frame.view
+        servers, columns = list(view.servers.values()), self._columns(view)
+        rows = list(view.servers)
+        cells = [(rows.index(cell.server), cell) for cell in _cells(view, columns)]
+        entries = [_entry(row, cell) for row, cell in cells]
+        # Plotly keeps a margin around a text, so these invisible boxes are larger than the cells.
+        commands = [
+            Box(
+                row + 0.2,
+                it.index - 0.56,
+                it.index + 0.56,
+                plain(clip(it.command, 16)),
+                ink=box.ink,
+            )
+            for (row, it), box in zip(cells, entries, strict=True)
         ]
-    )
-    x, y = (middle + corners).reshape(-1, 2).T
-    return go.Scatter(
-        name=name,
-        x=x,
-        y=y,
-        mode="lines",
-        line={"color": GREY, "width": 1.6, "dash": dash},
-        hoverinfo="skip",
-    )
+        notes = [box for row, server in enumerate(servers) for box in _notes(row, server, columns)]
+        ticks = columns[:: 1 if columns.stop <= 1_000 else 3]
+        return Drawing(
+            title="<b>Logs</b>   dashed: not known to be committed",
+            height_px=ROW_PX * len(rows),
+            traces=[
+                boxes("entries", entries, 2 * HALF_HEIGHT, constraintext="none"),
+                boxes("commands", commands, 1.5, hoverinfo="skip"),
+                boxes("log notes", notes, 2 * HALF_HEIGHT),
+                _dashes([(row, cell.index) for row, cell in cells if cell.committed is False]),
+            ],
+            xaxis={
+                "range": [columns.start - 0.56, columns.stop - 0.44],
+                "tickvals": list(ticks),
+                "tickformat": ",d",
+            },
+            yaxis=server_rows([_heading(server) for server in servers]),
+        )
+
+    def table(self, view: ClusterView) -> pd.DataFrame:
+        types = {
+            "server": "string",
+            "index": "Int64",
+            "term": "Int64",
+            "command": "string",
+            "committed": "boolean",
+        }
+        return cell_table(view, _cells(view, self._columns(view)), types)
+
+    def _columns(self, view: ClusterView) -> range:
+        end = max(server.log.last_index for server in view.servers.values())
+        first = max(1, end - COLUMNS + 1 if self._first is None else min(self._first, end))
+        return range(first, first + min(max(end - first + 1, FEWEST_COLUMNS), COLUMNS))
 
 
-def snapshots(rows: list[tuple[int, LogRowState]], first: Index) -> Any:
-    """A hatched block for what a server has compacted."""
-    shown = [
-        (row, server["snapshot"], max(first - 1, server["snapshot"]["index"]))
-        for row, server in rows
-        if server["snapshot"]
+def _cells(view: ClusterView, columns: range) -> list[LogCell]:
+    return [
+        LogCell(
+            server.id,
+            index,
+            server.log[index].term,
+            command_label(server.log[index].command, LONGEST),
+            index <= server.commit_index if server.alive else None,
+        )
+        for server in view.servers.values()
+        for index in columns
+        if server.log.base_index < index <= server.log.last_index
     ]
-    hatch = {
-        "shape": "/",
-        "size": 8,
-        "solidity": 0.2,
-        "fgcolor": GREY,
-        "bgcolor": CLEAR,
-        "fillmode": "overlay",
-    }
-    return go.Bar(
-        name="snapshots",
-        orientation="h",
-        base=np.full(len(shown), first - 2.0),
-        x=np.array([last + 0.46 - (first - 2.0) for _, _, last in shown]),
-        y=np.array([row for row, _, _ in shown]),
-        width=HIGH,
-        marker={"color": CLEAR, "line": {"width": 1, "color": GREY}, "pattern": hatch},
-        text=[f"to {snapshot['index']:,}" for _, snapshot, _ in shown],
-        textposition="inside",
-        textangle=0,
-        textfont={"color": GREY},
-        hoverinfo="text",
-        hovertext=[plain(snapshot["text"]) for _, snapshot, _ in shown],
+
+
+def _heading(server: ServerView) -> str:
+    role = "leader" if server.role is Role.LEADER else ""
+    state = role if server.alive else "halted" if server.halted else "crashed"
+    return f'{server.id}<br><span style="font-size:9px">{state}</span>' if state else server.id
+
+
+def _entry(row: int, cell: LogCell) -> Box:
+    fill, ink = term_colours(cell.term)
+    return Box(
+        row,
+        cell.index - HALF_WIDTH,
+        cell.index + HALF_WIDTH,
+        f"<b>{cell.term}</b><br>\N{NO-BREAK SPACE}",  # the second line is the command's
+        f"{cell.server}, index {cell.index:,}, term {cell.term}<br>"
+        f"{plain(cell.command)}<br>{STATES[cell.committed]}",
+        *((fill, ink) if cell.committed else (pale(fill, 0.22), GREY)),
     )
 
 
-def commit_marks(rows: list[tuple[int, LogRowState]], picture: LogState) -> Any:
-    """A bar after each running server's commit index."""
-    shown = [
-        (row, server)
-        for row, server in rows
-        if server["alive"] and picture["first"] <= server["commit"] <= picture["last"]
-    ]
-    return go.Scatter(
-        name="commit index",
-        x=np.array([server["commit"] + 0.5 for _, server in shown]),
-        y=np.array([row for row, _ in shown]),
-        mode="markers",
-        marker={"symbol": "line-ns", "size": 30, "line": {"width": 4, "color": GREY}},
-        hoverinfo="text",
-        hovertext=[
-            f"{plain(server['id'])} has committed up to {server['commit']:,}" for _, server in shown
-        ],
-    )
+def _dashes(places: list[tuple[int, Index]]) -> Trace:
+    """The borders of the cells in these rows and columns. Those of bars can't be dashed."""
+    corners = [(-1, -1), (1, -1), (1, 1), (-1, 1), (-1, -1)]
+    x, y = list[float | None](), list[float | None]()
+    for row, index in places:
+        x += [*(index + side * HALF_WIDTH for side, _ in corners), None]
+        y += [*(row + side * HALF_HEIGHT for _, side in corners), None]
+    line = {"color": GREY, "width": 1, "dash": "3px,2px"}
+    style = {"type": "scatter", "mode": "lines", "line": line, "hoverinfo": "skip"}
+    return Trace(STATES[False], style, {"x": x, "y": y})
 
 
-def progress(rows: list[tuple[int, LogRowState]], picture: LogState) -> Any:
-    """Under a follower's row: the leader's nextIndex for it."""
-    marks = [(row, server["next"]) for row, server in rows]
-    shown = [
-        (row, index)
-        for row, index in marks
-        if index is not None and picture["first"] <= index <= picture["last"]
-    ]
-    return go.Scatter(
-        name="progress",
-        x=np.array([index for _, index in shown]),
-        y=np.array([row + HIGH / 2 + 0.11 for row, _ in shown]),
-        mode="text",
-        text=["next"] * len(shown),
-        textfont={"color": GREY, "size": 11},
-        hoverinfo="skip",
-    )
+def _notes(row: int, server: ServerView, columns: range) -> Iterator[Box]:
+    """What stands in a row in place of entries: a snapshot, or where a log ends that has no entry
+    in these columns.
+    """
+    log, left = server.log, columns.start - HALF_WIDTH
+    if log.base_index >= columns.start:
+        right = min(log.base_index, columns[-1]) + HALF_WIDTH
+        hover = f"{server.id}'s snapshot, up to index {log.base_index:,}"
+        yield Box(row, left, right, "snapshot" if right - left > 1 else "…", hover, SHADE)
+    elif columns.start > max(1, log.last_index):
+        text = f"← ends at index {log.last_index:,}" if log.last_index else "empty"
+        yield Box(row, left, left + len(columns) / 2, text, f"{server.id}'s log: {text}", SHADE)

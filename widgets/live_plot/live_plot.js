@@ -11,7 +11,7 @@ const CONFIG = {
 };
 
 /**
- * After each drawing the plot rests so many times as long as that took, which leaves most of the
+ * After each drawing the plots rest so many times as long as that took, which leaves most of the
  * browser's time to the lab.
  */
 const REST_FACTOR = 6;
@@ -45,22 +45,37 @@ function reportZoom(plot, send) {
   });
 }
 
+/** @type {Set<() => void>} The drawings that are due. All plots take turns, and share the rest. */
+const due = new Set();
+let [timer, restedAt] = [0, 0];
+
+function drawNextAfterRest() {
+  clearTimeout(timer);
+  timer = window.setTimeout(() => {
+    const [draw] = due;
+    if (!draw) return;
+    due.delete(draw);
+    const began = performance.now();
+    try {
+      draw();
+    } finally {
+      restedAt = performance.now() + REST_FACTOR * (performance.now() - began);
+      drawNextAfterRest();
+    }
+  }, restedAt - performance.now());
+}
+
 /**
- * Calls `draw` once after its rest, however often `request` is called: but not out of sight, and
- * not while the person drags.
+ * Calls `draw` once in its turn, however often `request` is called or the plot's size changes: but
+ * not out of sight, and not while the person drags.
  * @param {HTMLElement} plot @param {() => void} draw
  */
 function scheduleDrawing(plot, draw) {
-  let [isVisible, isDragged, timer, restedAt] = [false, false, 0, 0];
-  const drawAndRest = () => {
-    const began = performance.now();
-    draw();
-    restedAt = performance.now() + REST_FACTOR * (performance.now() - began);
-  };
+  let [isVisible, isDragged] = [false, false];
   const request = () => {
-    clearTimeout(timer);
-    if (isVisible && !isDragged)
-      timer = window.setTimeout(drawAndRest, restedAt - performance.now());
+    if (isVisible && !isDragged) due.add(draw);
+    else due.delete(draw);
+    drawNextAfterRest();
   };
   const noteDrag = (/** @type {Event} */ event) => {
     isDragged = event.type === "pointerdown";
@@ -79,7 +94,7 @@ function scheduleDrawing(plot, draw) {
     window.addEventListener(name, noteDrag, { signal: listening.signal });
   const stop = () => {
     isVisible = false;
-    clearTimeout(timer);
+    due.delete(draw);
     sight.disconnect();
     size.disconnect();
     listening.abort();
@@ -89,11 +104,11 @@ function scheduleDrawing(plot, draw) {
 
 export default defineView("live-plot", (root, send) => {
   const moment = html("div", { class: "rl-live-plot-moment" });
-  const plot = html("div", { role: "figure", "aria-label": "live plot" });
+  const plot = html("div", { class: "rl-live-plot-figure", role: "figure", "aria-label": "live plot" });
   const problem = html("p", { class: "rl-live-plot-problem", hidden: true });
   const picture = html("img", { class: "rl-live-plot-picture", alt: "a line for each number" });
   root.append(moment, plot, problem);
-  let [latest, drawn, drawnWidth] = ["", "", 0];
+  let [latest, drawn, drawnSize] = ["", "", ""];
   /** @type {any} Other figures replace `window.Plotly`, and another copy would end the zoom. */
   let plotly;
   const drawing = scheduleDrawing(plot, () => {
@@ -102,12 +117,14 @@ export default defineView("live-plot", (root, send) => {
       if (!picture.isConnected) plot.replaceChildren(picture);
       return;
     }
-    const width = plot.clientWidth;
-    if (!plotly || !latest || (latest === drawn && width === drawnWidth)) return;
+    const size = () => `${plot.clientWidth} ${plot.clientHeight}`;
+    if (!plotly || !latest || (latest === drawn && size() === drawnSize)) return;
     const { data, layout } = JSON.parse(latest);
-    plotly.react(plot, data, { width, ...layout }, CONFIG);
+    plot.style.height = `${layout.height}px`; // it grows or shrinks if the view has a height
+    const [width, height] = [plot.clientWidth, plot.clientHeight];
+    plotly.react(plot, data, { width, ...layout, height }, CONFIG);
     if (!drawn) reportZoom(plot, send);
-    [drawn, drawnWidth] = [latest, width];
+    [drawn, drawnSize] = [latest, size()];
   });
   if (page.rlPackedPlotly) page.rlLoadedPlotly ??= loadPlotly();
   page.rlLoadedPlotly?.then((/** @type {unknown} */ loaded) => {

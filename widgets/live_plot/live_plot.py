@@ -21,20 +21,20 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from widgets.assets import read_assets
 from widgets.live_plot.plain_lines import PlainLines
-from widgets.live_plot.samples import Measure, Span
 from widgets.live_plot.state import LivePlotState
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.pacer import start_pacer
 from widgets.play.player import LIFECYCLE_LOCK, Player, players_showing
 from widgets.text.error_text import error_text
+from widgets.timeline.samples import Measure, Span, commit_indexes
 from widgets.views.base import View
 
 if TYPE_CHECKING:
     import pandas as pd
 
     from widgets.figures.canvas import Figure
-    from widgets.live_plot.live_figure import LiveFigure
+    from widgets.figures.panels import PanelFigure
 
 Part: TypeAlias = Literal["logs", "commit_index", "kv_store"]
 
@@ -50,13 +50,16 @@ class LivePlot(View):
     LivePlot(cluster, "commit_index")  # one of them; or "logs", or "kv_store"
     LivePlot(cluster, lambda view: {"in flight": len(view.messages)})  # your own numbers over time
 
-    Your function gets a ClusterView, and returns a dict of names and numbers; None leaves a gap. It
-    is called for up to 500 evenly spaced moments of the run, also past ones, so it should depend
-    only on its view. What lies between them appears when you zoom in. If it raises an error, the
-    plot shows that, and the run goes on. Raises ConfigError for other arguments.
+    Your function gets a ClusterView, and returns a dict of names and numbers; None leaves a gap.
+    The names, and the function's own, label the plot. It is called for up to 500 evenly spaced
+    moments of the run, also past ones, so it should depend only on its view. What lies between them
+    appears when you zoom in. If it raises an error, the plot shows that, and the run goes on.
+    Raises ConfigError for other arguments.
 
-    Where plotly is missing, as in the browser, the numbers of a function are drawn as plain lines,
-    without zoom, `figure` and `data`.
+    The plot is as wide as its container. It is as high as its content needs, or as `layout.height`.
+
+    Where plotly is missing, as in the browser, "commit_index" and the numbers of a function are
+    drawn as plain lines, without zoom, `figure` and `data`.
     """
 
     _esm = read_assets("js/dist/live_plot.js")
@@ -66,9 +69,9 @@ class LivePlot(View):
     def __init__(self, run: Run, what: Part | Measure | None = None) -> None:
         require_run(run)
         _require_subject(what)
-        self._live = (
-            PlainLines(what) if callable(what) and not find_spec("plotly") else _plotly(what)
-        )
+        measure = commit_indexes if what == "commit_index" else what
+        is_plain = not find_spec("plotly")
+        self._live = PlainLines(measure) if callable(measure) and is_plain else _plotly(what)
         self._drawing = RLock()  # held while the figure changes; the player never waits for it
         self._zoom: Span | None = None
         self._is_stale = True
@@ -198,16 +201,25 @@ class LivePlot(View):
         return ""  # `plot.figure` at the end of a cell is saved with the notebook
 
 
-def _plotly(what: Part | Measure | None) -> "LiveFigure":
+def _plotly(what: Part | Measure | None) -> "PanelFigure":
     # plotly and pandas take seconds to load, and a lab does not need them
     from plotly.offline import get_plotlyjs  # noqa: PLC0415
 
-    from widgets.live_plot.live_figure import LiveFigure  # noqa: PLC0415
+    from widgets.figures.commit_index import CommitIndexes  # noqa: PLC0415
+    from widgets.figures.kv_store import Stores  # noqa: PLC0415
+    from widgets.figures.lines import Lines  # noqa: PLC0415
+    from widgets.figures.log_grid import Logs  # noqa: PLC0415
+    from widgets.figures.panels import PanelFigure  # noqa: PLC0415
 
     if not LivePlot._esm.startswith("window.rlPackedPlotly"):  # noqa: SLF001
         packed = b64encode(gzip.compress(get_plotlyjs().encode(), mtime=0)).decode()  # 2 MB
         LivePlot._esm = f"window.rlPackedPlotly = '{packed}';\n{LivePlot._esm}"  # noqa: SLF001
-    return LiveFigure(what)
+    if callable(what):
+        lines = PanelFigure(Lines(what))
+        lines.figure.layout.hovermode = "x unified"  # all values of a moment
+        return lines
+    panels = Logs(), Stores(compact=what is None), CommitIndexes(compact=what is None)
+    return PanelFigure(*(panel for panel in panels if what in (None, panel.name)))
 
 
 def _require_subject(what: object) -> None:

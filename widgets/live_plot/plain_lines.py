@@ -3,9 +3,9 @@
 from math import isnan, nan
 from typing import NoReturn
 
-from widgets.live_plot.samples import Measure, Sample, Sampler, Span, failure_text
 from widgets.palette import SERVERS
 from widgets.play.frame import Frame
+from widgets.timeline.samples import Measure, Sample, Sampler, Span, failure_text
 from widgets.views import svg
 
 WIDTH, HEIGHT = 520, 200
@@ -13,7 +13,7 @@ LEFT, RIGHT, TOP, BOTTOM = 45.0, 510.0, 10.0, 155.0
 
 
 class PlainLines:
-    """Stands in for a LiveFigure."""
+    """Stands in for a PanelFigure."""
 
     def __init__(self, measure: Measure) -> None:
         self._sampler = Sampler(measure)

@@ -22,7 +22,16 @@ from raftcore.vocabulary.events import (
     RoleChanged,
 )
 from widgets import figures
-from widgets.figures import latency, log_grid, message_matrix, space_time, throughput, timeline
+from widgets.figures import (
+    commit_index,
+    kv_store,
+    latency,
+    log_grid,
+    message_matrix,
+    space_time,
+    throughput,
+    timeline,
+)
 from widgets.figures.causality import cone_of
 from widgets.palette import term_colours
 from widgets.timeline.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
@@ -73,12 +82,23 @@ def points(figure: Figure) -> int:
 FIGURES = [
     timeline,
     log_grid,
+    commit_index,
+    kv_store,
     latency,
     message_matrix,
     throughput,
     lambda run: space_time(run, 1_000, 1_200),
 ]
-NAMES = ["timeline", "log_grid", "latency", "message_matrix", "throughput", "space_time"]
+NAMES = [
+    "timeline",
+    "log_grid",
+    "commit_index",
+    "kv_store",
+    "latency",
+    "message_matrix",
+    "throughput",
+    "space_time",
+]
 
 
 @pytest.mark.slow
@@ -194,23 +214,26 @@ def test_the_log_grid_shows_the_term_and_the_state_of_each_entry():
     view = eventful().trace.view_at(at_ms)
     figure = log_grid(recorded(), at_ms)
     cells = trace(figure, "entries")
-    first = round(min(cells.base) + 0.46)
+    first = round(min(cells.base) + 0.47)
     shown = {}
     for base, y, colour in zip(cells.base, cells.y, cells.marker.color, strict=True):
-        shown[y, round(base + 0.46)] = colour
+        shown[y, round(base + 0.47)] = colour
     for row, server in enumerate(view.servers.values()):
-        sure = server.known_committed
+        sure = server.commit_index if server.alive else 0
         for index in range(first, server.log.last_index + 1):
             solid = shown[row, index] == term_colours(server.log[index].term)[0]
             assert solid == (index <= sure)
             assert solid or shown[row, index].startswith("rgba")
-    assert len(trace(figure, "committed").x) + len(trace(figure, "open").x) == 6 * len(shown)
+    unsure = sum("not known to be committed" in text for text in cells.hovertext)
+    assert len(trace(figure, "not known to be committed").x) == 6 * unsure
+    for command, hover in zip(trace(figure, "commands").text, cells.hovertext, strict=True):
+        assert f"<br>{command.removesuffix('…')}" in hover
     assert "crashed" in " ".join(figure.layout.yaxis.ticktext)
 
 
 def test_the_log_grid_can_begin_at_any_index_and_escapes_text():
     figure = log_grid(recorded(), from_index=3)
-    assert min(trace(figure, "entries").base) == pytest.approx(3 - 0.46)
+    assert min(trace(figure, "entries").base) == pytest.approx(3 - 0.47)
     number = next(
         index
         for index, entry in enumerate(eventful().view.servers[eventful().leader].log, 1)
@@ -221,14 +244,14 @@ def test_the_log_grid_can_begin_at_any_index_and_escapes_text():
     assert not any("<b>v</b>" in text for text in texts)
 
 
-def test_a_compacted_log_begins_with_a_hatched_block():
+def test_a_compacted_log_begins_with_its_snapshot():
     cluster = Cluster(size=3, seed=1, config=Config(snapshot_every=10))
     cluster.run_for(1_000)
     for number in range(25):
         cluster.client("C1").set("x", str(number))
-    blocks = trace(log_grid(cluster), "snapshots")
+    blocks = trace(log_grid(cluster), "log notes")
     bases = [server.log.base_index for server in cluster.view.servers.values()]
-    assert list(blocks.text) == [f"to {base}" for base in bases]
+    assert [int(text.split()[-1]) for text in blocks.hovertext] == bases
 
 
 # ---- clients

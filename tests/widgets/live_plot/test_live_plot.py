@@ -11,12 +11,13 @@ from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from raftcore.vocabulary.errors import ConfigError
-from widgets import Lab, LivePlot
+from widgets import Lab, LivePlot, figures
+from widgets.figures.kv_store import KEYS
+from widgets.figures.log_grid import COLUMNS
 from widgets.jupyter import cell_outputs
 from widgets.live_plot import live_plot
-from widgets.live_plot.samples import MAX_MOMENTS
-from widgets.live_plot.tables import COLUMNS, KEYS
 from widgets.play.player import _players
+from widgets.timeline.samples import MAX_MOMENTS
 
 
 @pytest.fixture
@@ -65,17 +66,41 @@ def test_a_crashed_server_has_no_commit_index_and_no_store(cluster: Cluster):
     assert list(logs["committed"].isna()) == list(logs["server"] == crashed)
 
 
-def test_an_uncommitted_entry_is_not_filled(cluster: Cluster):
-    leader = cluster.view.leader
-    for other in set(cluster.view.servers) - {leader}:
-        cluster.crash(other)
-    cluster.submit("C1", "SET x 2")
-    cluster.run_for(50)
-    traces = {trace.name: trace for trace in LivePlot(cluster, "logs").figure.data}
-    (hover,) = traces["not known to be committed"].hovertext
-    assert "x=2" in hover
-    assert traces["not known to be committed"].marker.color == "rgba(0, 0, 0, 0)"
-    assert not any("x=2" in text for text in traces["committed"].hovertext)
+@pytest.mark.parametrize(
+    "part, draw",
+    [
+        ("logs", figures.log_grid),
+        ("commit_index", figures.commit_index),
+        ("kv_store", figures.kv_store),
+    ],
+)
+def test_it_draws_the_same_as_the_static_figure(cluster: Cluster, part, draw):
+    cluster.crash(cluster.leader)
+    plot = LivePlot(cluster, part)
+    write(cluster, "y", "2")
+    assert json.loads(plot.figure.to_json())["data"] == json.loads(draw(cluster).to_json())["data"]
+
+
+def test_empty_stores_take_no_room():
+    cluster = Cluster(size=5, seed=7)
+    cluster.run_for(1_000)
+    with Lab(cluster, playing=False):
+        plot = LivePlot(cluster)
+        empty = plot.figure.layout.height
+        assert not plot.figure.layout.yaxis3.visible
+        write(cluster, "x", "1")
+        assert plot.figure.layout.yaxis3.visible
+        assert empty + 5 * 15 <= plot.figure.layout.height <= 460
+
+
+def test_the_names_of_a_function_label_its_plot(cluster: Cluster):
+    def log_length(view):
+        return {name: server.log.last_index for name, server in view.servers.items()}
+
+    for function, label in ((log_length, "log length"), (lambda _: {"a < b": 1}, "a &lt; b")):
+        layout = LivePlot(cluster, function).figure.layout
+        assert layout.yaxis.title.text == label
+        assert label in layout.annotations[0].text
 
 
 def test_a_snapshot_and_a_log_that_ends_before_the_columns_are_named(cluster: Cluster):
@@ -176,17 +201,14 @@ def test_a_mistake_in_the_function_is_shown_in_place_and_the_lab_goes_on(
 def test_styles_and_traces_of_the_user_are_sent_and_stay(cluster: Cluster):
     plot = LivePlot(cluster, "commit_index")
     sent(plot)
-    plot.figure.update_layout(height=333).update_traces(line_width=9).add_scatter(
-        x=[0], y=[1], name="mine"
-    )
-    wait_until(lambda: len(sent(plot)["data"]) == 4)
+    plot.figure.update_layout(height=333).update_traces({"line_width": 9}, {"name": "S1"})
+    plot.figure.add_scatter(x=[0], y=[1], name="mine")
+    wait_until(lambda: sent(plot)["data"][-1]["name"] == "mine")
     write(cluster, "x", "2")
     wait_until(lambda: plot.state["moment"] == "1,600 ms")
-    assert (
-        sent(plot)["layout"]["height"],
-        sent(plot)["data"][0]["line"]["width"],
-        sent(plot)["data"][3]["name"],
-    ) == (333, 9, "mine")
+    traces = {trace["name"]: trace for trace in sent(plot)["data"]}
+    assert (sent(plot)["layout"]["height"], traces["S1"]["line"]["width"]) == (333, 9)
+    assert "mine" in traces
 
 
 def test_running_its_cell_again_leaves_one_plot(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
@@ -234,7 +256,7 @@ def test_a_height_that_the_user_has_chosen_stays_when_a_server_is_added(cluster:
 def test_an_endless_function_is_stopped_and_not_called_again(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ):
-    monkeypatch.setattr("widgets.live_plot.samples.RULE_TIMEOUT_S", 0.1)
+    monkeypatch.setattr("widgets.timeline.samples.RULE_TIMEOUT_S", 0.1)
     calls = []
 
     def endless(view):
@@ -260,3 +282,6 @@ def test_without_plotly_a_function_is_drawn_as_plain_lines(
     assert line.attrib["d"].startswith("M22")  # after the gap
     with pytest.raises(ModuleNotFoundError, match="need plotly"):
         _ = plot.data
+    commits = LivePlot(cluster, "commit_index")
+    wait_until(lambda: commits.state)
+    assert len(ET.fromstring(commits.state["figure"]).findall("{*}path")) == 3

@@ -84,6 +84,13 @@ class Sampler:
             return Sample(view.at_ms, {}, _describe(error))
 
 
+def commit_indexes(view: ClusterView) -> dict[str, int | None]:
+    """Each server's commit index. It is volatile, so a crashed server has none."""
+    return {
+        server.id: server.commit_index if server.alive else None for server in view.servers.values()
+    }
+
+
 def spaced(from_ms: float, to_ms: float) -> list[float]:
     """Evenly spaced moments in this span: at most MAX_MOMENTS steps.
 

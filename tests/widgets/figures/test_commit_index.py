@@ -1,0 +1,54 @@
+"""The figure of commit indexes says who led and what was wrong, and names its lines."""
+
+import re
+
+import numpy as np
+
+from raftcore import Cluster
+from widgets.figures import commit_index
+from widgets.figures.commit_index import MOST_BANDS
+
+
+def trace(figure, name: str):
+    (found,) = figure.select_traces({"name": name})
+    return found
+
+
+def words(texts) -> list[str]:
+    return [" ".join(re.sub(r"<[^>]*>", " ", text).split()) for text in texts]
+
+
+def test_leaders_and_faults_have_bands_and_a_crash_leaves_a_gap():
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_for(1_000)
+    first = cluster.leader
+    cluster.crash(first)
+    cluster.run_for(1_000)
+    cluster.restart(first)
+    cluster.isolate(first)
+    cluster.run_for(500)
+    figure = commit_index(cluster)
+    led, leads, crash, cut = words(trace(figure, "leaders and faults").hovertext)
+    assert re.match(f"{first} .* term 1 .* 1,000 ms", led)
+    assert re.match(f"{cluster.leader} .* term 2 ", leads)
+    assert re.search(f"{first} crashed .*1,000 .*2,000", crash)
+    assert re.search(f"{first} isolated .*2,000", cut)
+    line = trace(figure, first)
+    assert list(line.x[np.isnan(line.y)]) == [1_000]
+    assert (trace(figure, "restarts").x, trace(figure, "restarts").y) == ((2_000,), (0,))
+    assert len({trace(figure, name).line.width for name in cluster.server_ids}) == 1
+    others = " ".join(name for name in cluster.server_ids if name != first)
+    assert words(trace(figure, "names at the ends").text) == [others, first]
+    assert len(trace(commit_index(cluster, 900), "leaders and faults").x) == 1
+
+
+def test_it_says_when_earlier_faults_are_left_out():
+    cluster = Cluster(size=3, seed=1)
+    for _ in range(2 * MOST_BANDS):
+        cluster.crash("S1")
+        cluster.run_for(10)
+        cluster.restart("S1")
+        cluster.run_for(10)
+    bands = trace(commit_index(cluster), "leaders and faults").hovertext
+    assert sum("crashed" in text for text in bands) <= MOST_BANDS + 1
+    assert "not shown" in bands[-1]

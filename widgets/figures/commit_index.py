@@ -1,0 +1,220 @@
+"""The commit indexes of all servers over time, with the leaders and faults that explain them."""
+
+from collections.abc import Iterator, Sequence
+from itertools import dropwhile, groupby, pairwise
+from math import ceil, inf, isnan, log10
+from typing import ClassVar
+
+import pandas as pd
+
+from raftcore.trace.run import Run
+from raftcore.trace.trace import Trace as Events
+from raftcore.trace.view import ClusterView
+from widgets.figures.background import LeadershipPeriod, Period, in_lanes, leadership_periods
+from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
+from widgets.figures.lines import (
+    LABEL_PX,
+    SERVERS_PX,
+    Line,
+    Lines,
+    end_labels,
+    line_traces,
+    whole_run,
+)
+from widgets.figures.panels import SHADE, Box, Drawing, Trace, boxes, pale, static_figure
+from widgets.palette import term_colours
+from widgets.play.frame import Frame
+from widgets.timeline.samples import commit_indexes
+from widgets.timeline.series import FULL_BANDS, Condition, Fault, Retention, TimelineSeries
+
+LANE_PX, PADDING_PX = 16, 8
+MOST_BANDS = 30
+"""Of leaders, and of faults: more could not be told apart, and take the browser long to draw."""
+
+ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
+
+
+def commit_index(run: Run, at_ms: float | None = None) -> Figure:
+    """Each server's commit index up to `at_ms` (simulated milliseconds), or to the end, at up to
+    500 evenly spaced moments.
+
+    Above the lines are the latest 30 leaders, in the colours of their terms, and the latest 30
+    faults. A line has a gap while its server is crashed, and a ring where it restarts. Raises
+    ConfigError for an invalid time.
+    """
+    return static_figure(CommitIndexes(), run, at_ms)
+
+
+class CommitIndexes(Lines):
+    """A line for each server, below lanes of leaders and faults. compact: the lines are lower."""
+
+    name = "commit_index"
+    yaxis: ClassVar[Props] = {"fixedrange": True, "tickformat": ",d", "ticklabelstandoff": 4}
+
+    def __init__(self, *, compact: bool = False) -> None:
+        super().__init__(commit_indexes)
+        self._lines_px = 90 if compact else 140
+        self._folded: tuple[Events, int, TimelineSeries] | None = None
+
+    def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
+        sampled, now_ms = self._sample(frame, zoom), frame.view.at_ms
+        lines = {name: _corners(line) for name, line in sampled.items()}
+        from_ms, to_ms = zoom or (0.0, now_ms)
+        values = [
+            it
+            for line in sampled.values()
+            for at_ms, it in line
+            if from_ms <= at_ms <= to_ms and not isnan(it)
+        ]
+        low = min(values, default=0)
+        high = max([low + 4, *values])
+        pixel = (high - low) / (self._lines_px - 2 * PADDING_PX)
+        bottom, top = low - PADDING_PX * pixel, high + PADDING_PX * pixel
+        lanes = self._lanes(frame, zoom)
+        bands = [
+            (top + (len(lanes) - place - 0.5) * LANE_PX * pixel, band)
+            for place, lane in enumerate(lanes)
+            for band in lane
+        ]
+        restarts = _restarts(sampled)
+        hover = "%{fullData.name}: commit index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
+        return Drawing(
+            title="<b>Commit index</b>" + "   ○ restart" * bool(restarts.data["x"]),
+            height_px=self._lines_px + LANE_PX * len(lanes),
+            right_px=SERVERS_PX,
+            traces=[
+                *_band_traces(bands, now_ms, (bottom, top), LANE_PX * pixel),
+                *line_traces(lines, hovertemplate=hover),
+                restarts,
+                end_labels(sampled, frame.view.servers, LABEL_PX * pixel),
+            ],
+            xaxis=whole_run(frame),
+            yaxis={
+                "range": [bottom, top + len(lanes) * LANE_PX * pixel],
+                "tickvals": _ticks(low, high),
+            },
+        )
+
+    def table(self, view: ClusterView) -> pd.DataFrame:
+        long = super().table(view).melt("at_ms", var_name="server", value_name="commit_index")
+        return long.astype({"server": "string", "commit_index": "Int64"})
+
+    def forget(self) -> None:
+        super().forget()
+        self._folded = None
+
+    def _series(self, frame: Frame) -> TimelineSeries:
+        """The bands of the run, at least up to this frame. Each event is read once."""
+        trace = frame.trace
+        if self._folded is None or self._folded[0] is not trace:
+            first = trace.view_after(0)
+            self._folded = trace, 0, TimelineSeries(first.servers, first.config, ONLY_BANDS)
+        _, position, series = self._folded
+        end = max(position, trace.position_at(frame.view.at_ms))
+        series.absorb(*trace[position:end])
+        self._folded = trace, end, series
+        return series
+
+    def _lanes(self, frame: Frame, zoom: Span | None) -> list[Sequence[LeadershipPeriod | Fault]]:
+        """The lanes from top to bottom. A band without a label stands for all that is left out."""
+        series = self._series(frame)
+        from_ms, to_ms = zoom or (0.0, inf)
+        to_ms = min(to_ms, frame.view.at_ms)
+        leaders = [it for it in leadership_periods(series) if _overlaps(it, from_ms, to_ms)]
+        faults = [it for it in _faults(series) if _overlaps(it, from_ms, to_ms)]
+        left_out = [*leaders[:-MOST_BANDS], *faults[:-MOST_BANDS]]
+        since_ms = max([series.since_ms, *(it.begin_ms for it in left_out)])
+        return [
+            *(in_lanes(_latest(leaders, since_ms)) or [()]),
+            *in_lanes(_latest(faults, since_ms)),
+            *([[Fault(0.0, since_ms, "")]] if since_ms else []),
+        ]
+
+
+def _overlaps(band: LeadershipPeriod | Fault, from_ms: float, to_ms: float) -> bool:
+    return band.begin_ms <= to_ms and from_ms < band.end_ms
+
+
+def _latest(bands: list[Period], since_ms: float) -> list[Period]:
+    return [band for band in bands if band.end_ms > since_ms]
+
+
+def _faults(series: TimelineSeries) -> list[Fault]:
+    """All faults in the order in which they began, each after its symbol."""
+    faults = [Fault(it.begin_ms, it.end_ms, f"⚠\ufe0e {it.label}") for it in series.faults.bands]
+    stopped: dict[tuple[float, float, Condition], list[str]] = {}
+    for name, server in series.servers.items():
+        for condition, group in groupby(server.bands, key=lambda band: band.condition):
+            if condition is not Condition.RUNNING:
+                bands = list(group)
+                stopped.setdefault((bands[0].begin_ms, bands[-1].end_ms, condition), []).append(
+                    name
+                )
+    for (begin_ms, end_ms, condition), names in stopped.items():
+        symbol = "✕" if condition is Condition.CRASHED else "‖"
+        faults.append(Fault(begin_ms, end_ms, f"{symbol} {' '.join(names)} {condition.value}"))
+    return sorted(faults, key=lambda fault: fault.begin_ms)
+
+
+def _band_traces(
+    bands: list[tuple[float, LeadershipPeriod | Fault]], now_ms: float, area: Span, lane: float
+) -> Iterator[Trace]:
+    """The bands at their heights, their labels, and a tint behind the lines while a server leads.
+
+    area: from the bottom of the lines to their top. lane: the height of one.
+    """
+    shown, labels, tints = list[Box](), list[Box](), list[Box]()
+    for y, band in bands:
+        left, right = band.begin_ms, min(band.end_ms, now_ms)
+        if isinstance(band, LeadershipPeriod):
+            fill, ink = term_colours(band.term)
+            parts = [f"<b>{band.server}</b>", f" leads term {band.term}"]
+            tints.append(Box(sum(area) / 2, left, right, fill=pale(fill, 0.1)))
+        elif band.label:
+            fill, ink = pale(RED, 0.22), GREY
+            symbol, word, *rest = plain(band.label).split(" ", 2)
+            parts = [symbol, *(f" {it}" for it in (word, *rest))]
+        else:
+            fill, ink, parts = SHADE, GREY, ["…", " earlier leaders and faults are not shown"]
+        until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
+        shown.append(Box(y, left, right, "", f"{''.join(parts)}<br>from {left:,.0f} {until}", fill))
+        # Each part follows an invisible copy of those before it, so a label is as long as fits.
+        for count, part in enumerate(parts):
+            before = f'<span style="fill-opacity:0">{"".join(parts[:count])}</span>'
+            labels.append(Box(y, left, right, before + part, ink=ink))
+    yield boxes("terms", tints, area[1] - area[0], hoverinfo="skip")
+    yield boxes("leaders and faults", shown, 0.9 * lane)
+    # higher than a lane, since plotly keeps a margin around a text
+    yield boxes("labels", labels, 3 * lane, hoverinfo="skip", insidetextanchor="start")
+
+
+def _corners(line: Line) -> Line:
+    """The same steps with fewer points."""
+    kept = [line[0]]
+    for before, point in pairwise(line):
+        if isnan(point[1]) and not isnan(before[1]):
+            kept += [before, point]
+        elif point[1] != before[1] and not isnan(point[1]):
+            kept.append(point)
+    return [*kept, line[-1]]
+
+
+def _restarts(lines: dict[str, Line]) -> Trace:
+    """A ring where a line continues after a gap."""
+    marks = [
+        (at_ms, value, f"{name} has restarted")
+        for name, line in lines.items()
+        for (_, before), (at_ms, value) in pairwise(dropwhile(lambda it: isnan(it[1]), line))
+        if isnan(before) and not isnan(value)
+    ]
+    marker = {"symbol": "circle-open", "size": 7, "color": GREY, "line": {"width": 1.5}}
+    style = {"type": "scatter", "mode": "markers", "marker": marker, "hoverinfo": "text"}
+    paths = enumerate(("x", "y", "hovertext"))
+    return Trace("restarts", style, {path: [it[place] for it in marks] for place, path in paths})
+
+
+def _ticks(low: float, high: float) -> list[int]:
+    """Up to five round numbers. Plotly's own would go on into the lanes."""
+    power = 10 ** int(log10((high - low) / 4))
+    step = next(power * it for it in (1, 2, 5, 10) if 4 * power * it >= high - low)
+    return list(range(ceil(low / step) * step, int(high) + 1, step))

@@ -1,0 +1,153 @@
+"""Numbers of a run over time, as lines with their names at their ends."""
+
+from collections.abc import Container
+from itertools import chain, islice
+from math import inf, isnan, nan
+from typing import ClassVar, TypeAlias
+
+import numpy as np
+import pandas as pd
+
+from raftcore.trace.view import ClusterView
+from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
+from widgets.figures.panels import Drawing, Panel, Trace
+from widgets.palette import SERVERS, server_colour
+from widgets.play.frame import Frame
+from widgets.text.format import clip
+from widgets.timeline.samples import Measure, Sample, Sampler, failure_text
+
+Line: TypeAlias = list[tuple[float, float]]
+"""Simulated milliseconds and values, with NaN for a gap."""
+
+MAX_LINES = 2 * len(SERVERS)
+"""Each colour is used for a solid line and a dotted one."""
+
+HEIGHT_PX, LABEL_PX, CHARACTER_PX = 150, 13, 7
+NAME_CHARACTERS = 20
+SERVERS_IN_ROW, SERVERS_PX = 5, 92  # of a label that servers share
+
+
+class Lines(Panel):
+    """A line over time for each number that a function of the view returns."""
+
+    name, number = "lines", ""
+    xaxis: ClassVar[Props] = {
+        **TIME_AXIS,
+        "nticks": 5,
+        "tickangle": 0,
+        "hoverformat": ",.1f",
+        "spikethickness": 1,
+        "spikecolor": GREY,
+    }
+    yaxis: ClassVar[Props] = {
+        "autorangeoptions": {"include": 0},
+        "nticks": 6,
+        "ticklabelstandoff": 4,
+        "title": {"standoff": 4, "font": {"size": 11}},
+    }
+
+    def __init__(self, measure: Measure) -> None:
+        name = getattr(measure, "__name__", "")
+        self._subject = name.replace("_", " ").strip() if name.isidentifier() else ""
+        self._sampler = Sampler(measure)
+        self._samples: list[Sample] = []
+
+    def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
+        lines, servers = self._sample(frame, zoom), frame.view.servers
+        values = [0.0, *(it for line in lines.values() for _, it in line if not isnan(it))]
+        height_px = max(HEIGHT_PX, LABEL_PX * len(lines))
+        distance = (max(values) - min(values) or 2) * LABEL_PX / height_px
+        names = ", ".join(lines)
+        if lines.keys() <= servers.keys():
+            subject = self._subject or "value"
+            title, right_px = f"{subject} by server", SERVERS_PX
+        else:
+            subject = self._subject if self._subject and len(lines) > 1 else names
+            title, right_px = names, 12 + CHARACTER_PX * min(max(map(len, lines)), NAME_CHARACTERS)
+        crowded = f"Your function returns more than {MAX_LINES} names; the others are not drawn."
+        return Drawing(
+            title=f"<b>{plain(clip(title, 50))}</b>",
+            height_px=height_px,
+            right_px=right_px,
+            traces=[*line_traces(lines), end_labels(lines, servers, distance)],
+            xaxis=whole_run(frame),
+            yaxis={"title.text": plain(clip(subject, 26))},
+            problem=failure_text(self._samples) or crowded * (len(self._names()) > MAX_LINES),
+        )
+
+    def table(self, _view: ClusterView) -> pd.DataFrame:
+        columns = {name: [it for _, it in line] for name, line in self._lines().items()}
+        return pd.DataFrame({"at_ms": [sample.at_ms for sample in self._samples]} | columns)
+
+    def forget(self) -> None:
+        self._sampler.forget()
+
+    def _sample(self, frame: Frame, zoom: Span | None) -> dict[str, Line]:
+        self._samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, zoom)
+        return self._lines()
+
+    def _names(self) -> list[str]:
+        names = dict.fromkeys(chain.from_iterable(sample.numbers for sample in self._samples))
+        return list(islice(names, MAX_LINES + 1))
+
+    def _lines(self) -> dict[str, Line]:
+        return {
+            name: [(sample.at_ms, sample.numbers.get(name, nan)) for sample in self._samples]
+            for name in self._names()[:MAX_LINES]
+        }
+
+
+def whole_run(frame: Frame) -> Props:
+    """A time axis for the whole run. A new `range` would end the person's zoom."""
+    return {"autorangeoptions.minallowed": 0, "autorangeoptions.maxallowed": max(frame.end_ms, 1)}
+
+
+def line_traces(lines: dict[str, Line], **style: object) -> list[Trace]:
+    """A trace for each line. Where lines agree, the first one covers the others."""
+    traces = []
+    for position, (name, line) in enumerate(lines.items()):
+        dash = "solid" if position < len(SERVERS) else "dot"
+        stroke = {"shape": "hv", "color": _colour(position), "width": 2, "dash": dash}
+        x, y = np.array(line).T
+        look = {"type": "scatter", "mode": "lines", "line": stroke, "cliponaxis": False, **style}
+        traces.append(Trace(plain(name), look, {"x": x, "y": y}))
+    return traces[::-1]
+
+
+def end_labels(lines: dict[str, Line], servers: Container[str], distance: float) -> Trace:
+    """The names at the ends of the lines, at least `distance` above each other.
+
+    Servers whose lines end at the same point share a label.
+    """
+    groups: dict[tuple[float, float, str], list[str]] = {}
+    for name, line in lines.items():
+        if end := next((point for point in reversed(line) if not isnan(point[1])), None):
+            groups.setdefault((*end, "" if name in servers else name), []).append(name)
+    now_ms = max((line[-1][0] for line in lines.values()), default=0.0)
+    painted = {
+        name: f'<span style="color:{_colour(position)}">{plain(clip(name, NAME_CHARACTERS))}</span>'
+        for position, name in enumerate(lines)
+    }
+    data: Props = {"x": [], "y": [], "text": []}
+    floor = inf
+    for (at_ms, value, _), names in sorted(groups.items(), key=lambda it: -it[0][1]):
+        rows = [
+            "".join(f"\N{NO-BREAK SPACE}{painted[it]}" for it in names[at : at + SERVERS_IN_ROW])
+            for at in range(0, len(names), SERVERS_IN_ROW)
+        ]
+        y = value - 0.6 * distance  # of a line that has ended earlier, and others may go on
+        if at_ms == now_ms:
+            y = min(value, floor - distance * len(rows) / 2)
+            floor = y - distance * len(rows) / 2
+        data["x"].append(at_ms)
+        data["y"].append(y)
+        data["text"].append("<br>".join(rows))
+    font = {"size": 11, "weight": 600}
+    style = {"type": "scatter", "mode": "text", "cliponaxis": False, "hoverinfo": "skip"}
+    return Trace(
+        "names at the ends", {**style, "textposition": "middle right", "textfont": font}, data
+    )
+
+
+def _colour(position: int) -> str:
+    return server_colour(position % len(SERVERS))

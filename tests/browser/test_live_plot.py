@@ -27,7 +27,7 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     page = opened(notebook, DOCKED, "LivePlot(cluster)")
     plot = page.locator(".rl-live-plot")
     expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
-    plot.locator(".x2y2 .barlayer .point").first.hover(force=True)
+    plot.locator(".x3y3 .barlayer .point").first.hover(force=True)
     expect(plot.locator(".hoverlayer")).to_contain_text("S1, index 1, term 1", timeout=LIMIT_MS)
 
     area = plot.locator(".xy > .nsewdrag").bounding_box()
@@ -53,3 +53,16 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     run_all(page)
     expect(plot).to_have_count(1, timeout=LIMIT_MS)
     expect(plot).to_contain_text("Commit index", timeout=LIMIT_MS)
+
+
+def test_a_plot_takes_the_size_of_its_view_also_in_a_tab_that_was_hidden(notebook: Page):
+    tabs = """from ipywidgets import Label, Tab
+Tab([Label("first"), LivePlot(cluster, "logs")], titles=["first", "the plot"])"""
+    page = opened(notebook, DOCKED, tabs)
+    page.get_by_role("tab", name="the plot").click()
+    plot = page.locator(".rl-live-plot")
+    expect(plot).to_contain_text("no-op", timeout=3 * LIMIT_MS)
+    plot.evaluate("(view) => Object.assign(view.style, { width: '300px', height: '250px' })")
+    picture = plot.locator(".main-svg").first
+    expect(picture).to_have_attribute("width", "300", timeout=LIMIT_MS)
+    expect(picture).to_have_attribute("height", "250")

@@ -54,7 +54,7 @@ class Stores(Panel):
     compact: the rows are lower, and there are none while all stores are empty.
     """
 
-    name, number = "kv_store", "3"
+    name = "kv_store"
 
     def __init__(self, *, compact: bool = False) -> None:
         self._is_compact = compact

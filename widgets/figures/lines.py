@@ -30,7 +30,7 @@ SERVERS_IN_ROW, SERVERS_PX = 5, 92  # of a label that servers share
 class Lines(Panel):
     """A line over time for each number that a function of the view returns."""
 
-    name, number = "lines", ""
+    name = "lines"
     xaxis: ClassVar[Props] = {
         **TIME_AXIS,
         "nticks": 5,

@@ -71,7 +71,7 @@ class LogCell(Struct, frozen=True):
 class Logs(Panel):
     """A row of entries for each server, from the index `first` on, or up to the last one."""
 
-    name, number = "logs", "2"
+    name = "logs"
 
     def __init__(self, first: Index | None = None) -> None:
         self._first = first

@@ -88,13 +88,9 @@ class Box(Struct, frozen=True):
 
 
 class Panel(ABC):
-    """name: its name in the column `part`.
-
-    number: that of its axes in plotly's names. xaxis, yaxis: their styles.
-    """
+    """name: its name in the column `part`. xaxis, yaxis: the styles of its axes."""
 
     name: str
-    number: str
     xaxis: ClassVar[Props] = STILL
     yaxis: ClassVar[Props] = {**STILL, "ticklabelstandoff": 4}
 
@@ -115,14 +111,16 @@ class PanelFigure:
 
     def __init__(self, *panels: Panel) -> None:
         self._panels = panels
+        # in plotly's names of their axes; the lowest panel has plain `xaxis` and `yaxis`
+        self._numbers = [*map(str, range(len(panels), 1, -1)), ""]
         self._height: float | None = None
         self._view = ClusterView(at_ms=0.0, servers={})  # that of the latest update
         self._latest: dict[str, Props] = {}  # what the latest update gave the layout and each trace
         self.figure: Figure = go.Figure(layout=LAYOUT)
-        for panel in panels:
-            x, y = f"x{panel.number}", f"y{panel.number}"
-            self.figure.layout[f"xaxis{panel.number}"] = {**panel.xaxis, "anchor": y}
-            self.figure.layout[f"yaxis{panel.number}"] = {**panel.yaxis, "anchor": x}
+        for panel, number in zip(panels, self._numbers, strict=True):
+            x, y = f"x{number}", f"y{number}"
+            self.figure.layout[f"xaxis{number}"] = {**panel.xaxis, "anchor": y}
+            self.figure.layout[f"yaxis{number}"] = {**panel.yaxis, "anchor": x}
             self.figure.add_annotation(**TITLE, yref=f"{y} domain", text="")
 
     def update(self, frame: Frame, zoom: Span | None) -> str:
@@ -132,11 +130,12 @@ class PanelFigure:
         self._view = frame.view
         traces: dict[str, tuple[str, Trace]] = {}
         for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
+            number = self._numbers[place]
             layout[f"annotations[{place}].text"] = drawing.title
             for axis, props in (("xaxis", drawing.xaxis), ("yaxis", drawing.yaxis)):
-                layout |= {f"{axis}{panel.number}.{path}": it for path, it in props.items()}
+                layout |= {f"{axis}{number}.{path}": it for path, it in props.items()}
             for trace in drawing.traces:
-                traces[f"{OWN} {panel.name} {trace.name}"] = panel.number, trace
+                traces[f"{OWN} {panel.name} {trace.name}"] = number, trace
         self.figure.plotly_relayout(self._changes("layout", layout))
         self._put_traces(traces)
         return " ".join(drawing.problem for drawing in drawings if drawing.problem)
@@ -169,8 +168,8 @@ class PanelFigure:
         layout: Props = {"margin.r": max(it.right_px for it in drawings)}
         if self.figure.layout.height in (None, self._height):  # else the user has chosen one
             self._height = layout["height"] = total + TITLE_PX + AXIS_PX + 2
-        for panel, height, gap in zip(self._panels, heights, gaps, strict=True):
-            layout[f"yaxis{panel.number}.domain"] = [(top - height) / total, top / total]
+        for number, height, gap in zip(self._numbers, heights, gaps, strict=True):
+            layout[f"yaxis{number}.domain"] = [(top - height) / total, top / total]
             top -= height + gap
         return layout
 

@@ -45,7 +45,11 @@ function reportZoom(plot, send) {
   });
 }
 
-/** @type {Set<() => void>} The drawings that are due. All plots take turns, and share the rest. */
+/**
+ * The drawings that are due. All plots take turns, and share the rest. A drawing returns whether a
+ * rest follows: none does if the plot has appeared or changed its size, since others then wait too.
+ * @type {Set<() => boolean>}
+ */
 const due = new Set();
 let [timer, restedAt] = [0, 0];
 
@@ -57,9 +61,8 @@ function drawNextAfterRest() {
     due.delete(draw);
     const began = performance.now();
     try {
-      draw();
+      if (draw()) restedAt = performance.now() + REST_FACTOR * (performance.now() - began);
     } finally {
-      restedAt = performance.now() + REST_FACTOR * (performance.now() - began);
       drawNextAfterRest();
     }
   }, restedAt - performance.now());
@@ -68,7 +71,7 @@ function drawNextAfterRest() {
 /**
  * Calls `draw` once in its turn, however often `request` is called or the plot's size changes: but
  * not out of sight, and not while the person drags.
- * @param {HTMLElement} plot @param {() => void} draw
+ * @param {HTMLElement} plot @param {() => boolean} draw
  */
 function scheduleDrawing(plot, draw) {
   let [isVisible, isDragged] = [false, false];
@@ -115,16 +118,18 @@ export default defineView("live-plot", (root, send) => {
     if (latest.startsWith("<svg")) {
       picture.setAttribute("src", `data:image/svg+xml,${encodeURIComponent(latest)}`);
       if (!picture.isConnected) plot.replaceChildren(picture);
-      return;
+      return false;
     }
     const size = () => `${plot.clientWidth} ${plot.clientHeight}`;
-    if (!plotly || !latest || (latest === drawn && size() === drawnSize)) return;
+    if (!plotly || !latest || (latest === drawn && size() === drawnSize)) return false;
+    const isUpdate = size() === drawnSize;
     const { data, layout } = JSON.parse(latest);
     plot.style.height = `${layout.height}px`; // it grows or shrinks if the view has a height
     const [width, height] = [plot.clientWidth, plot.clientHeight];
     plotly.react(plot, data, { width, ...layout, height }, CONFIG);
     if (!drawn) reportZoom(plot, send);
     [drawn, drawnSize] = [latest, size()];
+    return isUpdate;
   });
   if (page.rlPackedPlotly) page.rlLoadedPlotly ??= loadPlotly();
   page.rlLoadedPlotly?.then((/** @type {unknown} */ loaded) => {

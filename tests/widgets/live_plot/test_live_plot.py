@@ -87,9 +87,9 @@ def test_empty_stores_take_no_room():
     with Lab(cluster, playing=False):
         plot = LivePlot(cluster)
         empty = plot.figure.layout.height
-        assert not plot.figure.layout.yaxis3.visible
+        assert not plot.figure.layout.yaxis2.visible
         write(cluster, "x", "1")
-        assert plot.figure.layout.yaxis3.visible
+        assert plot.figure.layout.yaxis2.visible
         assert empty + 5 * 15 <= plot.figure.layout.height <= 460
 
 

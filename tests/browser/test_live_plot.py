@@ -42,11 +42,12 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     wait_until(
         page,
         lambda: (
-            plot.get_by_role("figure").evaluate("(figure) => figure._fullData.at(-1).x[0]")
-            > 2_020
+            plot.get_by_role("figure").evaluate("(figure) => figure._fullData.at(-1).x[0]") > 2_020
         ),
     )
     assert time_shown(plot) == zoomed
+
+    expect(plot.get_by_text("leads term 1").last).to_be_visible(timeout=LIMIT_MS)
 
     use_theme(page, DARK)
     expect(plot.locator(".xtick text").first).to_have_css("fill", "rgb(255, 255, 255)")

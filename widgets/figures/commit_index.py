@@ -49,7 +49,12 @@ class CommitIndexes(Lines):
     """A line for each server, below lanes of leaders and faults. compact: the lines are lower."""
 
     name = "commit_index"
-    yaxis: ClassVar[Props] = {"fixedrange": True, "tickformat": ",d", "ticklabelstandoff": 4}
+    yaxis: ClassVar[Props] = {
+        "fixedrange": True,
+        "showgrid": True,
+        "tickformat": ",d",
+        "ticklabelstandoff": 4,
+    }
 
     def __init__(self, *, compact: bool = False) -> None:
         super().__init__(commit_indexes)
@@ -59,7 +64,7 @@ class CommitIndexes(Lines):
     def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
         sampled, now_ms = self._sample(frame, zoom), frame.view.at_ms
         lines = {name: _corners(line) for name, line in sampled.items()}
-        from_ms, to_ms = zoom or (0.0, now_ms)
+        from_ms, to_ms = (zoom[0], min(zoom[1], now_ms)) if zoom else (0.0, now_ms)
         values = [
             it
             for line in sampled.values()
@@ -70,7 +75,7 @@ class CommitIndexes(Lines):
         high = max([low + 4, *values])
         pixel = (high - low) / (self._lines_px - 2 * PADDING_PX)
         bottom, top = low - PADDING_PX * pixel, high + PADDING_PX * pixel
-        lanes = self._lanes(frame, zoom)
+        lanes = self._lanes(frame, from_ms, to_ms)
         bands = [
             (top + (len(lanes) - place - 0.5) * LANE_PX * pixel, band)
             for place, lane in enumerate(lanes)
@@ -83,7 +88,7 @@ class CommitIndexes(Lines):
             height_px=self._lines_px + LANE_PX * len(lanes),
             right_px=SERVERS_PX,
             traces=[
-                *_band_traces(bands, now_ms, (bottom, top), LANE_PX * pixel),
+                *_band_traces(bands, now_ms, (from_ms, to_ms), (bottom, top), LANE_PX * pixel),
                 *line_traces(lines, hovertemplate=hover),
                 restarts,
                 end_labels(sampled, frame.view.servers, LABEL_PX * pixel),
@@ -115,11 +120,11 @@ class CommitIndexes(Lines):
         self._folded = trace, end, series
         return series
 
-    def _lanes(self, frame: Frame, zoom: Span | None) -> list[Sequence[LeadershipPeriod | Fault]]:
+    def _lanes(
+        self, frame: Frame, from_ms: float, to_ms: float
+    ) -> list[Sequence[LeadershipPeriod | Fault]]:
         """The lanes from top to bottom. A band without a label stands for all that is left out."""
         series = self._series(frame)
-        from_ms, to_ms = zoom or (0.0, inf)
-        to_ms = min(to_ms, frame.view.at_ms)
         leaders = [it for it in leadership_periods(series) if _overlaps(it, from_ms, to_ms)]
         faults = [it for it in _faults(series) if _overlaps(it, from_ms, to_ms)]
         left_out = [*leaders[:-MOST_BANDS], *faults[:-MOST_BANDS]]
@@ -127,7 +132,7 @@ class CommitIndexes(Lines):
         return [
             *(in_lanes(_latest(leaders, since_ms)) or [()]),
             *in_lanes(_latest(faults, since_ms)),
-            *([[Fault(0.0, since_ms, "")]] if since_ms else []),
+            *([[Fault(0.0, since_ms, "")]] if since_ms > max(from_ms, 0) else []),
         ]
 
 
@@ -157,15 +162,20 @@ def _faults(series: TimelineSeries) -> list[Fault]:
 
 
 def _band_traces(
-    bands: list[tuple[float, LeadershipPeriod | Fault]], now_ms: float, area: Span, lane: float
+    bands: list[tuple[float, LeadershipPeriod | Fault]],
+    now_ms: float,
+    times: Span,
+    area: Span,
+    lane: float,
 ) -> Iterator[Trace]:
     """The bands at their heights, their labels, and a tint behind the lines while a server leads.
 
-    area: from the bottom of the lines to their top. lane: the height of one.
+    times: those that are shown. area: from the bottom of the lines to their top. lane: its height.
     """
-    shown, labels, tints = list[Box](), list[Box](), list[Box]()
+    shown, symbols, labels, tints = list[Box](), list[Box](), list[Box](), list[Box]()
     for y, band in bands:
-        left, right = band.begin_ms, min(band.end_ms, now_ms)
+        # plotly hides the text of a box that ends beyond the axis, even by a rounding error
+        left, right = max(band.begin_ms, times[0]), min(band.end_ms, times[1] - 1e-6)
         if isinstance(band, LeadershipPeriod):
             fill, ink = term_colours(band.term)
             parts = [f"<b>{band.server}</b>", f" leads term {band.term}"]
@@ -177,15 +187,19 @@ def _band_traces(
         else:
             fill, ink, parts = SHADE, GREY, ["…", " earlier leaders and faults are not shown"]
         until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
-        shown.append(Box(y, left, right, "", f"{''.join(parts)}<br>from {left:,.0f} {until}", fill))
+        hover = f"{''.join(parts)}<br>from {band.begin_ms:,.0f} {until}"
+        shown.append(Box(y, left, right, "", hover, fill))
         # Each part follows an invisible copy of those before it, so a label is as long as fits.
         for count, part in enumerate(parts):
             before = f'<span style="fill-opacity:0">{"".join(parts[:count])}</span>'
-            labels.append(Box(y, left, right, before + part, ink=ink))
-    yield boxes("terms", tints, area[1] - area[0], hoverinfo="skip")
+            is_symbol = count == 0 and isinstance(band, Fault)
+            (symbols if is_symbol else labels).append(Box(y, left, right, before + part, ink=ink))
+    yield boxes("tints of terms", tints, area[1] - area[0], hoverinfo="skip")
     yield boxes("leaders and faults", shown, 0.9 * lane)
     # higher than a lane, since plotly keeps a margin around a text
-    yield boxes("labels", labels, 3 * lane, hoverinfo="skip", insidetextanchor="start")
+    text = {"hoverinfo": "skip", "insidetextanchor": "start"}
+    yield boxes("labels", labels, 3 * lane, **text)
+    yield boxes("symbols", symbols, 3 * lane, **text, constraintext="none")
 
 
 def _corners(line: Line) -> Line:

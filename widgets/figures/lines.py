@@ -24,7 +24,7 @@ MAX_LINES = 2 * len(SERVERS)
 
 HEIGHT_PX, LABEL_PX, CHARACTER_PX = 150, 13, 7
 NAME_CHARACTERS = 20
-SERVERS_IN_ROW, SERVERS_PX = 5, 92  # of a label that servers share
+SERVERS_IN_ROW, SERVERS_PX = 3, 66  # of a label that servers share
 
 
 class Lines(Panel):

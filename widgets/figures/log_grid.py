@@ -11,9 +11,10 @@ from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
-from widgets.figures.canvas import GREY, Figure, Span, plain
+from widgets.figures.canvas import GREY, Figure, Props, Span, plain
 from widgets.figures.panels import (
     SHADE,
+    TEXT_PX,
     Box,
     Drawing,
     Panel,
@@ -29,9 +30,15 @@ from widgets.play.frame import Frame
 from widgets.text.commands import command_label
 from widgets.text.format import LONGEST, clip
 
-FEWEST_COLUMNS, COLUMNS = 8, 12
+FEWEST_COLUMNS, COLUMNS = 8, 10
 ROW_PX = 29
 HALF_WIDTH, HALF_HEIGHT = 0.47, 0.45  # of a cell, in columns and rows
+TERMS: Props = {
+    "type": "scatter",
+    "mode": "text",
+    "hoverinfo": "skip",
+    "textfont": {"size": TEXT_PX, "weight": 700},
+}
 STATES = {
     True: "committed",
     False: "not known to be committed",
@@ -40,7 +47,7 @@ STATES = {
 
 
 def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = None) -> Figure:
-    """The logs at `at_ms` (simulated milliseconds), or at the end: 12 entries from `from_index` on,
+    """The logs at `at_ms` (simulated milliseconds), or at the end: 10 entries from `from_index` on,
     or the last ones.
 
     A cell has the entry's term, and below it the command if that fits; point at it for all of it.
@@ -82,6 +89,12 @@ class Logs(Panel):
         rows = list(view.servers)
         cells = [(rows.index(cell.server), cell) for cell in _cells(view, columns)]
         entries = [_entry(row, cell) for row, cell in cells]
+        terms = {
+            "x": [cell.index for _, cell in cells],
+            "y": [row - 0.2 for row, _ in cells],
+            "text": [str(cell.term) for _, cell in cells],
+            "textfont.color": [box.ink for box in entries],
+        }
         # Plotly keeps a margin around a text, so these invisible boxes are larger than the cells.
         commands = [
             Box(
@@ -99,7 +112,8 @@ class Logs(Panel):
             title="<b>Logs</b>   dashed: not known to be committed",
             height_px=ROW_PX * len(rows),
             traces=[
-                boxes("entries", entries, 2 * HALF_HEIGHT, constraintext="none"),
+                boxes("entries", entries, 2 * HALF_HEIGHT),
+                Trace("terms", TERMS, terms),
                 boxes("commands", commands, 1.5, hoverinfo="skip"),
                 boxes("log notes", notes, 2 * HALF_HEIGHT),
                 _dashes([(row, cell.index) for row, cell in cells if cell.committed is False]),
@@ -155,7 +169,7 @@ def _entry(row: int, cell: LogCell) -> Box:
         row,
         cell.index - HALF_WIDTH,
         cell.index + HALF_WIDTH,
-        f"<b>{cell.term}</b><br>\N{NO-BREAK SPACE}",  # the second line is the command's
+        "",
         f"{cell.server}, index {cell.index:,}, term {cell.term}<br>"
         f"{plain(cell.command)}<br>{STATES[cell.committed]}",
         *((fill, ink) if cell.committed else (pale(fill, 0.22), GREY)),

@@ -53,7 +53,6 @@ class CommitIndexes(Lines):
         "fixedrange": True,
         "showgrid": True,
         "tickformat": ",d",
-        "ticklabelstandoff": 4,
     }
 
     def __init__(self, *, compact: bool = False) -> None:

@@ -42,7 +42,6 @@ class Lines(Panel):
     yaxis: ClassVar[Props] = {
         "autorangeoptions": {"include": 0},
         "nticks": 6,
-        "ticklabelstandoff": 4,
         "title": {"standoff": 4, "font": {"size": 11}},
     }
 

@@ -21,7 +21,7 @@ from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
 from widgets.play.frame import Frame
 
-TITLE_PX, AXIS_PX, TEXT_PX = 22, 20, 10
+TITLE_PX, AXIS_PX, TEXT_PX = 22, 22, 10
 SHADE = "rgba(119, 131, 143, 0.16)"
 OWN = "panel"
 """Marks the traces that updates change. The user may add others."""
@@ -92,7 +92,7 @@ class Panel(ABC):
 
     name: str
     xaxis: ClassVar[Props] = STILL
-    yaxis: ClassVar[Props] = {**STILL, "ticklabelstandoff": 4}
+    yaxis: ClassVar[Props] = STILL
 
     @abstractmethod
     def draw(self, frame: Frame, zoom: Span | None) -> Drawing:

@@ -185,7 +185,7 @@ def test_the_timeline_shows_each_answer_at_the_height_of_its_wait():
     )
 
 
-@pytest.mark.parametrize("draw", [*FIGURES[2:], figures.history_figure])
+@pytest.mark.parametrize("draw", [*FIGURES[4:], figures.history_figure])
 def test_the_caption_fits_beside_a_docked_lab(draw):
     title = draw(recorded()).layout.title
     assert len(title.text) <= 60

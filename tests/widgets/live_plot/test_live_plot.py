@@ -90,7 +90,7 @@ def test_empty_stores_take_no_room():
         assert not plot.figure.layout.yaxis2.visible
         write(cluster, "x", "1")
         assert plot.figure.layout.yaxis2.visible
-        assert empty + 5 * 15 <= plot.figure.layout.height <= 460
+        assert empty + 5 * 15 <= plot.figure.layout.height <= 470
 
 
 def test_the_names_of_a_function_label_its_plot(cluster: Cluster):

@@ -126,7 +126,7 @@ class CommitIndexes(Lines):
         series = self._series(frame)
         leaders = [it for it in leadership_periods(series) if _overlaps(it, from_ms, to_ms)]
         faults = [it for it in _faults(series) if _overlaps(it, from_ms, to_ms)]
-        left_out = [*leaders[:-MOST_BANDS], *faults[:-MOST_BANDS]]
+        left_out: list[LeadershipPeriod | Fault] = [*leaders[:-MOST_BANDS], *faults[:-MOST_BANDS]]
         since_ms = max([series.since_ms, *(it.begin_ms for it in left_out)])
         return [
             *(in_lanes(_latest(leaders, since_ms)) or [()]),

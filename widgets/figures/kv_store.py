@@ -72,7 +72,7 @@ class Stores(Panel):
             text = "–" if cell.value is None else plain(clip(cell.value, CHARACTERS // width))
             value = "is absent" if cell.value is None else f"= {plain(clip(cell.value, 50))}"
             hover = f"{cell.server}: {plain(clip(cell.key, 50))} {value}"
-            fill = SHADE if cell.value == latest.get(cell.key) else pale(ORANGE, 0.35)
+            fill = SHADE if cell.value == latest.get(cell.key) else pale(ORANGE, 0.22)
             shown.append(Box(row, column - 0.49, column + 0.49, text, hover, fill))
         remarks = [f"{len(keys)} of {len(latest):,} keys"] * (len(latest) > len(keys))
         if any(box.fill != SHADE for box in shown):

@@ -172,7 +172,7 @@ def _entry(row: int, cell: LogCell) -> Box:
         "",
         f"{cell.server}, index {cell.index:,}, term {cell.term}<br>"
         f"{plain(cell.command)}<br>{STATES[cell.committed]}",
-        *((fill, ink) if cell.committed else (pale(fill, 0.22), GREY)),
+        *((fill, ink) if cell.committed else (pale(fill, 0.16), GREY)),
     )
 
 

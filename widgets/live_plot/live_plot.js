@@ -107,7 +107,11 @@ function scheduleDrawing(plot, draw) {
 
 export default defineView("live-plot", (root, send) => {
   const moment = html("div", { class: "rl-live-plot-moment" });
-  const plot = html("div", { class: "rl-live-plot-figure", role: "figure", "aria-label": "live plot" });
+  const plot = html("div", {
+    class: "rl-live-plot-figure",
+    role: "figure",
+    "aria-label": "live plot",
+  });
   const problem = html("p", { class: "rl-live-plot-problem", hidden: true });
   const picture = html("img", { class: "rl-live-plot-picture", alt: "a line for each number" });
   root.append(moment, plot, problem);

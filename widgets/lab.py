@@ -116,7 +116,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         self._picture = StaticOutput(self._static_svg, "The lab")
         player.attach(self._picture)
         rows = [
-            Box([bar]),
+            Box([bar], "rl-lab-transport"),
             Box([narration, status], "rl-lab-narration"),
             runs.box,
             Box([commands, forks]),

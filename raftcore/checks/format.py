@@ -24,13 +24,13 @@ def join_with_and(names: Iterable[str]) -> str:
     return f"{', '.join(most)} and {last}" if most else last
 
 
-def counted(count: int, thing: str) -> str:
-    """A number of things.
+def counted(count: int, thing: str, plural: str = "") -> str:
+    """A number of things. plural: where it is not the singular with an "s".
 
-    >>> counted(1, "key"), counted(2_000, "key")
-    ('1 key', '2,000 keys')
+    >>> counted(1, "key"), counted(2_000, "key"), counted(0, "entry", "entries")
+    ('1 key', '2,000 keys', '0 entries')
     """
-    return f"{count:,} {thing}{'' if count == 1 else 's'}"
+    return f"{count:,} {thing if count == 1 else plural or f'{thing}s'}"
 
 
 def shorten(text: str | None) -> str:

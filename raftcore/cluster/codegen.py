@@ -82,7 +82,7 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     """The imports that lines with these names of raftcore need, and what the scenario's
     configuration and rules need.
     """
-    changed = _changes(scenario.config)
+    changed = _changes(scenario)
     swaps = [action for action in scenario.actions if isinstance(action, act.SwapRules)]
     custom = [
         *scenario.rules,
@@ -133,7 +133,7 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
     """The arguments of Cluster: size, seed, and what differs from the defaults."""
     yield f"size={scenario.size}"
     yield f"seed={scenario.seed}"
-    changed = _changes(scenario.config)
+    changed = _changes(scenario)
     if changed:
         yield f"config=Config({_keywords(changed)})"
     if scenario.logs:
@@ -147,9 +147,12 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
         yield f"node={node}"
 
 
-def _changes(config: Config) -> dict[str, object]:
-    usual = asdict(Config())
-    return {name: value for name, value in asdict(config).items() if value != usual[name]}
+def _changes(scenario: Scenario) -> dict[str, object]:
+    """The settings that differ from the defaults, except those that Cluster makes by itself."""
+    usual, settings = asdict(Config()), asdict(scenario.config)
+    if any(rule.rule == NODE for rule in scenario.rules):  # see Rulebook.fitted
+        del settings["leader_guard"], settings["snapshot_chunk_bytes"]
+    return {name: value for name, value in settings.items() if value != usual[name]}
 
 
 def _keywords(values: Mapping[str, object]) -> str:

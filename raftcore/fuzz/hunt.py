@@ -94,6 +94,9 @@ class Counterexample(Struct, frozen=True):
         return any(self.violation.property == invariant.name for invariant in STATE_INVARIANTS)
 
     def _code(self, scenario: Scenario, until_ms: float, refused: Refused = NONE_REFUSED) -> str:
+        usual = replace(scenario.config, pre_vote=True)
+        if self.rules.fitted(usual) == scenario.config:  # Cluster switches it off for this node
+            scenario = replace(scenario, config=usual)
         reference = self.rules.reference_names()
         return as_code(scenario, until_ms, True, self._is_of_state_invariants, reference, refused)
 

@@ -65,7 +65,7 @@ class SwarmResult(Struct, frozen=True):
         return "\n".join((*properties, "", *self._lines("situation", self.situations, "never")))
 
     def _lines(self, title: str, counts: dict[str, int], none: str) -> Iterator[str]:
-        yield f"{title:{NAME_WIDTH}}{f'of {self.runs:,} runs':>18}"
+        yield f"{title:{NAME_WIDTH}}{'of ' + counted(self.runs, 'run'):>18}"
         for name, count in counts.items():
             share = f"{count:,} {count / self.runs:>7.1%}" if count else none
             share = "not checked" if name in self.not_checked else share

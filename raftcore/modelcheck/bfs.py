@@ -13,6 +13,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.stopwatch import Stopwatch
+from raftcore.checks.format import counted
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterminism_message
 from raftcore.custom_rules.errors import hide_wrapper_frames
@@ -86,7 +87,7 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
             return f"The search was aborted: {self.violation.sentence}."
         if self.violation:
             return (
-                f"{self.violation.property} is violated after {len(self.path)} steps: "
+                f"{self.violation.property} is violated after {counted(len(self.path), 'step')}: "
                 f"{self.violation.sentence}."
             )
         if not self.complete:

@@ -6,10 +6,11 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import Jupyter
-from browser.lab_page import LIMIT_MS, button, opened, server
+from browser.lab_page import LIMIT_MS, button, open_tab, opened, server
 from browser.notebook_page import OPEN_SIDE_BAR, SHARED, open_as_make_lab, run_cell
 
 LAPTOP = {"width": 1366, "height": 768}
+IMPORTS = "from raftcore import Cluster\nfrom widgets import Lab\n"
 RUN = [
     f".rl-lab [aria-label='{name}']"
     for name in ("the cluster", "commit index", "logs", "key–value stores")
@@ -91,15 +92,25 @@ def test_servers_plot_logs_and_stores_stay_in_sight(notebook: Page, lab: str):
     expect_in_sight(notebook, RUN)
 
 
+def test_tall_panels_show_every_server_and_leave_play_and_the_run_in_sight(notebook: Page):
+    notebook.set_viewport_size(LAPTOP)
+    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
+    opened(notebook, f"{IMPORTS}Lab(Cluster(), playing=False).dock()")
+    for title, part in (("Links", "[data-matrix]"), ("Space-time", ".rl-space-time .lanes text")):
+        open_tab(notebook, title)
+        expect_in_sight(notebook, [*RUN, ".rl-transport", part])
+
+
+def test_below_a_cell_the_lab_grows_for_a_tall_panel(notebook: Page):
+    opened(notebook, f"{IMPORTS}Lab(Cluster(size=9), playing=False)")
+    open_tab(notebook, "Space-time")
+    lab, panel = (notebook.locator(part).bounding_box() for part in (".rl-lab", ".rl-space-time"))
+    assert panel["y"] + panel["height"] <= lab["y"] + lab["height"]
+
+
 def test_a_toast_covers_neither_a_sentence_nor_a_button(notebook: Page):
     notebook.set_viewport_size(LAPTOP)
-    opened(
-        notebook,
-        (
-            "from raftcore import Cluster\nfrom widgets import Lab\nLab(Cluster(), "
-            "playing=False).dock()"
-        ),
-    )
+    opened(notebook, f"{IMPORTS}Lab(Cluster(), playing=False).dock()")
     button(notebook, "undo").click()
     expect(notebook.locator(".rl-notice")).to_be_visible(timeout=LIMIT_MS)
     toast, plot = (notebook.locator(part).bounding_box() for part in (".rl-notice", ".rl-commit"))

@@ -62,3 +62,13 @@ def test_each_message_has_its_actions_and_outdated_ones_are_folded(notebook: Pag
     lab.locator(".rl-messages").get_by_role("button", name="4 folded away").click()
     expect(rows).to_have_count(8)
     expect(rows.last).to_contain_text("its candidate has stopped asking")
+
+
+def test_a_raft_is_named_beside_its_servers_only_in_a_mixed_cluster(notebook: Page):
+    opened(
+        notebook,
+        "from raftcore import Cluster\nfrom raftcore.course import Tutorial\n"
+        "from widgets import Ring\nRing(Cluster(size=3, node=Tutorial))",
+        "Ring(Cluster(size=3, node={'S1': Tutorial}))",
+    )
+    expect(notebook.locator("[data-notes=S1]")).to_have_text(["", "Tutorial"], timeout=LIMIT_MS)

@@ -12,12 +12,13 @@ import pytest
 from helpers.broken_rules import deny_every_vote, read_at_once
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, Rules, Scenario
+from raftcore import FIGURE_2, Config, Rules, Scenario
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import election
 from raftcore.consensus.extensions import pre_vote
 from raftcore.consensus.state import NodeState
+from raftcore.course import Tutorial
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, FaultMix, hunt, runner, silent
 from raftcore.fuzz.hunt import minimize
@@ -93,6 +94,15 @@ def test_counterexample_as_code_repeats_the_run(found: Counterexample) -> None:
     names: dict[str, object] = {}
     exec(found.as_code(), names)
     assert names["cluster"].trace.to_bytes() == found.cluster().trace.to_bytes()  # type: ignore[attr-defined]
+
+
+def test_the_code_for_a_node_has_no_settings_that_the_cluster_makes_itself() -> None:
+    found = hunt(node=Tutorial, seeds=10, size=3, config=Config(), cores=1)
+    assert found
+    assert "Config" not in found.as_code()
+    names: dict[str, object] = {}
+    exec(found.as_code(), names)
+    assert names["cluster"].config == found.cluster().config  # type: ignore[attr-defined]
 
 
 def test_counterexample_as_test_fails_until_the_rule_is_corrected(found: Counterexample) -> None:

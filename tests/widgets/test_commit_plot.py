@@ -7,6 +7,7 @@ import re
 import pytest
 
 from raftcore import Cluster, Config
+from raftcore.vocabulary.events import Restarted
 from widgets import CommitPlot
 from widgets.commit_plot.commit_lines import SPAN_MS
 from widgets.play.autopilot import Autopilot
@@ -24,6 +25,12 @@ def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
 
 def index_at(steps: list[Step], at_ms: float) -> int | None:
     return [index for begin_ms, index in steps if begin_ms <= at_ms][-1]
+
+
+def restarted_with(cluster: Cluster, server: str, at_ms: float) -> int:
+    """The commit index of a server at its latest restart."""
+    restarts = (it for it in cluster.trace if isinstance(it, Restarted) and it.server == server)
+    return [it.snapshot_index for it in restarts if it.at_ms <= at_ms][-1]
 
 
 def partitioned() -> Cluster:
@@ -50,9 +57,13 @@ def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
         for line in lines:
             server = view.servers[line["server"]]
             indexes = index_at(line["commits"], view.at_ms), index_at(line["log_ends"], view.at_ms)
-            assert indexes == (
-                (server.commit_index, server.log.last_index) if server.alive else (None, None)
-            )
+            if not server.alive:
+                assert indexes == (None, None)
+            elif indexes[0] is None:  # it knows no more than its snapshot says
+                assert server.commit_index == restarted_with(cluster, server.id, view.at_ms)
+                assert indexes[1] == server.log.last_index
+            else:
+                assert indexes == (server.commit_index, server.log.last_index)
 
 
 def test_a_crashed_server_has_no_label_and_faults_are_shaded():
@@ -64,6 +75,38 @@ def test_a_crashed_server_has_no_label_and_faults_are_shaded():
         ("S1 isolated", None),
         ("S5 crashed", None),
     ]
+
+
+@pytest.mark.parametrize("down_ms", [0, 100])
+def test_a_restart_is_a_mark_and_the_line_resumes_with_what_the_server_learns(down_ms: float):
+    cluster = partitioned()
+    name = next(it for it in ("S2", "S3") if it != cluster.leader)
+    crashed_ms = cluster.now_ms
+    cluster.crash(name)
+    cluster.run_for(down_ms)
+    cluster.restart(name)
+    cluster.run_for(200)
+    plot = plotted(cluster)
+    (line,) = (it for it in plot.drawing["lines"] if it["server"] == name)
+    assert [index for at_ms, index in line["commits"] if at_ms >= crashed_ms][-2:] == [None, 4]
+    assert line["restarts"] == [(crashed_ms + down_ms, 4)]
+    assert plot.static_svg(cluster.view).count("<circle") == 1
+    assert "<circle" not in plot.static_svg(cluster.trace.view_at(crashed_ms - 1))
+
+
+def test_in_the_static_picture_close_faults_each_have_a_label_or_a_symbol():
+    cluster = Cluster(seed=2)
+    cluster.run_for(4_000)
+    cluster.partition(["S1", "S4"], ["S2", "S3", "S5"])
+    cluster.run_for(200)
+    cluster.heal()
+    cluster.crash("S2")
+    cluster.pause("S3")
+    cluster.run_for(300)
+    cluster.isolate("S4")
+    cluster.run_for(300)
+    texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
+    assert {"✂", "✕S2", "‖S3", "S4 isolated"} <= set(texts)
 
 
 def test_in_the_past_the_labels_are_those_of_that_moment():

@@ -324,6 +324,10 @@ def test_the_lab_shows_which_raft_each_server_runs():
     assert re.search("S2 runs .*Silent", " ".join(run_facts(cluster)))
 
 
+def test_servers_that_all_run_the_same_raft_are_not_labelled_with_it():
+    assert "Silent" not in lab_svg(eventful(Silent).view, "")
+
+
 # ---- the lab
 
 

@@ -1,20 +1,27 @@
-// The commit plot: a step line for each server's commit index, the end of its log dotted, and
-// faults shaded. A click goes to that moment.
+// The commit plot: a step line for each server's commit index, the end of its log dotted, its
+// restarts as rings, and faults shaded. A click goes to that moment.
 
 import { clockText, html, reconcile, setAttributes, svg } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
 import { COMMIT_PLOT } from "../text/views.js";
 import { roomFor, roundNumbers, TimeWindow } from "../timeline/time_window.js";
-import { indexRange, placeLabels, ROW_PX, stepPath, stepsBetween } from "./plot_geometry.js";
+import {
+  indexRange,
+  LETTER_PX,
+  placeFaultLabels,
+  placeLabels,
+  ROW_PX,
+  stepPath,
+  stepsBetween,
+} from "./plot_geometry.js";
 
 /** @import { Model, Send } from "../js/runtime.js" */
-/** @import { Label } from "./plot_geometry.js" */
+/** @import { Label, Step } from "./plot_geometry.js" */
 
 const LABELS_PX = 66; // at the right of the lines
 const AXIS_PX = 17; // below them
 const FAULTS_PX = 13; // above them
 const MARGIN_PX = 7; // between the outermost lines and the edge
-const LETTER_PX = 6.6;
 const TICK_PX = 26;
 const APART_PX = 1.5; // between the lines of servers with the same index, so that all are visible
 const SHORTEST_MS = 400;
@@ -34,6 +41,8 @@ class CommitPlot {
     this.shades = svg("g");
     this.axes = svg("g");
     this.lines = svg("g");
+    this.restarts = svg("g");
+    this.legend = html("small");
     this.later = svg("rect", { class: "rl-later", y: FAULTS_PX });
     this.cursor = svg("line", { class: "rl-cursor", y1: FAULTS_PX });
     this.labels = svg("g", { class: "rl-labels" });
@@ -43,6 +52,7 @@ class CommitPlot {
       this.shades,
       this.axes,
       this.lines,
+      this.restarts,
       this.later,
       this.cursor,
       this.labels,
@@ -60,12 +70,7 @@ class CommitPlot {
       svg("svg", {}, this.plot),
     );
     root.append(
-      html(
-        "div",
-        { class: "rl-heading" },
-        html("b", {}, COMMIT_PLOT.title),
-        html("small", {}, COMMIT_PLOT.legend),
-      ),
+      html("div", { class: "rl-heading" }, html("b", {}, COMMIT_PLOT.title), this.legend),
       this.track,
     );
     this.resizes = new ResizeObserver(([{ contentRect }]) => {
@@ -95,10 +100,11 @@ class CommitPlot {
     const { time, state, size } = this;
     if (!state || !size.width) return;
     const end = Math.min(state.end_ms, time.begin + time.span);
-    const lines = this.drawing.lines.map(({ server, commits, log_ends }) => ({
+    const lines = this.drawing.lines.map(({ server, commits, log_ends, restarts }) => ({
       server,
       commits: stepsBetween(commits, time.begin, end),
       log_ends: stepsBetween(log_ends, time.begin, end),
+      restarts: restarts.filter(([at]) => time.begin <= at && at <= end),
     }));
     const [low, high] = indexRange(lines.flatMap((line) => [...line.commits, ...line.log_ends]));
     const bottom = size.height - AXIS_PX;
@@ -110,6 +116,7 @@ class CommitPlot {
     this.drawFaults(end, bottom);
     this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / unit)), y, bottom);
     this.drawLines(lines, end, y, Math.min(APART_PX, unit / (2 * lines.length)));
+    this.drawRestarts(lines, y);
     this.drawMoment(
       end,
       placeLabels(state.commits, y, FAULTS_PX + ROW_PX / 2, bottom - ROW_PX / 2),
@@ -122,15 +129,15 @@ class CommitPlot {
     return Math.max(0, this.time.x(ms));
   }
 
-  /**
-   * A label that the one before leaves no room for is left out; the pointer shows it.
-   * @param {number} end @param {number} bottom
-   */
+  /** @param {number} end @param {number} bottom */
   drawFaults(end, bottom) {
     const faults = this.drawing.faults.filter(
       (fault) => fault.begin_ms <= end && (fault.end_ms ?? end) >= this.time.begin,
     );
-    let free = 0;
+    const labels = placeFaultLabels(
+      faults.map((it) => ({ x: this.x(it.begin_ms), wordings: [it.label, ...it.shorter] })),
+      this.time.width + LABELS_PX,
+    );
     reconcile(
       this.shades,
       faults,
@@ -140,24 +147,18 @@ class CommitPlot {
           "g",
           {},
           svg("rect", { class: "rl-fault", y: 0 }),
-          svg("text", { class: "rl-fault-label", y: 10 }),
+          svg("text", { class: "rl-fault-label" }),
         ),
-      ({ children: [shade, name] }, { begin_ms, end_ms, label }) => {
+      ({ children: [shade, name] }, fault) => {
+        const { begin_ms, end_ms } = fault;
         const x = this.x(begin_ms);
         setAttributes(shade, {
           x,
           width: Math.max(1.5, this.x(Math.min(end_ms ?? end, end)) - x),
           height: bottom,
         });
-        const room = (this.time.width + LABELS_PX - x - 3) / LETTER_PX;
-        const text =
-          x < free
-            ? ""
-            : ([label, label.replace(/^partition.*/, "partition")].find(
-                (one) => one.length <= room,
-              ) ?? "");
-        setAttributes(name, { x: x + 3, text });
-        free = Math.max(free, text ? x + text.length * LETTER_PX : 0);
+        const { text, row } = labels[faults.indexOf(fault)];
+        setAttributes(name, { x: x + 1, y: 10 + row * ROW_PX, text });
       },
     );
   }
@@ -223,6 +224,22 @@ class CommitPlot {
     );
   }
 
+  /** @param {CommitLineState[]} lines @param {(index: number) => number} y */
+  drawRestarts(lines, y) {
+    const marks = lines.flatMap(({ restarts }, place) =>
+      restarts.map(([at, index]) => ({ place, at, index })),
+    );
+    reconcile(
+      this.restarts,
+      marks,
+      ({ place, at }) => `${place} ${at}`,
+      ({ place }) => svg("circle", { class: `rl-restart rl-s${place}`, r: 4 }),
+      (node, { at, index }) => setAttributes(node, { cx: this.x(at), cy: y(index) }),
+    );
+    const { legend, restart } = COMMIT_PLOT;
+    setAttributes(this.legend, { text: marks.length ? `${legend} · ${restart}` : legend });
+  }
+
   /**
    * The labels stand at the moment shown.
    * @param {number} end @param {Label[]} labels @param {number} bottom
@@ -261,12 +278,14 @@ class CommitPlot {
   /** @param {number} ms */
   showTitle(ms) {
     const { lines, faults } = this.drawing;
-    const commits = lines.flatMap(({ server, commits }) =>
-      stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? "down"]),
-    );
+    const indexIn = (/** @type {Step[]} */ steps) => stepsBetween(steps, ms, ms).at(-1)?.[1];
+    const commits = lines.flatMap(({ server, commits, log_ends }) => {
+      const gap = indexIn(log_ends) === null ? "down" : COMMIT_PLOT.restarted;
+      return stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? gap]);
+    });
     const wrong = faults
       .filter((fault) => fault.begin_ms <= ms && ms <= (fault.end_ms ?? ms))
-      .map((fault) => fault.label);
+      .map((fault) => `${fault.shorter.at(-1)} ${fault.label}`);
     setAttributes(this.track, {
       title: [clockText(ms), commitsText(commits), ...wrong, COMMIT_PLOT.click].join("\n"),
     });

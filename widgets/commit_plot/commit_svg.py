@@ -7,11 +7,12 @@ from raftcore.trace.view import ClusterView
 from widgets.commit_plot.state import CommitLinesState
 from widgets.palette import server_colour
 from widgets.timeline.series import Step
-from widgets.views.svg import BAD, LINE, SOFT, attributes, box, picture, stroke, text
+from widgets.views.svg import BAD, LINE, PANEL, SOFT, attributes, box, circle, picture, stroke, text
 
 WIDTH, HEIGHT = 700, 380
 LEFT, RIGHT, TOP, BOTTOM = 48, 560, 40, 350
 LABEL_PX, LETTER_PX = 14, 6.8
+SYMBOL_PX, FAULT_ROWS = 11, 3
 APART_PX = 1.6
 """Between the lines of servers with the same index, so that all are visible."""
 
@@ -48,7 +49,9 @@ class StaticPlot:
     def svg(self) -> str:
         """The whole picture."""
         title = text(8, 18, "Commit index", size=13, bold=True, anchor="start")
-        legend = text(RIGHT, 18, "dotted: end of the log", size=11, fill=SOFT, anchor="end")
+        restarts = list(self._restarts())
+        explained = "dotted: end of the log" + " · ○ restart" * bool(restarts)
+        legend = text(RIGHT, 18, explained, size=11, fill=SOFT, anchor="end")
         return picture(
             WIDTH,
             HEIGHT,
@@ -57,6 +60,7 @@ class StaticPlot:
             *self._faults(),
             *self._axes(),
             *self._paths(),
+            *restarts,
             *self._labels(),
         )
 
@@ -69,17 +73,31 @@ class StaticPlot:
         return BOTTOM - 8 - (index - self._low) / (self._high - self._low) * (BOTTOM - TOP - 24)
 
     def _faults(self) -> Iterator[str]:
-        free = 0.0  # from where on a label has room
-        for fault in self._lines["faults"]:
-            left, right = (
-                self._x(fault["begin_ms"]),
-                self._x(self._end_ms if fault["end_ms"] is None else fault["end_ms"]),
-            )
-            if right > left:
-                yield box(left, TOP, right - left, BOTTOM - TOP, fill=BAD, fill_opacity=0.08)
-            if right > left >= free:
-                yield text(left + 3, TOP - 4, fault["label"], size=11, fill=BAD, anchor="start")
-                free = left + LETTER_PX * len(fault["label"])
+        """The labels are placed as by placeFaultLabels in plot_geometry.js."""
+        shown = [
+            (self._x(it["begin_ms"]), self._x(end_ms), it)
+            for it in self._lines["faults"]
+            for end_ms in [self._end_ms if it["end_ms"] is None else it["end_ms"]]
+            if it["begin_ms"] <= self._view.at_ms and end_ms >= self._begin_ms
+        ]
+        free = [0.0] * FAULT_ROWS
+        for left, right, fault in shown:
+            yield box(left, TOP, max(right - left, 1.5), BOTTOM - TOP, fill=BAD, fill_opacity=0.08)
+            row = next((row for row, x in enumerate(free) if x <= left), None)
+            if row is None:
+                continue
+            room = next((x for x, _, _ in shown if x >= left + SYMBOL_PX), WIDTH) - left
+            *longer, symbol = fault["label"], *fault["shorter"]
+            words = next((it for it in longer if LETTER_PX * len(it) <= room), symbol)
+            free[row] = left + max(SYMBOL_PX, LETTER_PX * len(words))
+            yield text(left + 1, TOP - 4 + row * LABEL_PX, words, size=11, fill=BAD, anchor="start")
+
+    def _restarts(self) -> Iterator[str]:
+        for place, line in enumerate(self._lines["lines"]):
+            for at_ms, index in line["restarts"]:
+                if self._begin_ms <= at_ms <= self._view.at_ms:
+                    x, y = self._x(at_ms), self._y(index)
+                    yield circle(x, y, 4, fill=PANEL, stroke=server_colour(place), stroke_width=2)
 
     def _axes(self) -> Iterator[str]:
         for index in ticks(self._low, self._high):

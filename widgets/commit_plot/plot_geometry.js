@@ -3,7 +3,7 @@
 
 /**
  * @typedef {[at_ms: number, index: number | null]} Step From this moment on, an index; null while
- *   the server is down.
+ *   the line has a gap.
  */
 /**
  * @typedef {{ index: number, rows: string[][], y: number }} Label rows: the words of each line of
@@ -11,6 +11,9 @@
  */
 
 export const ROW_PX = 12;
+export const LETTER_PX = 6.6;
+const SYMBOL_PX = 11;
+const FAULT_ROWS = 3;
 const WORDS_PER_ROW = 3;
 const FEWEST_INDEXES = 3;
 
@@ -80,4 +83,23 @@ export function placeLabels(commits, y, top, bottom) {
     needed -= label.rows.length * ROW_PX;
   }
   return labels;
+}
+
+/**
+ * For each fault, its longest wording that ends before the next fault begins, or else its symbol.
+ * Faults that begin together take a row each. If the rows run out, the text is "".
+ * @param {{ x: number, wordings: string[] }[]} faults From left to right.
+ * @param {number} right Where the room ends.
+ */
+export function placeFaultLabels(faults, right) {
+  const free = Array(FAULT_ROWS).fill(0);
+  return faults.map(({ x, wordings }) => {
+    const row = free.findIndex((from) => from <= x);
+    if (row < 0) return { text: "", row: 0 };
+    const room = (faults.find((next) => next.x >= x + SYMBOL_PX)?.x ?? right) - x;
+    const text =
+      wordings.find((one) => one.length * LETTER_PX <= room) ?? wordings[wordings.length - 1];
+    free[row] = x + Math.max(SYMBOL_PX, text.length * LETTER_PX);
+    return { text, row };
+  });
 }

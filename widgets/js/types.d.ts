@@ -71,18 +71,25 @@ type KernelCommand =
   | { type: "CloseAnswer" }
 
 /** A server's commit index and its log's last index, as steps: (from this moment on, the index
-or None while it is down). */
+or None while it is down).
+
+After a restart, `commits` is None until the server learns a commit index.
+restarts: their moments, each with the log's last index. */
 interface CommitLineState {
   server: string;
   commits: ([number, number | null])[];
   log_ends: ([number, number | null])[];
+  restarts: [number, number][];
 }
 
-/** What was wrong in a span of time. end_ms: None while it lasts. */
+/** What was wrong in a span of time. end_ms: None while it lasts.
+
+shorter: what stands for the label where it has no room, ever shorter. The last is a symbol. */
 interface FaultState {
   begin_ms: number;
   end_ms: number | null;
   label: string;
+  shorter: string[];
 }
 
 /** The lines and the faults of a part of the run.

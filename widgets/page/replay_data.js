@@ -6,7 +6,7 @@
  *   StoresState, status: StatusState }} ViewStates
  */
 /** @import { Drawing } from "../timeline/shapes.js" */
-/** @typedef {{ n: number[], at: number[] }} Track Positions in the trace, and times. */
+/** @typedef {{ n: number[], at: number[], kind: number[] }} Track Positions, times and kinds. */
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow" | "term">} Mark */
 /**
  * @typedef {{
@@ -20,7 +20,7 @@
  *   messages: Track & { durations: number[], source: number[], target: number[], mark: number[],
  *   text: number[] },
  *   drops: Track & { message: number[], reason: number[] },
- *   lines: Track & { kind: number[], who: number[][], text: number[] },
+ *   lines: Track & { who: number[][], text: number[] },
  * }} PackedRun
  */
 
@@ -58,6 +58,17 @@ export function patched(old, patch) {
   return copy;
 }
 
+/**
+ * For each kind, its places in a track and their times.
+ * @param {Track} track @param {string[]} kinds
+ */
+function splitByKind(track, kinds) {
+  return kinds.map((_, kind) => {
+    const places = track.kind.flatMap((one, place) => (one === kind ? [place] : []));
+    return { places, times: places.map((place) => track.at[place]) };
+  });
+}
+
 /** @param {string} base64 */
 export async function unpack(base64) {
   const bytes = Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
@@ -81,10 +92,11 @@ export class ReplayData {
       0,
     );
     this.dropOf = new Map(run.drops.message.map((message, place) => [message, place]));
-    this.linesByKind = run.kinds.map((_, kind) =>
-      run.lines.kind.flatMap((one, place) => (one === kind ? [place] : [])),
-    );
-    this.timesByKind = this.linesByKind.map((places) => places.map((place) => run.lines.at[place]));
+    this.byKind = {
+      lines: splitByKind(run.lines, run.kinds),
+      messages: splitByKind(run.messages, run.kinds),
+      drops: splitByKind(run.drops, run.kinds),
+    };
     this.moments = [
       ...new Set([...run.messages.at, ...run.drops.at, ...run.lines.at, run.end]),
     ].sort((one, other) => one - other);
@@ -219,13 +231,13 @@ export class ReplayData {
    * @returns {EventLine}
    */
   messageLine(track, place, number, prefix) {
-    const { names, texts, messages } = this.run;
+    const { names, texts, kinds, messages } = this.run;
     const [source, target] = [names[messages.source[number]], names[messages.target[number]]];
     const text = `${source} → ${target} ${prefix}${texts[messages.text[number]]}`;
     return {
       position: track.n[place],
       at_ms: track.at[place] / 1000,
-      kind: "messages",
+      kind: kinds[track.kind[place]],
       who: [source, target],
       text,
     };
@@ -233,20 +245,16 @@ export class ReplayData {
 
   /** The latest lines of each kind, newest first. @param {number} now */
   linesAt(now) {
-    const latest = (/** @type {number[]} */ times) => {
-      const end = countUpTo(times, now);
-      return Array.from(
-        { length: Math.min(end, this.run.max_lines_per_kind) },
-        (_, back) => end - 1 - back,
-      );
-    };
+    const latest = (/** @type {"lines" | "messages" | "drops"} */ track) =>
+      this.byKind[track].flatMap(({ places, times }) => {
+        const end = countUpTo(times, now);
+        return places.slice(Math.max(0, end - this.run.max_lines_per_kind), end);
+      });
     const { messages, drops, texts } = this.run;
     return [
-      ...this.linesByKind.flatMap((places, kind) =>
-        latest(this.timesByKind[kind]).map((one) => this.line(places[one])),
-      ),
-      ...latest(messages.at).map((one) => this.messageLine(messages, one, one, "")),
-      ...latest(drops.at).map((one) =>
+      ...latest("lines").map((one) => this.line(one)),
+      ...latest("messages").map((one) => this.messageLine(messages, one, one, "")),
+      ...latest("drops").map((one) =>
         this.messageLine(drops, one, drops.message[one], `dropped (${texts[drops.reason[one]]}): `),
       ),
     ].sort((one, other) => other.position - one.position);

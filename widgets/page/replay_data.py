@@ -39,10 +39,10 @@ from widgets.text.messages import message_text
 from widgets.views.base import ViewState
 from widgets.views.event_feed.event_feed import (
     HIDDEN_EVENTS,
-    KINDS,
     MAX_LINES_PER_KIND,
     shown_kinds,
 )
+from widgets.views.event_feed.line_kinds import KINDS, LineKinds
 from widgets.views.log.log_grid import entry_state, log_state
 from widgets.views.ring.ring import MAX_FLIGHTS, flight, ring_state
 from widgets.views.status.status_line import status_state
@@ -247,7 +247,7 @@ def messages_of(
         for n, event in enumerate(run.trace)
         if type(event) is MessageDropped and event.id in numbers
     ]
-    moved = arrivals_of_moved(run)
+    moved, kinds = arrivals_of_moved(run), LineKinds()
     flights, shape = [flight(sent) for _, sent in shown], itemgetter(*SHAPE_FIELDS)
     messages = {
         "n": deltas([n for n, _ in shown]),
@@ -256,6 +256,7 @@ def messages_of(
             microseconds(moved.get(sent.id, sent.deliver_at_ms)) - microseconds(sent.at_ms)
             for _, sent in shown
         ],
+        "kind": [KINDS.index(kinds.of(sent)) for _, sent in shown],
         "source": [names[sent.source] for _, sent in shown],
         "target": [names[sent.target] for _, sent in shown],
         "mark": [marks[shape(one)] for one in flights],
@@ -264,6 +265,7 @@ def messages_of(
     drops = {
         "n": deltas([n for n, _ in lost]),
         "at": deltas([microseconds(event.at_ms) for _, event in lost]),
+        "kind": [KINDS.index(kinds.of(event)) for _, event in lost],
         "message": [numbers[event.id] for _, event in lost],
         "reason": [texts[event.reason.value] for _, event in lost],
     }

@@ -13,7 +13,7 @@ from raftcore.checks.explain.connectivity import (
     reachable_voters,
     somebody_can_win,
 )
-from raftcore.checks.explain.election import first_election_timeout
+from raftcore.checks.explain.election import SLOW_TIMER_MS, first_election_timeout
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
@@ -243,4 +243,6 @@ def election_text(view: ClusterView) -> str:
 def _next_timeout_text(view: ClusterView) -> str:
     """When the next election starts. The ring shows whose timer it is, and the labs ask for it."""
     first = first_election_timeout(view)
+    if first and first[0] - view.at_ms > SLOW_TIMER_MS:
+        return "Timers are very slow here: time out a server to start an election."
     return f"The first election timer runs out at {first[0]:,.0f} ms." if first else ""

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from math import inf
 from typing import Any
 
-from raftcore.checks.format import describe_configuration
+from raftcore.checks.format import counted, describe_configuration
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
@@ -111,16 +111,15 @@ def disk_changed(event: events.DiskChanged) -> str:
 
 
 def started(event: events.Started) -> str:
-    return (
-        f"{event.server} starts in term {event.current_term} with {len(event.entries)} "
-        "entries on its disk"
-    )
+    entries = counted(len(event.entries), "entry", "entries")
+    return f"{event.server} starts in term {event.current_term} with {entries} on its disk"
 
 
 def restarted(event: events.Restarted) -> str:
     after = f"a snapshot up to {event.snapshot_index} and " if event.snapshot_index else ""
-    entries = event.kept_index + len(event.entries) - event.snapshot_index
-    return f"{event.server} restarted from its disk with {after}{entries} entries"
+    count = event.kept_index + len(event.entries) - event.snapshot_index
+    entries = counted(count, "entry", "entries")
+    return f"{event.server} restarted from its disk with {after}{entries}"
 
 
 def transfer_ended(event: events.TransferEnded) -> str:

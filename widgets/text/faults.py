@@ -2,6 +2,7 @@
 
 from collections.abc import Container, Sequence
 
+from raftcore.checks.format import counted
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
@@ -37,7 +38,9 @@ def disk_fault_texts(disk: DiskState | None, healthy_sync_ms: float) -> list[str
     if disk.sync_fails:
         faults.append("fails to sync")
     if disk.capacity_bytes is not None:
-        faults.append(f"holds {disk.capacity_bytes:,} bytes" if disk.capacity_bytes else "full")
+        faults.append(
+            f"holds {counted(disk.capacity_bytes, 'byte')}" if disk.capacity_bytes else "full"
+        )
     return faults + ["loses writes"] * disk.loses_writes + ["can't be read"] * disk.reads_fail
 
 

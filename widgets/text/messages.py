@@ -2,6 +2,7 @@
 
 from typing import assert_never
 
+from raftcore.checks.format import counted
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -92,7 +93,7 @@ def message_text(message: Message) -> str:
                 f"bytes {message.offset:,}–{end:,}{last}, term {message.term}"
             )
         case InstallSnapshotReply():
-            got = "installed" if message.installed else f"{message.offset:,} bytes held"
+            got = "installed" if message.installed else f"{counted(message.offset, 'byte')} held"
             return f"InstallSnapshot reply: up to entry {message.last_included_index}, {got}"
         case TimeoutNow():
             return f"TimeoutNow: start an election, term {message.term}"

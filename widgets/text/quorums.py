@@ -41,7 +41,7 @@ class Quorum(Struct, frozen=True):
         >>> Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
         '1 of 3 run: a majority is 2'
         """
-        if len(self.counted) == len(self.voters):
+        if len(self.counted) == len(self.voters) > 1:
             return f"All {len(self.voters)} servers {verb}"
         return (
             f"{len(self.counted)} of {len(self.voters)} {verb}: "

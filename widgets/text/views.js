@@ -4,6 +4,8 @@
 export const COMMIT_PLOT = {
   title: "Commit index",
   legend: "dotted: end of the log",
+  restart: "○ restart",
+  restarted: "restarted, and has not learned the commit index yet",
   click: "Click to go to this moment.",
 };
 
@@ -138,7 +140,6 @@ export const SHARE = {
 };
 
 export const EVENTS = {
-  show: "Show",
   list: "events, newest first; arrows select one, Enter goes there",
   why: "Explain this refusal by its rule",
   kind: "Show or hide events of this kind",

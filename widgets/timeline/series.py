@@ -157,7 +157,8 @@ class Steps:
 
 class ServerSeries:
     """One server: the bands that ended, the one that is `open`, and the steps of its commit index
-    and of its log's last index.
+    and of its log's last index. restarts: when it started again, with which commit index and which
+    last index.
     """
 
     def __init__(
@@ -172,6 +173,7 @@ class ServerSeries:
         self.open = Band(begin_ms, inf, Role.FOLLOWER, 0, Condition.RUNNING)
         self.commits = Steps((begin_ms, commit), retention)
         self.log_ends = Steps((begin_ms, log_end), retention)
+        self.restarts: deque[tuple[float, Index, Index]] = deque(maxlen=retention.bands)
 
     @property
     def bands(self) -> Iterator[Band]:
@@ -186,6 +188,12 @@ class ServerSeries:
             self.ended.append(replace(was, end_ms=at_ms))
         self.open = Band(at_ms, inf, role, term, condition)
         forget_before(at_ms - self._retention.window_ms, self.ended)
+
+    def restart(self, at_ms: float, term: Term, commit: Index, log_end: Index) -> None:
+        self.set_state(at_ms, Role.FOLLOWER, term, Condition.RUNNING)
+        self.commits.add(at_ms, commit)
+        self.log_ends.add(at_ms, log_end)
+        self.restarts.append((at_ms, commit, log_end))
 
 
 class FaultSeries:
@@ -377,9 +385,7 @@ class TimelineSeries:
             self.faults.add_server(event.server)
             return
         # the new server continues in the lane of the one that it replaces
-        server.set_state(event.at_ms, Role.FOLLOWER, 0, Condition.RUNNING)
-        server.commits.add(event.at_ms, 0)
-        server.log_ends.add(event.at_ms, 0)
+        server.restart(event.at_ms, 0, 0, 0)
         for part in ("clock", "disk"):
             self.faults.set_server_fault(event.at_ms, event.server, part, "")
 
@@ -411,12 +417,10 @@ class TimelineSeries:
         server.log_ends.add(event.at_ms, len(event.entries))
 
     def _restarted(self, event: Restarted) -> None:
-        server = self.servers[event.server]
-        server.set_state(event.at_ms, Role.FOLLOWER, event.current_term, Condition.RUNNING)
-        # else the commit index is volatile (Figure 2)
-        server.commits.add(event.at_ms, event.snapshot_index)
-        server.log_ends.add(
-            event.at_ms, max(event.kept_index, event.snapshot_index) + len(event.entries)
+        log_end = max(event.kept_index, event.snapshot_index) + len(event.entries)
+        # beyond the snapshot, the commit index is volatile (Figure 2)
+        self.servers[event.server].restart(
+            event.at_ms, event.current_term, event.snapshot_index, log_end
         )
 
     def _paused(self, event: Paused) -> None:

@@ -22,6 +22,9 @@ from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import groups_without_majority
 
+SLOW_TIMER_MS = 60_000.0
+"""Nobody waits for a timer with more time left: such a run is meant to be timed out by hand."""
+
 
 def why_no_leader(view: ClusterView) -> str:
     """Why no leader has a majority of followers, in a sentence; or which server leads.
@@ -105,6 +108,8 @@ def _first_timeout(view: ClusterView) -> str:
     if unknown := _timers_unknown(_may_stand(view)):
         return f"; {unknown}"
     first = first_election_timeout(view)
+    if first and first[0] - view.at_ms > SLOW_TIMER_MS:
+        return "; no election timer runs out within a minute, unless you time out a server"
     return f"; {first[1]}'s election timer runs out first, at {first[0]:,.0f} ms" if first else ""
 
 

@@ -11,7 +11,7 @@ from raftcore.checks.coverage.clients import quorum_heard, read_awaits_a_majorit
 from raftcore.checks.coverage.elections import election_started, leader_elected, timer_set
 from raftcore.checks.coverage.log import entry_committed, follower_matched, log_compacted
 from raftcore.checks.coverage.membership import membership_change
-from raftcore.checks.format import contrast_times, describe_configuration, join_with_and
+from raftcore.checks.format import contrast_times, counted, describe_configuration, join_with_and
 from raftcore.checks.state_invariants.base import StateInvariant, StateViolation, rounding_ms
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.leader_state import LeaderState
@@ -60,8 +60,8 @@ class IndexesInOrder(SingleServerInvariant):
             )
         if log.last_index != log.base_index + len(log.entries):
             return (
-                f"has last_index {log.last_index}, but {len(log.entries)} entries after index "
-                f"{log.base_index}"
+                f"has last_index {log.last_index}, but "
+                f"{counted(len(log.entries), 'entry', 'entries')} after index {log.base_index}"
             )
         last_term = log.term_at(log.last_index)
         if log.last_term != last_term:

@@ -3,6 +3,7 @@
 from msgspec.structs import replace
 
 from raftcore.bugs.replication import count_any_term
+from raftcore.checks.format import counted
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
@@ -40,7 +41,8 @@ def judge_figure_7(start: ClusterView) -> Judge:
             and event.role is LEADER
             and start.servers[event.server].log.last_index < 10
         ):
-            return f"{event.server} leads with {start.servers[event.server].log.last_index} entries"
+            entries = counted(start.servers[event.server].log.last_index, "entry", "entries")
+            return f"{event.server} leads with {entries}"
 
 
 def solve_figure_7(cluster: Cluster) -> None:
@@ -116,7 +118,8 @@ def judge_two_commits(start: ClusterView) -> Judge:
     committed: dict[Index, tuple[Term, ServerId]] = {}
     before = start
     while True:
-        event, view = yield f"{len(committed)} entries committed, without a conflict"
+        entries = counted(len(committed), "entry", "entries")
+        event, view = yield f"{entries} committed, without a conflict"
         if isinstance(event, Committed):
             server = view.servers[event.server]
             for index in range(before.servers[server.id].commit_index + 1, event.index + 1):

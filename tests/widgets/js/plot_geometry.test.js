@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   indexRange,
+  placeFaultLabels,
   placeLabels,
   ROW_PX,
   stepPath,
@@ -46,5 +47,14 @@ test("labels of close lines neither overlap nor leave the plot", () => {
   assert.deepEqual(
     places,
     places.map((_, place) => 130 - (8 - place) * ROW_PX),
+  );
+});
+
+test("a fault's label ends before the next fault, and faults that begin together take rows", () => {
+  const wordings = ["S1 crashed", "✕S1", "✕"];
+  const faults = [0, 15, 50, 50, 50, 50].map((x) => ({ x, wordings }));
+  assert.deepEqual(
+    placeFaultLabels(faults, 200).map(({ text, row }) => `${row} ${text}`),
+    ["0 ✕", "0 ✕S1", "0 S1 crashed", "1 S1 crashed", "2 S1 crashed", "0 "],
   );
 });

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.checks.explain import why_no_leader
+from raftcore.course.challenges.starts import NO_TIMEOUTS, with_logs
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import TransferStarted
@@ -239,3 +240,10 @@ def test_a_leader_is_possible_by_another_configuration_than_the_latest():
     assert cluster_status(cluster.view).tone == "notable"
     assert "asks for pre-votes" in why_no_leader(cluster.view)
     assert cluster.run_until_elected() in (one, two, three)
+
+
+def test_a_timer_that_nobody_would_wait_for_gives_advice_instead_of_its_time():
+    view = with_logs(1, {"S1": "1", "S2": "1", "S3": "1"}, NO_TIMEOUTS).view
+    for text in (cluster_status(view).text, why_no_leader(view)):
+        assert "600,000" not in text
+        assert "time out" in text

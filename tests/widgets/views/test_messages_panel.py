@@ -116,3 +116,12 @@ def test_a_past_moment_shows_what_happened_next():
 
     assert state["now_ms"] == 500
     assert any(message["sent_ms"] > 500 and message["ended_at"] for message in state["messages"])
+
+
+def test_the_space_time_window_of_a_young_run_begins_at_0():
+    cluster = Cluster(size=5, seed=7)
+    cluster.run_for(400)
+    state = SpaceTimePanel().view_state(Frame(view=cluster.view, trace=cluster.trace))
+
+    assert state["from_ms"] == 0
+    assert 400 < state["to_ms"] < 600

@@ -365,6 +365,14 @@ def test_a_sync_names_the_vote_that_it_saved():
     assert event_text(Synced(1.0, "S1", 1, None, 4)) == "S1 stored its log up to entry 4 on disk"
 
 
+def test_a_single_entry_on_a_disk_is_in_the_singular():
+    cluster = Cluster(size=1, logs={"S1": "1"})
+    cluster.run_for(5)
+    cluster.crash("S1")
+    cluster.restart("S1")
+    assert sum("with 1 entry" in event_text(event) for event in cluster.trace) == 2
+
+
 def test_the_feed_keeps_the_latest_events_of_each_kind_newest_first():
     feed = EventFeed()
     feed.show(
@@ -378,7 +386,7 @@ def test_the_feed_keeps_the_latest_events_of_each_kind_newest_first():
     feed.show(Frame(view=split_brain(), events=beats, position=502))
     lines = feed.state["lines"]
 
-    assert len(lines) == MAX_LINES_PER_KIND + 1
+    assert len(lines) == MAX_LINES_PER_KIND + 2  # the first heartbeat is not idle
     assert lines[-1]["text"] == "S4 is leader of term 3"
     assert [one["position"] for one in lines] == sorted(
         (one["position"] for one in lines), reverse=True

@@ -4,6 +4,7 @@ are lost.
 
 from math import inf
 
+from raftcore.checks.format import counted
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.messages import (
@@ -118,7 +119,7 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
         case InstallSnapshotReply(installed=True):
             return f"{leader} learns that {follower} has installed its snapshot."
         case InstallSnapshotReply(offset=offset):
-            return f"{leader} learns that {follower} has {offset:,} bytes of its snapshot."
+            return f"{leader} learns that {follower} has {counted(offset, 'byte')} of its snapshot."
     if context.later(events.QuorumHeard, leader):
         return f"{follower}'s reply reaches {leader}: a majority still follows {leader}."
     target = context.server(leader)

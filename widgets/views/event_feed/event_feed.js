@@ -21,7 +21,7 @@ class EventFeed {
     this.send = send;
     this.isScrolled = false;
     /** @type {Set<string>} */
-    this.hiddenKinds = new Set();
+    this.hiddenKinds = new Set(["heartbeats"]);
     this.kinds = html("div", {
       class: "rl-row rl-kinds",
       role: "group",
@@ -48,23 +48,14 @@ class EventFeed {
       },
       onkeydown: (/** @type {KeyboardEvent} */ event) => this.moveFocus(event),
     });
-    root.append(
-      html(
-        "div",
-        { class: "rl-row rl-title" },
-        html("span", { class: "rl-soft" }, EVENTS.show),
-        this.kinds,
-        this.servers,
-      ),
-      this.list,
-    );
+    root.append(html("div", { class: "rl-row rl-title" }, this.kinds, this.servers), this.list);
   }
 
   /** @param {string} kind */
   makeKind(kind) {
     const node = button(kind, {
       "data-kind": kind,
-      "aria-pressed": "true",
+      "aria-pressed": String(!this.hiddenKinds.has(kind)),
       title: EVENTS.kind,
       onclick: () => this.toggle(kind, node),
     });

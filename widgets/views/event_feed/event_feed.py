@@ -1,7 +1,6 @@
 """The latest events of each kind, so that heartbeats do not displace elections."""
 
 from collections import deque
-from collections.abc import Iterator
 
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
@@ -18,9 +17,10 @@ from raftcore.vocabulary.events import (
 )
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
-from widgets.text.events import PRINTED, event_kind, event_participants, event_text
+from widgets.text.events import PRINTED, event_participants, event_text
 from widgets.text.format import clip
 from widgets.views.base import View
+from widgets.views.event_feed.line_kinds import HEARTBEATS, KINDS, LineKinds
 from widgets.views.event_feed.state import EventFeedState, EventLine
 from widgets.views.svg import text_svg
 
@@ -28,7 +28,6 @@ MAX_LINES_PER_KIND = 40
 STATIC_LINES = 15
 FRAMES_PER_UPDATE = 4
 """The state is long, and nobody reads ten a second."""
-KINDS = ("messages", "elections", "membership", "log", "clients", "faults", PRINTED)
 HIDDEN_EVENTS = (TimerSet, ProgressChanged, Synced, MessageDelivered, QuorumHeard)
 """Frequent events that other views show better."""
 
@@ -46,6 +45,7 @@ class EventFeed(View):
         self._lines: dict[str, deque[EventLine]] = {
             name: deque(maxlen=MAX_LINES_PER_KIND) for name in KINDS
         }
+        self._kinds = LineKinds()
         self._discontinuity = 0
         super().__init__(run)
 
@@ -58,10 +58,18 @@ class EventFeed(View):
     def _add_lines(self, frame: Frame) -> None:
         if frame.discontinuity != self._discontinuity:
             self._discontinuity = frame.discontinuity
+            self._kinds = LineKinds()
             for lines in self._lines.values():
                 lines.clear()
-        for number, event in self._events_to_show(frame):
-            self._lines[event_kind(event)].append(event_line(number, event))
+        # of a frame with thousands of events, only the latest are put into words
+        latest: dict[str, deque[tuple[int, AnyEvent]]] = {
+            kind: deque(maxlen=MAX_LINES_PER_KIND) for kind in KINDS
+        }
+        for number, event in enumerate(frame.events, start=frame.position - len(frame.events)):
+            if type(event) not in HIDDEN_EVENTS:
+                latest[self._kinds.of(event)].append((number, event))
+        for kind, events in latest.items():
+            self._lines[kind].extend(event_line(number, event, kind) for number, event in events)
 
     def view_state(self, frame: Frame) -> EventFeedState:
         return {
@@ -77,21 +85,9 @@ class EventFeed(View):
             key=lambda one: -one["position"],
         )
 
-    def _events_to_show(self, frame: Frame) -> Iterator[tuple[int, AnyEvent]]:
-        """The events that get a line, with their positions: of a frame with thousands of events,
-        only the latest.
-        """
-        room = dict.fromkeys(KINDS, MAX_LINES_PER_KIND)
-        found = []
-        for back, event in enumerate(reversed(frame.events), start=1):
-            if type(event) not in HIDDEN_EVENTS and room[event_kind(event)]:
-                room[event_kind(event)] -= 1
-                found.append((frame.position - back, event))
-        return reversed(found)
-
     def static_svg(self, view: ClusterView) -> str:
-        """The latest lines of the last frame."""
-        latest = self._newest_first()[:STATIC_LINES]
+        """The latest lines of the last frame, without idle heartbeats."""
+        latest = [one for one in self._newest_first() if one["kind"] != HEARTBEATS][:STATIC_LINES]
         return text_svg(
             [
                 f"Events up to {view.at_ms:,.0f} ms",
@@ -105,12 +101,12 @@ def shown_kinds(view: ClusterView) -> list[str]:
     return [kind for kind in KINDS if kind != PRINTED or view.has_nodes]
 
 
-def event_line(number: int, event: AnyEvent) -> EventLine:
+def event_line(number: int, event: AnyEvent, kind: str) -> EventLine:
     text, refused = clip(event_text(event), 120), isinstance(event, REFUSALS)
     return {
         "position": number,
         "at_ms": event.at_ms,
-        "kind": event_kind(event),
+        "kind": kind,
         "who": event_participants(event),
         "text": text,
         "refused": refused,

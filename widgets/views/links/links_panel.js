@@ -29,15 +29,16 @@ class LinksPanel {
     this.dials = makeDials(send);
     this.server = html("select", { "aria-label": LINKS.server, title: LINKS.server });
     const matrix = html("div", { class: "rl-scroll" }, this.matrix.node);
+    this.shapes = this.makeShapes();
     const columns = html(
       "div",
       { class: "rl-columns" },
       matrix,
       this.numbers.node,
+      this.shapes,
       this.dials.node,
     );
-    this.shapes = this.makeShapes();
-    root.append(this.shapes, columns);
+    root.append(columns);
     root.addEventListener("keydown", (event) => {
       if (event.key === "Escape" && this.open) this.toggle(null);
     });

@@ -47,7 +47,12 @@ export function placeNotes(ring, notes) {
 
 /** @param {Element} layer @param {ServerState[]} servers @param {Layout} ring */
 export function updateNotes(layer, servers, ring) {
-  const notes = servers.map((server) => ({ id: server.id, wordings: noteWordings(server) }));
+  // the name of a Raft is worth its room only where it tells servers apart
+  const isMixed = servers.some(({ node }) => node !== servers[0].node);
+  const notes = servers.map((server) => ({
+    id: server.id,
+    wordings: noteWordings(isMixed ? server : { ...server, node: "" }),
+  }));
   const text = JSON.stringify(notes);
   if (drawn.get(ring) === text) return;
   drawn.set(ring, text);

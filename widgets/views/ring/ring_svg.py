@@ -45,7 +45,10 @@ def ring_svg(view: ClusterView) -> str:
         if one.source in seats and one.target in seats
     ]
     configuration, verb, groups = current_quorums(view)
-    discs = [disc(server, *seats[server.id], configuration) for server in view.servers.values()]
+    is_mixed = len({server.node for server in view.servers.values()}) > 1
+    discs = [
+        disc(server, *seats[server.id], configuration, is_mixed) for server in view.servers.values()
+    ]
     names = ("Old configuration: ", "New configuration: ") if configuration.is_joint else ("",)
     quorums = [f"{name}{group.text(verb)}" for name, group in zip(names, groups, strict=False)]
     captions = [
@@ -111,12 +114,14 @@ def half_link(link: Link | None, healthy: Link, start: Point, end: Point) -> str
     return stroke(start, between(start, end, 0.46), stroke=BAD, stroke_dasharray="3 5") + label
 
 
-def disc(server: ServerView, x: float, y: float, configuration: Configuration) -> str:
-    """A server. Colour: term. Border: role. Pale: not a voter."""
+def disc(
+    server: ServerView, x: float, y: float, configuration: Configuration, is_mixed: bool
+) -> str:
+    """A server. Colour: term. Border: role. Pale: not a voter. is_mixed: name its Raft."""
     fill, ink = term_colours(server.current_term)
     votes = place(server.id, configuration) == "voter"
     notes = [*MEMBER_NOTES[place(server.id, configuration)], *groups_of(server.id, configuration)]
-    notes += [server.node] if server.node else []
+    notes += [server.node] if is_mixed and server.node else []
     below = text(
         x,
         y + 46,

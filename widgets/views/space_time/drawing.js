@@ -3,6 +3,7 @@
 
 import { clockText, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { SPACE_TIME } from "../../text/space_time.js";
+import { roundNumbers } from "../../timeline/time_window.js";
 
 /** @import { Cone } from "./causality.js" */
 /**
@@ -14,8 +15,7 @@ const LEFT = 34;
 const FOOT = 17;
 const ALL_LANES_PX = 150;
 const LANE_PX = { least: 12, most: 30 };
-const TICKS = 5;
-const TICK_PX = { width: 90, margin: 28 }; // for a label, and between one and the ends
+const TICK_PX = { width: 70, margin: 28 }; // for a label, and between one and the ends
 const ARROW = "M-8 -3.5 0 0 -8 3.5z";
 const CROSS = "M-4 -4 4 4M4 -4-4 4";
 const HOLD = "M-2 -4v8M2 -4v8";
@@ -146,14 +146,10 @@ function updateLanes(layer, names, scale) {
 
 /** @param {Element} layer @param {SpaceTimeState} state @param {Scale} scale */
 function updateTicks(layer, { from_ms, to_ms }, scale) {
-  const step =
-    (to_ms - from_ms) / Math.max(1, Math.min(TICKS, Math.floor(scale.width / TICK_PX.width)));
-  const first = Math.ceil(Math.max(0, from_ms) / step);
+  const leastStep = ((to_ms - from_ms) * TICK_PX.width) / Math.max(TICK_PX.width, scale.width);
   const isInside = (/** @type {number} */ at_ms) =>
     scale.x(at_ms) > TICK_PX.margin && scale.x(at_ms) < scale.width - TICK_PX.margin;
-  const times = Array.from({ length: TICKS + 1 }, (_, number) =>
-    Math.round((first + number) * step),
-  ).filter(isInside);
+  const times = roundNumbers(from_ms, to_ms, leastStep).filter(isInside);
   reconcile(
     layer,
     times,

@@ -16,7 +16,7 @@ from widgets.views.space_time.state import EventPointState, SentMessageState, Sp
 MAX_EVENTS = 300
 SPANS_MS = (1_000.0, 500.0, 200.0, 100.0, 50.0, 20.0, 10.0)
 SHARE_BEFORE = 0.85
-"""The part of the window before the moment shown.
+"""The part of the window before the moment shown, unless the run is younger than that.
 
 The rest has the messages that are still in flight, or what happened next.
 """
@@ -34,8 +34,9 @@ class SpaceTimePanel(View):
     def view_state(self, frame: Frame) -> SpaceTimeState:
         now_ms = frame.view.at_ms
         span_ms = span_for(frame.trace, now_ms)
-        from_ms, to_ms = now_ms - SHARE_BEFORE * span_ms, now_ms + (1 - SHARE_BEFORE) * span_ms
-        scene = scene_of(frame.trace, frame.view.servers, max(0.0, from_ms), to_ms)
+        from_ms = max(0.0, now_ms - SHARE_BEFORE * span_ms)
+        to_ms = now_ms + (1 - SHARE_BEFORE) * span_ms
+        scene = scene_of(frame.trace, frame.view.servers, from_ms, to_ms)
         return {
             "now_ms": now_ms,
             "end_ms": frame.end_ms,

@@ -113,7 +113,7 @@ function makeCell(column, server) {
 
 /** @param {StoresState} state */
 function moreText({ more, keys, filter }) {
-  if (more > 0) return `+ ${more.toLocaleString("en")} more keys`;
+  if (more > 0) return `+ ${more.toLocaleString("en")} more ${more === 1 ? "key" : "keys"}`;
   if (keys.length) return "";
   return filter ? STORES.noMatch : STORES.empty;
 }

@@ -4,6 +4,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from raftcore.checks.format import counted
 from raftcore.checks.linearizability import KEY_VALUE, Operation, Verdict, check
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
@@ -163,7 +164,7 @@ def entries_of_reads(run: Cluster) -> Answer:
             f"{'Each one adds an entry.' if right > before else 'So they add no entry.'} §8, "
             "thesis 6.4"
         ),
-        facts=f"The log has {before} entries. {HOW[mode]}",
+        facts=f"The log has {counted(before, 'entry', 'entries')}. {HOW[mode]}",
     )
 
 

@@ -2,7 +2,7 @@
 
 from random import Random
 
-from raftcore.checks.format import join_with_and
+from raftcore.checks.format import counted, join_with_and
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.bank.safety import can_win
@@ -162,7 +162,9 @@ def synced_entries(run: Cluster) -> Answer:
             f"In this run, {kept} of {length} were left. "
             "Figure 2"
         ),
-        facts=f"{leader.id} leads, and its log has {length} entries. {on_disk}.",
+        facts=(
+            f"{leader.id} leads, and its log has {counted(length, 'entry', 'entries')}. {on_disk}."
+        ),
     )
 
 

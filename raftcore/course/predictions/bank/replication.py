@@ -2,6 +2,7 @@
 
 from random import Random
 
+from raftcore.checks.format import counted
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.question import question
@@ -100,8 +101,8 @@ def crashes_left(run: Cluster) -> Answer:
     tolerated = (size - 1) // 2
     wrong = {
         tolerated: (
-            f"{size} servers tolerate {tolerated} crashes, but {size - len(alive)} of them are "
-            "crashed already."
+            f"{size} servers tolerate {counted(tolerated, 'crash', 'crashes')}, "
+            f"but {size - len(alive)} of them crashed already."
         ),
         len(alive) - 1: "One server alone can't commit anything.",
         right + 1: "That is one too many: it leaves no majority.",

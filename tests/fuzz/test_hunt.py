@@ -101,7 +101,8 @@ def test_the_code_for_a_node_has_no_settings_that_the_cluster_makes_itself() -> 
     assert found
     assert "Config" not in found.as_code()
     names: dict[str, object] = {}
-    exec(found.as_code(), names)
+    with pytest.raises(RuleError, match="index 1"):
+        exec(found.as_code(), names)
     assert names["cluster"].config == found.cluster().config  # type: ignore[attr-defined]
 
 

@@ -24,7 +24,7 @@ from widgets.views.event_feed.line_kinds import HEARTBEATS, KINDS, LineKinds
 from widgets.views.event_feed.state import EventFeedState, EventLine
 from widgets.views.svg import text_svg
 
-MAX_LINES_PER_KIND = 40
+MAX_LINES_PER_KIND = 30
 STATIC_LINES = 15
 FRAMES_PER_UPDATE = 4
 """The state is long, and nobody reads ten a second."""

@@ -5,7 +5,7 @@ from raftcore.course.challenges.challenge import Start
 from raftcore.trace.run import Run
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.student_seed import student_seed
-from widgets.jupyter.boxes import Box
+from widgets.jupyter.boxes import Box, LayoutLike
 from widgets.lab import Lab
 from widgets.views.challenge.challenge_panel import ChallengePanel
 
@@ -21,12 +21,14 @@ class Challenge(Lab):
     """
 
     @checks_keywords
-    def __init__(self, name: str, seed: int = 1, student: str | None = None) -> None:
+    def __init__(
+        self, name: str, seed: int = 1, student: str | None = None, *, layout: LayoutLike = None
+    ) -> None:
         challenge = find_challenge(name)
         cluster = challenge.start(seed if student is None else student_seed(student, name))
         self._start = Start(challenge, cluster)
         self._available_commands = tuple(kind.__name__ for kind in challenge.allowed)
-        super().__init__(cluster, playing=False)
+        super().__init__(cluster, playing=False, layout=layout)
 
     def _create_views(self, run: Run) -> None:
         super()._create_views(run)

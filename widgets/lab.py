@@ -8,7 +8,6 @@ from functools import partial
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
-import ipywidgets
 from IPython.display import display
 
 from raftcore import Cluster
@@ -18,12 +17,13 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords
 from widgets.compare_layout import CompareLayout, RunViews
 from widgets.jupyter import cell_outputs
-from widgets.jupyter.boxes import Box, close_children
+from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_children, place
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.unsendable import Unsendable
 from widgets.play.opening import skip_to_first_election
 from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import open_run, show_run
+from widgets.play.traits import PlayerTraits
 from widgets.timeline.outcome import probabilities
 from widgets.timeline_view import Timeline
 from widgets.views.commands.command_bar import CommandBar
@@ -43,7 +43,7 @@ DOCKED_TEXT = "When this cell runs in JupyterLab, the lab opens beside the noteb
 CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is its last picture."
 
 
-class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
+class Lab(Unsendable, VBox, PlayerTraits):
     """The interactive lab of a cluster.
 
     It plays at once, unless `playing=False` or the run has a violation already, until `close`.
@@ -54,18 +54,31 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     introduction: the lab plays the first election slowly, lets a client set x to 1, and then
         invites to crash the leader. Any click or action ends this. It needs a new cluster, else
         ConfigError.
+    layout: as for any widget of ipywidgets.
+
+    `playing`, `speed` and `shown_ms` are traits that you can set, observe and link. The traits
+    `view`, `leader` and `commit_index` follow the moment on display.
 
     lab = Lab(cluster).dock()  # beside the notebook; `lab` at the end of a cell shows it below
     lab.pause()
     lab.speed = 1 / 10
     lab.play()
+    lab.observe(lambda change: leaders.append(change.new), "leader")
     """
 
+    _player: Player
     # the actions that the ring offers; None: all
     _available_commands: tuple[str, ...] | None = None
 
     @checks_keywords
-    def __init__(self, run: Run, playing: bool = True, *, introduction: bool = False) -> None:
+    def __init__(
+        self,
+        run: Run,
+        playing: bool = True,
+        *,
+        introduction: bool = False,
+        layout: LayoutLike = None,
+    ) -> None:
         require_run(run)
         if introduction and not (playing and isinstance(run, Cluster) and run.now_ms == 0):
             raise ConfigError(
@@ -85,6 +98,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
                 _replace_predecessors(self, run)
                 self._player = Player.of(run)
                 self._create_views(run)
+                place(self, layout)
                 open_run(self._player, run, playing=playing)
                 if introduction:
                     self._player.introduce()
@@ -122,8 +136,7 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
             Box([commands, forks]),
             drawer,
         ]
-        super().__init__([row.add_class("rl-lab-row") for row in rows])
-        self.add_class("rl-lab")
+        super().__init__([row.add_class("rl-lab-row") for row in rows], "rl-lab")
 
     @property
     def cluster(self) -> Cluster:
@@ -141,21 +154,6 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
     # ---- the player's controls, for code
 
     @property
-    def playing(self) -> bool:
-        """Whether time passes."""
-        # a click on Play may come while it closes
-        return self._player.playing and not self._player.closed
-
-    @property
-    def speed(self) -> float:
-        """Simulated milliseconds that pass in a real one, from 1/1000 to 10."""
-        return self._player.speed
-
-    @speed.setter
-    def speed(self, speed: float) -> None:
-        self._player.set_speed(speed)
-
-    @property
     def notice(self) -> str:
         """The latest error, as the status line shows it; "" if there is none."""
         return self._player.notice
@@ -165,14 +163,14 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
 
         Another lab that plays the same cluster pauses. ControlError once the lab is closed.
         """
-        self._player.play()
+        self.playing = True
 
     def pause(self) -> None:
         """Stop time.
 
         When this returns, no time passes any more, also if the lab is opened in a browser again.
         """
-        self._player.pause()
+        self.playing = False
 
     def compare(self, run: Run) -> None:
         """Show this run beside the selected one at the same time, with the first event in which
@@ -292,7 +290,6 @@ class Lab(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has 
         """Stop the lab, and end its widgets in the kernel and in the browser."""
         self.close()
         close_children(self)
-        self.layout.close()
         super().close()
 
     def leave_other_page(self, cell: str) -> None:

@@ -4,7 +4,6 @@ logs.
 
 from typing import cast
 
-import ipywidgets
 from IPython.display import display
 
 from raftcore.modelcheck import ModelPath
@@ -12,7 +11,7 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.keywords import short_repr
 from widgets.jupyter import cell_outputs
-from widgets.jupyter.boxes import Box, VBox, close_widgets
+from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_widgets, place
 from widgets.jupyter.unsendable import Unsendable
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
@@ -24,14 +23,14 @@ from widgets.views.ring.ring import Ring
 from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 
 
-class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
+class ModelExplorer(Unsendable, VBox):
     """The enabled transitions of a ModelPath, to be chosen and taken back, beside the ring and the
     logs.
 
     ModelExplorer(explore(Bounds(rules=mine)).model_path())
     """
 
-    def __init__(self, model_path: ModelPath) -> None:
+    def __init__(self, model_path: ModelPath, *, layout: LayoutLike = None) -> None:
         """Raises ConfigError if it is not a ModelPath."""
         if not isinstance(model_path, ModelPath):
             raise ConfigError(
@@ -51,8 +50,8 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
         KernelHeartbeat(*self._views)
         ring.on_command(self._handle)
         self._choices.on_command(self._handle)
-        super().__init__([Box([ring, VBox([logs, self._choices])], "rl-lab-situation")])
-        self.add_class("rl-lab")
+        super().__init__([Box([ring, VBox([logs, self._choices])], "rl-lab-situation")], "rl-lab")
+        place(self, layout)
         self._show()
         cell, execution = cell_outputs.current_execution()
         if cell is not None:
@@ -90,7 +89,6 @@ class ModelExplorer(Unsendable, ipywidgets.VBox):  # type: ignore[misc]  # ipywi
     def close(self) -> None:
         """Remove it from the browser."""
         close_widgets(self.children)
-        self.layout.close()
         super().close()
 
     def _ipython_display_(self) -> None:

@@ -12,7 +12,7 @@ from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.keywords import checks_keywords
 from widgets.challenge import Challenge
 from widgets.jupyter import cell_outputs
-from widgets.jupyter.boxes import Box, VBox, close_widgets
+from widgets.jupyter.boxes import Box, VBox, close_widgets, place
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.unsendable import Unsendable
 from widgets.lab import Lab
@@ -27,8 +27,7 @@ from widgets.views.ring.ring import Ring
 from widgets.views.static_output import StaticOutput
 
 
-# ipywidgets has no types
-class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]
+class PredictionWidget(Unsendable, VBox):
     """A prediction, and above it the situation, unless a lab or the question shows that.
 
     The answer is saved in the notebook's folder.
@@ -42,8 +41,8 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]
         KernelHeartbeat(self._view)
         self._lab: Lab | None = None
         self._others: list[ipywidgets.DOMWidget] = []
-        super().__init__()
-        self.add_class("rl-predict")
+        super().__init__((), "rl-predict")
+        place(self, None)
         with LIFECYCLE_LOCK:
             self.ask(prediction)
             if self._cell is not None:
@@ -112,7 +111,6 @@ class PredictionWidget(Unsendable, ipywidgets.VBox):  # type: ignore[misc]
             _remove(self._others)
             self._others = []
             self._view.close()
-            self.layout.close()
             super().close()
         # IPython keeps the results of all cells, and a prediction has two runs
         for owner in (self, self._view):

@@ -3,6 +3,7 @@
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
+from widgets.jupyter.boxes import LayoutLike
 from widgets.lab import Lab
 from widgets.play.run_adapter import adapt_run
 
@@ -15,7 +16,7 @@ class Replay(Lab):
     Replay(Recording.load("run.parquet"))
     """
 
-    def __init__(self, run: Run) -> None:
+    def __init__(self, run: Run, *, layout: LayoutLike = None) -> None:
         """Raises ConfigError for what is no run, and FileError if the recording's
         file is damaged.
         """
@@ -25,4 +26,4 @@ class Replay(Lab):
                 'Replay(Recording.load("run.parquet"))'
             )
         adapter = adapt_run(run)
-        super().__init__(adapter.recording if adapter.cluster else run)
+        super().__init__(adapter.recording if adapter.cluster else run, layout=layout)

@@ -22,6 +22,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 from widgets.assets import read_assets
+from widgets.jupyter.boxes import LayoutLike, place
 from widgets.lab import Lab
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
@@ -77,7 +78,9 @@ class RuleEditor(View):
     _esm = read_assets("js/dist/rule_editor.js")
     _css = read_assets("views/rule_editor/rule_editor.css")
 
-    def __init__(self, lab: Lab, edited: EditedRule | None = None) -> None:
+    def __init__(
+        self, lab: Lab, edited: EditedRule | None = None, *, layout: LayoutLike = None
+    ) -> None:
         self._status = self._error = ""
         self._cluster: Cluster | None = None  # that Run has started
         self._hunt: Generator[str, None, str] | None = None
@@ -86,6 +89,7 @@ class RuleEditor(View):
         if not isinstance(given, Lab):
             raise ConfigError(f"{short_repr(lab)} is not a lab; write RuleEditor(Lab(cluster))")
         super().__init__()
+        place(self, layout)
         texts = {edited.rule: edited.source} if edited else {}
         self.rules = [
             RuleText(name=name, source=source_of(name), text=texts.get(name, source_of(name)))

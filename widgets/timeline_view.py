@@ -8,6 +8,7 @@ from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
+from widgets.jupyter.boxes import LayoutLike
 from widgets.live_plot.live_plot import LivePlot
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
@@ -36,7 +37,7 @@ class Timeline(View):
     _esm = read_assets("js/dist/timeline.js")
     _css = read_assets("timeline/timeline.css")
 
-    def __init__(self, run: Run | None = None) -> None:
+    def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """With a run, a cluster or a recording, the timeline follows it; without one it shows what
         it is given.
         """
@@ -47,7 +48,7 @@ class Timeline(View):
         self._outcome: tuple[Trace, tuple[Probability, ...]] | None = None
         self._figure: DisplayHandle | None = None
         self._plot: LivePlot | None = None
-        super().__init__(run)
+        super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:
         """Send the moment, and new shapes if there are any: in every second frame while the run

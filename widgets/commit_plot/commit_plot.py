@@ -9,6 +9,7 @@ from widgets.assets import read_assets
 from widgets.commit_plot.commit_lines import SPAN_MS, commit_lines
 from widgets.commit_plot.commit_svg import commit_svg
 from widgets.commit_plot.state import CommitLinesState, CommitPlotState
+from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
 from widgets.timeline.window import Window
 from widgets.views.base import View, json_dict
@@ -27,7 +28,7 @@ class CommitPlot(View):
     _esm = read_assets("js/dist/commit_plot.js")
     _css = read_assets("commit_plot/commit_plot.css")
 
-    def __init__(self, run: Run | None = None) -> None:
+    def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """With a run, a cluster or a recording, the plot follows it; without one it shows what it
         is given.
         """
@@ -35,7 +36,7 @@ class CommitPlot(View):
         self._drawn: object = None
         self._drawings = 0
         self._lines: CommitLinesState = {"span_ms": SPAN_MS, "lines": [], "faults": []}
-        super().__init__(run)
+        super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:
         """Send the moment, and the lines if they have changed: in every second frame while the run

@@ -1,9 +1,12 @@
 """Closes the widgets of a notebook cell when the cell runs again."""
 
 from collections.abc import Callable
+from inspect import currentframe
+from traceback import walk_stack
 from typing import Any, Protocol
 
 from IPython.core.getipython import get_ipython
+from ipywidgets import interactive
 
 
 class Closable(Protocol):
@@ -55,10 +58,19 @@ def has_kernel() -> bool:
 
 def current_execution() -> tuple[str | None, str | None]:
     """The ids of the cell that runs and of this execution; None if the front end does not send
-    them.
+    them. The output of `interact` counts as a cell, since each call replaces it too.
     """
     message = _current_message()
-    return message.get("metadata", {}).get("cellId"), message.get("header", {}).get("msg_id")
+    cell = _current_interact() or message.get("metadata", {}).get("cellId")
+    return cell, message.get("header", {}).get("msg_id")
+
+
+def _current_interact() -> str | None:
+    """The id of the `interact` whose function is running, if there is one."""
+    for frame, _ in walk_stack(currentframe()):
+        if frame.f_code is interactive.update.__code__:
+            return str(frame.f_locals["self"].model_id)
+    return None
 
 
 def is_cell_running() -> bool:

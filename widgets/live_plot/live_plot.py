@@ -20,6 +20,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from widgets.assets import read_assets
+from widgets.jupyter.boxes import LayoutLike
 from widgets.live_plot.plain_lines import PlainLines
 from widgets.live_plot.state import LivePlotState
 from widgets.play.commands import UiCommand
@@ -66,7 +67,9 @@ class LivePlot(View):
     _css = read_assets("live_plot/live_plot.css")
 
     @checks_keywords
-    def __init__(self, run: Run, what: Part | Measure | None = None) -> None:
+    def __init__(
+        self, run: Run, what: Part | Measure | None = None, *, layout: LayoutLike = None
+    ) -> None:
         require_run(run)
         _require_subject(what)
         measure = commit_indexes if what == "commit_index" else what
@@ -76,7 +79,7 @@ class LivePlot(View):
         self._zoom: Span | None = None
         self._is_stale = True
         self._following: object = None  # another object each time that it begins to follow a player
-        super().__init__(run)
+        super().__init__(run, layout=layout)
         self._catch_up()
 
     @property

@@ -19,6 +19,7 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
+from widgets.jupyter.boxes import LayoutLike, OptionalLayout, place
 from widgets.jupyter.unsendable import Unsendable
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
@@ -46,7 +47,7 @@ def json_dict() -> "traitlets.Dict[str, Any]":
     )
 
 
-class View(FrameObserver, Unsendable, anywidget.AnyWidget):
+class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     """A view of a run: part of a lab, or alone in a notebook cell.
 
     state: what the browser draws. answer: a person's open question and its answer; empty for none.
@@ -58,8 +59,6 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
 
     _player: Player | None = None
 
-    # none: style sheets place views, and in the browser a shared layout would keep them all
-    layout = traitlets.Any().tag(sync=True)
     code = anywidget.WidgetTrait().tag(sync=True)
     heartbeat = anywidget.WidgetTrait().tag(sync=True)
     state = json_dict()
@@ -67,9 +66,9 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
     handled = traitlets.Int(0).tag(sync=True)
     ended = traitlets.Unicode("").tag(sync=True)
 
-    def __init__(self, run: Run | None = None) -> None:
-        """run: the run to show and to act on; without one the view shows the frames that it is
-        given.
+    def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
+        """run: the run to show and to act on. Without one the view is a part of a lab, which
+        places it and gives it frames. layout: as for any widget of ipywidgets.
         """
         shared = heartbeat()  # before the code, whose styles may change those of all views
         code = view_code(type(self))
@@ -97,6 +96,7 @@ class View(FrameObserver, Unsendable, anywidget.AnyWidget):
         if run is not None:
             self._run = _reference(run)
             try:
+                place(self, layout)
                 with LIFECYCLE_LOCK:
                     self.follow(self.player_of(run))
                     self._register_output()

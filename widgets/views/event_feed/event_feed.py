@@ -16,6 +16,7 @@ from raftcore.vocabulary.events import (
     VoteDenied,
 )
 from widgets.assets import read_assets
+from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
 from widgets.text.events import PRINTED, event_participants, event_text
 from widgets.text.format import clip
@@ -41,13 +42,13 @@ class EventFeed(View):
     _esm = read_assets("js/dist/event_feed.js")
     _css = read_assets("views/event_feed/event_feed.css")
 
-    def __init__(self, run: Run | None = None) -> None:
+    def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._lines: dict[str, deque[EventLine]] = {
             name: deque(maxlen=MAX_LINES_PER_KIND) for name in KINDS
         }
         self._kinds = LineKinds()
         self._discontinuity = 0
-        super().__init__(run)
+        super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:
         """Add the new events. While the run plays, send them only every few frames."""

@@ -23,6 +23,7 @@ from raftcore.vocabulary.events import (
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from widgets.assets import read_assets
+from widgets.jupyter.boxes import LayoutLike
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
@@ -46,9 +47,9 @@ class LogGrid(View):
     _esm = read_assets("js/dist/log_grid.js")
     _css = read_assets("views/log/log_grid.css")
 
-    def __init__(self, run: Run | None = None) -> None:
+    def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._from: Index | None = None
-        super().__init__(run)
+        super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
         if command["type"] != "ScrollLog":

@@ -28,6 +28,7 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.scenario import MAX_SERVERS
 from widgets.assets import read_assets
+from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.messages import message_text
@@ -66,7 +67,11 @@ class Ring(View):
     )
 
     def __init__(
-        self, run: Run | None = None, available_commands: Iterable[str] | None = None
+        self,
+        run: Run | None = None,
+        available_commands: Iterable[str] | None = None,
+        *,
+        layout: LayoutLike = None,
     ) -> None:
         self._available_commands = None if available_commands is None else list(available_commands)
         self._drops: deque[DropState] = deque(maxlen=MAX_DROPS)
@@ -74,7 +79,7 @@ class Ring(View):
         # those of the latest frame by id, which mostly fly on in the next one
         self._flights: dict[int, FlightState] = {}
         self._discontinuity = 0
-        super().__init__(run)
+        super().__init__(run, layout=layout)
 
     def view_state(self, frame: Frame) -> RingState:
         view = frame.view

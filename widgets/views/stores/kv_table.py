@@ -12,6 +12,7 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import MAX_KEY_BYTES
 from widgets.assets import read_assets
+from widgets.jupyter.boxes import LayoutLike
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.text.format import clip
@@ -30,10 +31,10 @@ class KvTable(View):
     _esm = read_assets("js/dist/kv_table.js")
     _css = read_assets("views/stores/kv_table.css")
 
-    def __init__(self, run: Run | None = None) -> None:
+    def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._filter = ""
         self._stores = StoresTable()
-        super().__init__(run)
+        super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
         if command["type"] != "FilterKeys":

@@ -3,7 +3,7 @@ run.
 """
 
 from collections.abc import Iterable
-from typing import cast
+from typing import Self, cast
 from weakref import ref
 
 import traitlets
@@ -15,9 +15,12 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
+from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvent
+from widgets.play.player import Player
 from widgets.play.run_checker import CheckReport
+from widgets.play.traits import PlayerTraits
 from widgets.text.events import event_text
 from widgets.views.base import View, json_dict
 from widgets.views.transport.overview import Overview
@@ -44,10 +47,11 @@ def recipe_state(recipe: Recipe) -> RecipeState:
     return {"name": recipe.name, "group": recipe.group, "watch": recipe.watch}
 
 
-class TransportBar(View):
+class TransportBar(View, PlayerTraits):
     """Play and pause, steps, speed, the scrubber, recipes, forks and sharing.
 
-    Its commands are in play/commands.py.
+    It lets time pass for views that are in no lab. It has the traits of a `Lab`: `playing`,
+    `speed`, `shown_ms`, `view`, `leader` and `commit_index`.
     """
 
     overview = json_dict()
@@ -61,7 +65,7 @@ class TransportBar(View):
         "views/transport/recipes.css",
     )
 
-    def __init__(self, run: Run | None = None) -> None:
+    def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """With a run, a cluster or a recording, the bar controls it; without one it shows what it
         is given.
         """
@@ -73,7 +77,12 @@ class TransportBar(View):
         # the latest frame that the browser has confirmed; None while there is no browser
         self._confirmed: int | None = None
         self._silence_s = 0  # since then
-        super().__init__(run)
+        super().__init__(run, layout=layout)
+
+    def follow(self, player: Player) -> Self:
+        super().follow(player)
+        self._start_notifying()
+        return self
 
     def show(self, frame: Frame) -> None:
         """Send the moment, and the overview if it has changed."""

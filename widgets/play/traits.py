@@ -1,0 +1,148 @@
+"""The state of a player as traits, which users observe and link like those of any widget.
+
+A trait stores nothing: it reads from the player, and setting it controls the player. Observers are
+called by a pacer of their own, so a slow callback skips values and never delays the lab.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from threading import Lock, get_ident
+from typing import Any, TypeVar
+
+from traitlets import All, Bunch, HasTraits, TraitType
+
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.keywords import short_repr
+from widgets.play.pacer import Pacer, start_pacer
+from widgets.play.player import CLOSED, Player
+from widgets.play.schedule import FRAME_INTERVAL_S
+
+T = TypeVar("T")
+
+
+class PlayerTrait(TraitType[T, T]):
+    """A trait of a `PlayerTraits`. Without `write`, it is read-only."""
+
+    def __init__(
+        self, read: Callable[[Player], T], write: Callable[[Player, Any], None] | None = None
+    ) -> None:
+        super().__init__(read_only=write is None)
+        self.read, self._write = read, write
+
+    def get(self, obj: Any, cls: type[Any] | None = None) -> T:
+        """The player's value; for an observer of this trait, the value that it was called with.
+
+        `link` fails if the value changes while it is being copied, and time passes meanwhile.
+        """
+        change = obj._changes.get((get_ident(), self.name))  # noqa: SLF001  of the same module
+        value: T = change.new if change else self.read(obj._require_player())  # noqa: SLF001
+        return value
+
+    def set(self, obj: Any, value: T) -> None:
+        """Control the player, unless an observer only passes back the value that it was given."""
+        assert self._write
+        change = obj._changes.get((get_ident(), self.name))  # noqa: SLF001
+        if not change or change.new != value:
+            self._write(obj._require_player(), value)  # noqa: SLF001
+            obj._report_changes()  # noqa: SLF001
+
+
+def _set_playing(player: Player, playing: object) -> None:
+    if not isinstance(playing, bool):
+        raise ConfigError(f"playing={short_repr(playing)} must be True or False")
+    (player.play if playing else player.pause)()
+
+
+def _go_to(player: Player, at_ms: float) -> None:
+    player.playhead.main.branch.run.trace.position_at(at_ms)  # refuses before it pauses
+    player.seek(partial(player.playhead.go_to, at_ms))
+
+
+def _commit_index(view: ClusterView) -> int:
+    return max(server.known_committed for server in view.servers.values())
+
+
+class PlayerTraits(HasTraits):
+    """Traits that follow a run, and control how it plays.
+
+    Those of the moment on display raise ControlError once the widget is closed.
+    """
+
+    # a click on Play may come while the player closes
+    playing = PlayerTrait(lambda player: player.playing and not player.closed, _set_playing)
+    """Whether time passes."""
+    speed = PlayerTrait(lambda player: player.speed, Player.set_speed)
+    """Simulated milliseconds in a real one, from 1/1000 to 10."""
+    shown_ms = PlayerTrait(lambda player: player.playhead.shown_ms, _go_to)
+    """The moment on display, in simulated milliseconds. Setting it pauses, as the scrubber does."""
+    view = PlayerTrait(lambda player: player.playhead.view)
+    """The `ClusterView` of the moment on display. Read-only."""
+    leader = PlayerTrait(lambda player: player.playhead.view.leader)
+    """The leader at the moment on display, or None. Read-only."""
+    commit_index = PlayerTrait(lambda player: _commit_index(player.playhead.view))
+    """The highest commit index of any server at the moment on display. Read-only."""
+
+    _player: Player | None
+    _observer_pacer: Pacer | None = None
+
+    def setup_instance(self, *args: Any, **kwargs: Any) -> None:
+        """Traitlets calls this before `__init__`, and before it adds any observer."""
+        self._observed: dict[str, object] = {}  # by name, the value that observers know
+        self._changes: dict[tuple[int, str], Bunch] = {}  # being reported, by thread and name
+        self._notifying = Lock()
+        super().setup_instance(*args, **kwargs)
+
+    def observe(self, handler: Any, names: Any = All, type: Any = "change") -> None:  # noqa: A002
+        """Call `handler(change)` when one of these traits changes, as for any widget.
+
+        Changes that come from the run are reported up to ten times a second, from another thread.
+        An error of the handler is shown in the status line, and logged.
+        """
+        super().observe(handler, names, type)
+        wanted = (
+            self.trait_names() if names is All else [names] if isinstance(names, str) else names
+        )
+        for name in wanted:
+            if isinstance(vars(PlayerTraits).get(name), PlayerTrait) and name not in self._observed:
+                self._observed[name] = getattr(self, name)
+        self._start_notifying()
+
+    def _require_player(self) -> Player:
+        player: Player | None = self._player
+        if player is None:
+            raise ControlError(CLOSED)
+        return player
+
+    def _start_notifying(self) -> None:
+        if self._observed and not (self._observer_pacer and self._observer_pacer.is_running):
+            self._observer_pacer = start_pacer(self._notify_until_closed)
+
+    def _notify_until_closed(self, _woken: bool) -> float | None:
+        player = self._player
+        is_last = player is None or player.closed
+        self._report_changes()
+        return None if is_last else FRAME_INTERVAL_S
+
+    def _report_changes(self) -> None:
+        """Report what has changed. If observers are being called already, the pacer does it."""
+        player = self._player
+        if player is None or not self._notifying.acquire(blocking=False):
+            return
+        try:
+            for name in list(self._observed):
+                player.guard(partial(self._notify_change_of, player, name))
+        finally:
+            self._notifying.release()
+
+    def _notify_change_of(self, player: Player, name: str) -> None:
+        old, new = self._observed[name], vars(PlayerTraits)[name].read(player)
+        if new == old:
+            return
+        self._observed[name] = new
+        change = Bunch(name=name, old=old, new=new, owner=self, type="change")
+        self._changes = {(get_ident(), name): change}
+        try:
+            self.notify_change(change)
+        finally:
+            self._changes = {}

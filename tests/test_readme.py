@@ -21,7 +21,7 @@ def examples(text: str) -> list[str]:
 
 
 def test_readme_is_short_and_names_both_commands():
-    assert len(README.splitlines()) <= 120
+    assert len(README.splitlines()) <= 130
     start = README.partition("## Start")[2].partition("\n## ")[0]
     assert re.findall(r"^    make (\S+)", start, re.MULTILINE) == ["lab", "test"]
 
@@ -29,11 +29,14 @@ def test_readme_is_short_and_names_both_commands():
 @pytest.mark.slow
 def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    lab, exercise, analysis = examples(README)
+    lab, dashboard, exercise, analysis = examples(README)
     names: dict[str, object] = {}
 
     exec(lab, names)
     with closing(names["lab"]):
+        exec(dashboard, names)
+        names["crash"].click()
+        assert not names["cluster"].view.servers["S1"].alive
         exec(exercise, names)
     points, most = re.search(r"(\d+) of (\d+) points", capsys.readouterr().out).groups()
     assert 0 < int(points) < int(most)

@@ -19,7 +19,7 @@ sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
 
 # needs the path above
 from browser.jupyter_server import FLAGS, Jupyter, find_browser, run_jupyter  # noqa: E402
-from browser.notebook_page import DARK, EXECUTE, open_as_make_lab, run_cell, use_theme  # noqa: E402
+from browser.notebook_page import DARK, EXECUTE, LIGHT, open_notebook, open_as_make_lab, run_cell, use_theme  # noqa: E402
 
 STORY = [
     *["cluster.run_for(3)"] * 33,
@@ -106,6 +106,21 @@ def photograph_partition(page: Page) -> None:
     page.locator(".rl-lab").screenshot(path=PICTURES / "lab_dark.png")
 
 
+def photograph_dashboard(page: Page) -> None:
+    """The dashboard of lab 15, after a crash and during a partition."""
+    open_notebook(page, "labs/15_your_own_dashboard.ipynb")
+    page.evaluate("window.jupyterapp.shell.collapseLeft()")
+    run_cell(page, "crash_or_restart")
+    dashboard = page.locator(".widget-vbox").first
+    page.locator(".rl-live-plot").nth(2).wait_for(timeout=60_000)
+    execute(page, "bar.playing = False; cluster.run_to(600)")
+    dashboard.evaluate("(dashboard) => dashboard.scrollIntoView()")
+    for name in ("Submit", "Submit", "Crash", "Submit", "Crash", "Partition", "Submit", "Submit"):
+        dashboard.get_by_role("button", name=name).click()
+        execute(page, "cluster.run_for(450)")
+    dashboard.screenshot(path=PICTURES / "dashboard.png")
+
+
 def main() -> None:
     PICTURES.mkdir(exist_ok=True)
     with jupyterlab() as (server, browser):
@@ -113,6 +128,8 @@ def main() -> None:
         photograph_first_minute(page)
         animate(page)
         photograph_partition(page)
+        use_theme(page, LIGHT)
+        photograph_dashboard(page)
 
 
 if __name__ == "__main__":

@@ -38,7 +38,7 @@ for part in parts:
 def arrange(place):
     stage.children = [place(part) for part in parts]
 
-stage = VBox(layout=dict(width="900px"))
+stage = VBox(layout=dict(width="760px"))
 stage"""
 MEASURE = """(parts) => parts.map((part) => {
     const box = part.getBoundingClientRect();
@@ -56,12 +56,12 @@ SIZED = """for part in parts:
 arrange(lambda part: HBox([part, Ring(led())]))"""
 # each with the width in pixels that it leaves for the widget
 ARRANGEMENTS = {
-    "arrange(lambda part: part)": 900,
-    "arrange(lambda part: HBox([Button(), part]))": 748,
-    "arrange(lambda part: HBox([VBox([Button()]), VBox([part])]))": 748,
+    "arrange(lambda part: part)": 760,
+    "arrange(lambda part: HBox([Button(), part]))": 608,
+    "arrange(lambda part: HBox([VBox([Button()]), VBox([part])]))": 608,
     "arrange(lambda part: Tab([Button(), part]))\n"
-    "for tab in stage.children:\n    tab.selected_index = 1": 868,
-    GRID: 600,
+    "for tab in stage.children:\n    tab.selected_index = 1": 728,
+    GRID: 506,
     SIZED: 520,
 }
 
@@ -110,6 +110,7 @@ def test_the_dashboard_of_lab_15_controls_its_cluster(notebook: Page):
     assert len(dashboard.splitlines()) < 40
     put(notebook, dashboard)
     first = leader(notebook)
+    notebook.locator(".widget-dropdown").evaluate("(top) => top.scrollIntoView()")
     notebook.locator(".widget-button", has_text="Crash").click()
     leader(notebook, other_than=first)
     notebook.locator(".widget-button", has_text="Submit").click()

@@ -18,12 +18,15 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from statistics import quantiles
 
+import nbformat
+
 from tools.bench.measurement import Measurement, at_most, beside
 
 sys.path.append(str(Path(__file__).parents[2] / "tests"))
 
 from browser.jupyter_server import FLAGS, WINDOW, find_browser, run_jupyter
 from browser.notebook_page import LIMIT_MS, open_notebook, put, run_all, write_notebook
+from helpers.paths import ROOT
 from playwright.sync_api import Page, sync_playwright
 
 SETTLE_S, SPAN_S = 5.0, 15.0
@@ -224,6 +227,18 @@ def plot_measurements(page: Page, empty: float) -> list[Measurement]:
     ]
 
 
+def dashboard_measurements(page: Page, empty: float) -> list[Measurement]:
+    """The dashboard of lab 15: a ring and three LivePlots."""
+    cells = nbformat.read(ROOT / "labs" / "15_your_own_dashboard.ipynb", 4).cells
+    put(page, next(cell.source for cell in cells if cell.cell_type == "code"))
+    page.locator(".widget-dropdown").evaluate("(top) => top.scrollIntoView()")
+    page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")
+    time.sleep(SETTLE_S)
+    frames = page.evaluate(FRAMES, 5_000)
+    page.evaluate(EVALUATE, "globals().update(loading=False)")
+    return [frame_rate("the dashboard of lab 15", frames, empty, 45)]
+
+
 def chaos_measurements(page: Page, empty: float) -> list[Measurement]:
     """Nine servers over bad links."""
     put(page, CHAOS)
@@ -243,7 +258,7 @@ def measurements() -> list[Measurement]:
         figures = [*quiet_measurements(page, empty), *chaos_measurements(page, empty)]
         slider, growth = reruns_growth(page, SLIDER), reruns_growth(page, LAB)
         # last, since plotly.js stays in the browser's heap
-        figures += plot_measurements(page, empty)
+        figures += plot_measurements(page, empty) + dashboard_measurements(page, empty)
     name, theirs = f"browser's heap, {RERUNS} re-runs", f"{slider:+.0%} with one slider"
     return [
         *figures,

@@ -19,7 +19,15 @@ sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
 
 # needs the path above
 from browser.jupyter_server import FLAGS, Jupyter, find_browser, run_jupyter  # noqa: E402
-from browser.notebook_page import DARK, EXECUTE, LIGHT, open_notebook, open_as_make_lab, run_cell, use_theme  # noqa: E402
+from browser.notebook_page import (  # noqa: E402
+    DARK,
+    EXECUTE,
+    LIGHT,
+    open_as_make_lab,
+    open_notebook,
+    run_cell,
+    use_theme,
+)
 
 STORY = [
     *["cluster.run_for(3)"] * 33,

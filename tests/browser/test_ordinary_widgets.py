@@ -4,12 +4,12 @@ from contextlib import suppress
 from itertools import pairwise
 
 import nbformat
-from helpers.paths import ROOT
 from playwright.sync_api import Page, expect
 
 import widgets
 from browser.lab_page import LIMIT_MS, leader, wait_until
 from browser.notebook_page import EXECUTE, put
+from raftcore.course.copy_labs import LABS
 
 SPECIAL = {
     "Challenge": 'Challenge("Three split votes")',
@@ -105,7 +105,7 @@ def test_interact_shows_the_lab_of_its_latest_call(notebook: Page):
 
 
 def test_the_dashboard_of_lab_15_controls_its_cluster(notebook: Page):
-    cells = nbformat.read(ROOT / "labs" / "15_your_own_dashboard.ipynb", 4).cells
+    cells = nbformat.read(LABS / "15_your_own_dashboard.ipynb", 4).cells
     dashboard = next(cell.source for cell in cells if cell.cell_type == "code")
     assert len(dashboard.splitlines()) < 40
     put(notebook, dashboard)

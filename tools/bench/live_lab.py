@@ -20,13 +20,13 @@ from statistics import quantiles
 
 import nbformat
 
+from raftcore.course.copy_labs import LABS
 from tools.bench.measurement import Measurement, at_most, beside
 
 sys.path.append(str(Path(__file__).parents[2] / "tests"))
 
 from browser.jupyter_server import FLAGS, WINDOW, find_browser, run_jupyter
 from browser.notebook_page import LIMIT_MS, open_notebook, put, run_all, write_notebook
-from helpers.paths import ROOT
 from playwright.sync_api import Page, sync_playwright
 
 SETTLE_S, SPAN_S = 5.0, 15.0
@@ -229,7 +229,7 @@ def plot_measurements(page: Page, empty: float) -> list[Measurement]:
 
 def dashboard_measurements(page: Page, empty: float) -> list[Measurement]:
     """The dashboard of lab 15: a ring and three LivePlots."""
-    cells = nbformat.read(ROOT / "labs" / "15_your_own_dashboard.ipynb", 4).cells
+    cells = nbformat.read(LABS / "15_your_own_dashboard.ipynb", 4).cells
     put(page, next(cell.source for cell in cells if cell.cell_type == "code"))
     page.locator(".widget-dropdown").evaluate("(top) => top.scrollIntoView()")
     page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")

@@ -115,10 +115,11 @@ export default defineView("live-plot", (root, send) => {
   const problem = html("p", { class: "rl-live-plot-problem", hidden: true });
   const picture = html("img", { class: "rl-live-plot-picture", alt: "a line for each number" });
   root.append(moment, plot, problem);
-  let [latest, drawn, drawnSize] = ["", "", ""];
+  let [latest, latestMoment, drawn, drawnSize] = ["", "", "", ""];
   /** @type {any} Other figures replace `window.Plotly`, and another copy would end the zoom. */
   let plotly;
   const drawing = scheduleDrawing(plot, () => {
+    setAttributes(moment, { text: latestMoment }); // with the figure, which may be drawn late
     if (latest.startsWith("<svg")) {
       picture.setAttribute("src", `data:image/svg+xml,${encodeURIComponent(latest)}`);
       if (!picture.isConnected) plot.replaceChildren(picture);
@@ -143,9 +144,8 @@ export default defineView("live-plot", (root, send) => {
   return {
     /** @param {LivePlotState} state */
     update(state) {
-      setAttributes(moment, { text: state.moment });
       setAttributes(problem, { text: state.problem, hidden: !state.problem });
-      latest = state.figure;
+      [latest, latestMoment] = [state.figure, state.moment];
       drawing.request();
     },
     stop() {

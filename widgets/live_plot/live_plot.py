@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
 Part: TypeAlias = Literal["logs", "commit_index", "kv_store"]
 
-INTERVAL_S = 0.3
+INTERVAL_S = 0.5
 """From the end of one update to the beginning of the next."""
 
 

@@ -146,6 +146,9 @@ export default defineView("live-plot", (root, send) => {
     update(state) {
       setAttributes(problem, { text: state.problem, hidden: !state.problem });
       [latest, latestMoment] = [state.figure, state.moment];
+      // It is drawn only in sight. Without its height until then, it would move the page.
+      if (!drawn && latest.startsWith("{"))
+        plot.style.height = `${JSON.parse(latest).layout.height}px`;
       drawing.request();
     },
     stop() {

@@ -63,6 +63,8 @@ class Lines(Panel):
         else:
             subject = self._subject if self._subject and len(lines) > 1 else names
             title, right_px = names, 12 + CHARACTER_PX * min(max(map(len, lines)), NAME_CHARACTERS)
+        if lines.keys() & servers.keys():  # they may share a label
+            right_px = max(right_px, SERVERS_PX)
         crowded = f"Your function returns more than {MAX_LINES} names; the others are not drawn."
         return Drawing(
             title=f"<b>{plain(clip(title, 50))}</b>",

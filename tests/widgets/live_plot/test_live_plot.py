@@ -103,6 +103,12 @@ def test_the_names_of_a_function_label_its_plot(cluster: Cluster):
         assert label in layout.annotations[0].text
 
 
+def test_servers_have_room_for_their_shared_label_beside_a_short_name(cluster: Cluster):
+    alone = LivePlot(cluster, lambda view: dict.fromkeys(view.servers, 1))
+    mixed = LivePlot(cluster, lambda view: dict.fromkeys([*view.servers, "max"], 1))
+    assert mixed.figure.layout.margin.r >= alone.figure.layout.margin.r
+
+
 def test_a_snapshot_and_a_log_that_ends_before_the_columns_are_named(cluster: Cluster):
     cluster.isolate(follower(cluster))
     for number in range(COLUMNS + 2):

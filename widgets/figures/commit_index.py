@@ -31,6 +31,7 @@ LANE_PX, PADDING_PX = 16, 8
 MOST_BANDS = 30
 """Of leaders, and of faults: more could not be told apart, and take the browser long to draw."""
 
+HOVER = "%{fullData.name}: commit index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
 ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
 
 
@@ -80,15 +81,14 @@ class CommitIndexes(Lines):
             for place, lane in enumerate(lanes)
             for band in lane
         ]
-        restarts = _restarts(sampled)
-        hover = "%{fullData.name}: commit index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
+        restarts = restart_rings(sampled)
         return Drawing(
             title="<b>Commit index</b>" + "   ○ restart" * bool(restarts.data["x"]),
             height_px=self._lines_px + LANE_PX * len(lanes),
             right_px=SERVERS_PX,
             traces=[
                 *_band_traces(bands, now_ms, (from_ms, to_ms), (bottom, top), LANE_PX * pixel),
-                *line_traces(lines, hovertemplate=hover),
+                *line_traces(lines, hovertemplate=HOVER),
                 restarts,
                 end_labels(sampled, frame.view.servers, LABEL_PX * pixel),
             ],
@@ -212,7 +212,7 @@ def _corners(line: Line) -> Line:
     return [*kept, line[-1]]
 
 
-def _restarts(lines: dict[str, Line]) -> Trace:
+def restart_rings(lines: dict[str, Line]) -> Trace:
     """A ring where a line continues after a gap."""
     marks = [
         (at_ms, value, f"{name} has restarted")
@@ -223,7 +223,8 @@ def _restarts(lines: dict[str, Line]) -> Trace:
     marker = {"symbol": "circle-open", "size": 7, "color": GREY, "line": {"width": 1.5}}
     style = {"type": "scatter", "mode": "markers", "marker": marker, "hoverinfo": "text"}
     paths = enumerate(("x", "y", "hovertext"))
-    return Trace("restarts", style, {path: [it[place] for it in marks] for place, path in paths})
+    data = {path: [it[place] for it in marks] for place, path in paths}
+    return Trace("restarts", {**style, "cliponaxis": False}, data)
 
 
 def _ticks(low: float, high: float) -> list[int]:

@@ -1,8 +1,7 @@
 """The timeline of a whole run as a plotly figure, made of the same shapes as the lab's."""
 
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import chain
-from math import inf
+from collections.abc import Iterable, Iterator
+from math import inf, nan
 from operator import itemgetter
 
 import numpy as np
@@ -21,20 +20,22 @@ from widgets.figures.canvas import (
     RED,
     TIME_AXIS,
     Figure,
-    Props,
     canvas,
     plain,
 )
-from widgets.palette import server_colour, term_colours
+from widgets.figures.commit_index import HOVER, restart_rings
+from widgets.figures.lines import LABEL_PX, SERVERS_PX, Line, end_labels, line_traces
+from widgets.figures.panels import pale
+from widgets.palette import term_colours
 from widgets.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title
-from widgets.timeline.series import Operation, Step, TimelineSeries, series_of
+from widgets.timeline.series import Operation, ServerSeries, TimelineSeries, series_of
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
 MARKERS = {
     "answered": {"size": 4, "color": GREY},
     "failed": {"size": 7, "color": RED, "symbol": "x"},
     "given up": {"size": 7, "color": RED, "symbol": "diamond-open"},
-    "waiting": {"size": 7, "color": GREY, "symbol": "circle-open"},
+    "waiting": {"size": 7, "color": GREY, "symbol": "triangle-up-open"},
 }
 PANEL_PX, GAP_PX = 120, 16
 STRETCH = 1.9
@@ -76,10 +77,10 @@ def timeline(run: Run) -> Figure:
         ],
         "",
         height=height + 80,
-        margin={"t": 8, "b": 72},
+        margin={"t": 8, "r": SERVERS_PX, "b": 72},
         showlegend=True,
         legend=LEGEND,
-        xaxis={**TIME_AXIS, "range": [0, end_ms]},
+        xaxis={**TIME_AXIS, "nticks": 6, "range": [0, end_ms]},
         # pixels of the lab's timeline; it lies behind the panels too, and so do the faults
         yaxis={
             "range": [height / STRETCH, 0],
@@ -168,31 +169,28 @@ def point_trace(points: Iterable[Point]) -> go.Scatter:
 
 
 def commit_traces(series: TimelineSeries, end_ms: float) -> Iterator[go.Scatter]:
-    """Each server's commit index, with a gap while it is down.
-
-    The highest so far lies on top, so servers that agree do not blend, and one that lags shows.
-    """
-    lines = {name: list(server.commits.steps) for name, server in series.servers.items()}
-    highest = [(0.0, 0)]
-    for at_ms, index in sorted(chain(*lines.values()), key=itemgetter(0)):
-        if index is not None and index > highest[-1][1]:
-            highest.append((at_ms, index))
-    for place, (name, steps) in enumerate(lines.items()):
-        yield commit_trace(name, steps, end_ms, {"color": server_colour(place), "width": 1.5})
-    yield commit_trace("committed", highest, end_ms, {"color": GREY, "width": 3.5})
+    """Each server's commit index, drawn like that of `commit_index`."""
+    lines = {name: _line(server, end_ms) for name, server in series.servers.items()}
+    highest = max(it or 0 for server in series.servers.values() for _, it in server.commits.steps)
+    labels = end_labels(lines, series.servers, max(highest, 1) * LABEL_PX / PANEL_PX)
+    rings = restart_rings(lines)
+    for trace in (*line_traces(lines, hovertemplate=HOVER), rings, labels):
+        yield go.Scatter(
+            trace.style | trace.data, name=trace.name, yaxis="y2", showlegend=trace is rings
+        )
 
 
-def commit_trace(name: str, steps: Sequence[Step], end_ms: float, line: Props) -> go.Scatter:
-    times, indexes = zip(*steps, (end_ms, steps[-1][1]), strict=True)
-    return go.Scatter(
-        name=name,
-        mode="lines",
-        yaxis="y2",
-        line={"shape": "hv", **line},
-        x=np.array(times),
-        y=np.array(indexes, dtype=float),
-        hovertemplate=f"{plain(name)}: commit index %{{y:,}}<br>%{{x:,.0f}} ms<extra></extra>",
-    )
+def _line(server: ServerSeries, end_ms: float) -> Line:
+    """A server's commit index, with a gap before each restart."""
+    # the steps are thinned out, and may have lost a restart
+    restarts = [(at_ms, it) for at_ms, index, _ in server.restarts for it in (None, index)]
+    steps = sorted([*restarts, *server.commits.steps], key=itemgetter(0))
+    line: Line = []
+    for at_ms, index in (*steps, (end_ms, steps[-1][1])):
+        if index is None and line:  # plotly draws nothing towards a gap
+            line.append((at_ms, line[-1][1]))
+        line.append((at_ms, nan if index is None else index))
+    return line
 
 
 def wait_traces(operations: list[Operation], end_ms: float) -> Iterator[go.Scatter]:
@@ -234,7 +232,4 @@ def colour(name: str, term: Term, opacity: float = 1.0) -> str:
     """A colour of LOOKS that reads on light and on dark."""
     fill, ink = term_colours(term)
     value = {"none": CLEAR, "term": fill, "term-ink": ink, "bad": RED}.get(name, GREY)
-    if opacity == 1 or value == CLEAR:
-        return value
-    red, green, blue = (int(value[place : place + 2], 16) for place in (1, 3, 5))
-    return f"rgba({red}, {green}, {blue}, {opacity:g})"
+    return value if opacity == 1 or value == CLEAR else pale(value, opacity)

@@ -164,6 +164,20 @@ def test_the_timeline_begins_at_the_beginning_and_its_commit_line_ends_at_the_co
         assert (line.x[0], line.x[-1], line.y[-1]) == (0, long_run().now_ms, server.commit_index)
 
 
+def test_a_commit_line_of_the_timeline_reaches_the_crash_and_has_a_ring_at_the_restart():
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_for(1_000)
+    cluster.crash("S2")
+    cluster.run_for(1_000)
+    cluster.restart("S2")
+    cluster.run_for(500)
+    figure = timeline(cluster)
+    line, rings = trace(figure, "S2"), trace(figure, "restarts")
+    gap = np.flatnonzero(np.isnan(line.y))[0]
+    assert (line.x[gap - 1], line.y[gap - 1]) == (1_000, 1)
+    assert (rings.x, rings.y) == ((2_000,), (0,))
+
+
 def test_the_timeline_marks_crashes_and_names_faults():
     figure = timeline(recorded())
     points = trace(figure, "points")

@@ -44,6 +44,7 @@ class PlayerTrait(TraitType[T, T]):
         assert self._write
         change = obj._changes.get((get_ident(), self.name))  # noqa: SLF001
         if not change or change.new != value:
+            obj._changes.pop((get_ident(), self.name), None)  # noqa: SLF001
             self._write(obj._require_player(), value)  # noqa: SLF001
             obj._report_changes()  # noqa: SLF001
 

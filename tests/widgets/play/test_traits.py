@@ -60,6 +60,16 @@ def test_an_observer_that_passes_the_moment_back_does_not_pause(lab):
     wait_until(lambda: moment.value > 3_000)
 
 
+def test_an_observer_can_pause_and_play_again(lab):
+    def restart(_change):
+        lab.playing = False
+        lab.playing = True
+
+    lab.observe(restart, "playing")
+    lab.playing = True
+    wait_until(lambda: lab.playing)
+
+
 def test_a_callback_follows_the_leader_and_the_commits(lab, cluster: Cluster):
     seen = {}
     lab.observe(lambda change: seen.update({change.name: change.new}), ["leader", "commit_index"])

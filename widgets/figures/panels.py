@@ -22,6 +22,7 @@ from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
 from widgets.play.frame import Frame
 
 TITLE_PX, AXIS_PX, TEXT_PX = 22, 22, 10
+HEADING_PX = 48  # for a title that the user gives the whole figure
 SHADE = "rgba(119, 131, 143, 0.16)"
 OWN = "panel"
 """Marks the traces that updates change. The user may add others."""
@@ -166,8 +167,11 @@ class PanelFigure:
         heights = [max(it.height_px, 1) for it in drawings]
         top = total = sum(heights) + sum(gaps[:-1])
         layout: Props = {"margin.r": max(it.right_px for it in drawings)}
+        margin_px = TITLE_PX + HEADING_PX * bool(self.figure.layout.title.text)
+        if self.figure.layout.margin.t in (TITLE_PX, TITLE_PX + HEADING_PX):  # not the user's own
+            layout["margin.t"] = margin_px
         if self.figure.layout.height in (None, self._height):  # else the user has chosen one
-            self._height = layout["height"] = total + TITLE_PX + AXIS_PX + 2
+            self._height = layout["height"] = total + margin_px + AXIS_PX + 2
         for number, height, gap in zip(self._numbers, heights, gaps, strict=True):
             layout[f"yaxis{number}.domain"] = [(top - height) / total, top / total]
             top -= height + gap

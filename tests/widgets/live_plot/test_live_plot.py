@@ -134,6 +134,15 @@ def test_it_follows_the_scrubber_and_a_fork_of_a_lab(cluster: Cluster):
         assert of_fork.data["at_ms"].max() == 50
 
 
+def test_it_makes_room_for_a_title_and_keeps_a_margin_of_the_user(cluster: Cluster):
+    plot = LivePlot(cluster, "commit_index")
+    margin, height = plot.figure.layout.margin.t, plot.figure.layout.height
+    plot.figure.update_layout(title="My run")
+    assert plot.figure.layout.margin.t - margin == plot.figure.layout.height - height >= 30
+    plot.figure.update_layout(title="", margin_t=100)
+    assert plot.figure.layout.margin.t == 100
+
+
 def test_it_goes_on_when_its_lab_closes(cluster: Cluster):
     with Lab(cluster, playing=False):
         plot = LivePlot(cluster, "commit_index")

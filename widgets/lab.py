@@ -139,14 +139,6 @@ class Lab(Unsendable, VBox, PlayerTraits):
         super().__init__([row.add_class("rl-lab-row") for row in rows], "rl-lab")
 
     @property
-    def cluster(self) -> Cluster:
-        """The selected run, if it is a cluster: after a fork or a recipe, the new one.
-
-        ControlError for a recording, and once closed.
-        """
-        return self._player.cluster
-
-    @property
     def run(self) -> Run:
         """The selected run: a cluster or a recording. ControlError once the lab is closed."""
         return self._player.playhead.main.branch.run

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 
 from traitlets import All, Bunch, HasTraits, TraitType
 
+from raftcore import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.keywords import short_repr
@@ -86,6 +87,14 @@ class PlayerTraits(HasTraits):
 
     _player: Player | None
     _observer_pacer: Pacer | None = None
+
+    @property
+    def cluster(self) -> Cluster:
+        """The selected run, if it is a cluster: after a fork, Undo or a recipe, the new one.
+
+        ControlError for a recording, and once closed.
+        """
+        return self._require_player().cluster
 
     def setup_instance(self, *args: Any, **kwargs: Any) -> None:
         """Traitlets calls this before `__init__`, and before it adds any observer."""

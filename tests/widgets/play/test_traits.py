@@ -36,6 +36,15 @@ def test_observers_hear_at_once_of_what_code_sets(lab):
     assert changes == [("speed", 0.5), ("playing", True)]
 
 
+def test_code_reaches_the_run_on_display_after_undo(lab, cluster: Cluster):
+    assert lab.cluster is cluster
+    cluster.crash("S1")
+    handle_command(lab._player, {"type": "Undo"})
+    wait_until(lambda: lab.cluster is not cluster)
+    lab.cluster.crash("S2")
+    wait_until(lambda: [it.alive for it in lab.view.servers.values()] == [True, False, True])
+
+
 def test_links_work_in_both_directions(lab):
     playing, speed, moment = Checkbox(), FloatText(), FloatSlider(max=1e6)
     for name, control in {"playing": playing, "speed": speed, "shown_ms": moment}.items():

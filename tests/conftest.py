@@ -59,6 +59,12 @@ def _labs_end_with_their_test() -> Iterator[None]:
         sys.modules["widgets.jupyter.dock_pane"].dock_pane.close()
 
 
+@pytest.fixture(autouse=True)
+def _no_callbacks_of_the_collector() -> None:
+    """Hypothesis leaves one behind, and a test fails if the timeout of a rule interrupts it."""
+    gc.callbacks.clear()
+
+
 class FixturesMadeOnce(LoadScopeScheduling):
     """Gives each file to the next process that is free, and those with most tests first: the tests
     of a file share fixtures.

@@ -39,7 +39,7 @@ def test_nothing_is_left_as_a_note_to_self():
 def test_code_of_labs_fits_beside_a_docked_lab():
     cells = [
         (short(path), "".join(cell["source"]).splitlines())
-        for path in tracked("labs/*.ipynb", ":!labs/studies")
+        for path in tracked("labs/*.ipynb", ":!labs/studies", ":!labs/15_*")  # these dock none
         for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]
         if cell["cell_type"] == "code"
     ]

@@ -124,7 +124,7 @@ def photograph_dashboard(page: Page) -> None:
     execute(page, "bar.playing = False; cluster.run_to(600)")
     dashboard.evaluate("(dashboard) => dashboard.scrollIntoView()")
     for name in ("Submit", "Submit", "Crash", "Submit", "Crash", "Partition", "Submit", "Submit"):
-        dashboard.get_by_role("button", name=name).click()
+        dashboard.locator(".widget-button", has_text=name).click()
         execute(page, "cluster.run_for(450)")
     dashboard.screenshot(path=PICTURES / "dashboard.png")
 

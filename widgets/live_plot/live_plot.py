@@ -243,7 +243,6 @@ def _require_subject(what: object) -> None:
 
 
 def _moment_text(frame: Frame) -> str:
-    run = f"{frame.run_name}, " if len(frame.lab.branches) > 1 else ""
-    return f"{run}{frame.view.at_ms:,.0f} ms" + (
-        f" of {frame.end_ms:,.0f} ms" if frame.past else ""
-    )
+    end = f" of {frame.end_ms:,.0f} ms" if frame.past else ""
+    run = f" ({frame.run_name})" if len(frame.lab.branches) > 1 else ""
+    return f"{frame.view.at_ms:,.0f} ms{end}{run}"

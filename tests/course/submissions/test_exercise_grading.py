@@ -1,6 +1,5 @@
 """A submitted function gets the points that it gets in a notebook, and can't give itself others."""
 
-import gc
 import inspect
 from contextlib import closing
 from pathlib import Path
@@ -165,12 +164,8 @@ def test_a_loop_in_c_gets_no_points(tmp_path: Path, monkeypatch: pytest.MonkeyPa
 @pytest.mark.slow
 def test_reading_a_submission_ends(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftcore.course.submissions.exercise_grading.READ_S", 0.1)
-    gc.disable()  # pytest fails if the timeout hits a callback of the collector, as of Hypothesis
-    try:
-        with pytest.raises(GraderError, match="Reading the submission has not returned"):
-            graded(tmp_path, "x = 1\n" * 30_000)
-    finally:
-        gc.enable()
+    with pytest.raises(GraderError, match="Reading the submission has not returned"):
+        graded(tmp_path, "x = 1\n" * 30_000)
 
 
 def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path: Path) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from helpers.golden import Golden
 from helpers.tracked import git, use_staged_labs
 from hypothesis import settings
 from xdist.scheduler import LoadScopeScheduling
@@ -28,6 +29,12 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 gc.disable()  # until all tests are collected
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption(
+        "--rewrite", action="store_true", help="update the transcripts and golden files"
+    )
+
+
 def pytest_collection_finish() -> None:
     """Leave the thousands of collected tests out of each garbage collection.
 
@@ -44,6 +51,14 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
         terminalreporter.write_line(
             f"The tests ignored your changes to {', '.join(changed)}. To test them, use git add."
         )
+
+
+@pytest.fixture
+def golden(request: pytest.FixtureRequest) -> Golden:
+    """`golden(text)` compares text with golden/<name of the test>.txt beside the test's file."""
+    name = request.node.name.removeprefix("test_").replace("[", "-").removesuffix("]")
+    path = request.path.parent / "golden" / f"{name}.txt"
+    return Golden(path, rewrite=request.config.getoption("--rewrite", default=False))
 
 
 @pytest.fixture(autouse=True)

@@ -1,9 +1,9 @@
 """Runs every transcript of this folder, and fails with a diff where its output has changed."""
 
-from difflib import unified_diff
 from pathlib import Path
 
 import pytest
+from helpers.golden import Golden
 from helpers.transcript import run_transcript
 
 FOLDER = Path(__file__).parent
@@ -11,20 +11,8 @@ TRANSCRIPTS = sorted(FOLDER.glob("*.txt"))
 
 
 @pytest.mark.parametrize("path", TRANSCRIPTS, ids=lambda path: path.stem)
-def test_transcript(path: Path, request: pytest.FixtureRequest) -> None:
-    expected = path.read_text(encoding="utf-8")
-    actual = run_transcript(expected)
-    if request.config.getoption("--rewrite", default=False):
-        path.write_text(actual, encoding="utf-8", newline="\n")
-    elif actual != expected:
-        diff = unified_diff(
-            expected.splitlines(),
-            actual.splitlines(),
-            f"{path.name}, expected",
-            f"{path.name}, actual",
-            lineterm="",
-        )
-        pytest.fail("\n".join(diff), pytrace=False)
+def test_transcript(path: Path, golden: Golden) -> None:
+    golden(run_transcript(path.read_text(encoding="utf-8")), path)
 
 
 SHOWN_BY = {

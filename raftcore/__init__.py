@@ -84,6 +84,7 @@ if TYPE_CHECKING:
     from raftcore.cluster.cluster import Cluster
     from raftcore.consensus.rule_table import Rules
     from raftcore.custom_rules.rulebook import Rulebook
+    from raftcore.recipes import RECIPES, by_hand
     from raftcore.recording import Recording
     from raftcore.server import Server
     from raftcore.trace.diff import diff
@@ -95,6 +96,8 @@ else:  # a live server needs no simulated cluster, and a cluster no pandas
             "Rules": "raftcore.consensus.rule_table",
             "Rulebook": "raftcore.custom_rules.rulebook",
             "Recording": "raftcore.recording",
+            "RECIPES": "raftcore.recipes",
+            "by_hand": "raftcore.recipes",
             "Server": "raftcore.server",
             "diff": "raftcore.trace.diff",
         },
@@ -103,6 +106,7 @@ else:  # a live server needs no simulated cluster, and a cluster no pandas
 __all__ = [
     "BASIC",
     "FIGURE_2",
+    "RECIPES",
     "Append",
     "AppendEntries",
     "AppendEntriesReply",
@@ -167,6 +171,7 @@ __all__ = [
     "TimeoutNow",
     "TransferLeadership",
     "UnknownOutcomeError",
+    "by_hand",
     "diff",
 ]
 

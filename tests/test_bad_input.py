@@ -13,10 +13,10 @@ import pytest
 
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.checks.linearizability import KEY_VALUE, check
-from raftcore.course.recipes import by_hand
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt
 from raftcore.modelcheck import Bounds, ModelPath
+from raftcore.recipes import by_hand
 from raftcore.recording import Recording
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Append, Set

@@ -1,6 +1,6 @@
-"""The course: recipes, challenges, predictions, exercises and the project, with their points.
+"""The course: challenges, predictions, exercises and the project, with their points.
 
-RECIPES, CHALLENGES, QUESTIONS and EXERCISES list what there is. `grade` gives points for a rule,
+CHALLENGES, QUESTIONS and EXERCISES list what there is. `grade` gives points for a rule,
 `verify` for a challenge, `score` for predictions, and `grade_project` for a whole Raft, which
 `load_raft` reads from a file. The other names serve to write new ones.
 """
@@ -15,7 +15,6 @@ from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import crash_some, leader_of, led_cluster
 from raftcore.course.project import grade_part as grade_project
 from raftcore.course.project import load_raft
-from raftcore.course.recipes import RECIPES, by_hand
 from raftcore.course.tutorial_raft import Tutorial
 
 __all__ = [
@@ -23,7 +22,6 @@ __all__ = [
     "EXERCISES",
     "PLAIN",
     "QUESTIONS",
-    "RECIPES",
     "Answer",
     "Challenge",
     "Criterion",
@@ -32,7 +30,6 @@ __all__ = [
     "Prediction",
     "Report",
     "Tutorial",
-    "by_hand",
     "check_criterion",
     "check_part",
     "cluster_with_leader",

@@ -8,10 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from raftcore import FIGURE_2, Cluster, Rules
+from raftcore import FIGURE_2, RECIPES, Cluster, Rules
 from raftcore.cluster.link import LARGEST_LINK
 from raftcore.consensus import election
-from raftcore.course import RECIPES
 from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import (

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from raftcore.course.challenges import CHALLENGES, verify
-from raftcore.course.recipes import RECIPES
+from raftcore.recipes import RECIPES
 from raftcore.vocabulary.errors import ConfigError
 from widgets import Challenge
 from widgets.play.player_commands import handle_command

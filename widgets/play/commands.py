@@ -137,7 +137,7 @@ class SelectRun(Struct, frozen=True, tag=True):
 
 
 class OpenRecipe(Struct, frozen=True, tag=True):
-    """Show the run of this recipe (raftcore/course/recipes.py), paused at the moment at which to
+    """Show the run of this recipe (raftcore/recipes.py), paused at the moment at which to
     start watching.
     """
 

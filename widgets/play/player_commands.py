@@ -7,7 +7,7 @@ from typing import Any
 
 from raftcore import Cluster
 from raftcore.course.challenges import find_challenge
-from raftcore.course.recipes import RECIPES
+from raftcore.recipes import RECIPES
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.keywords import short_repr

@@ -3,7 +3,7 @@
 import pytest
 
 from raftcore import Cluster
-from raftcore.course.recipes import RECIPES
+from raftcore.recipes import RECIPES
 from widgets import Lab
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command

@@ -5,7 +5,7 @@ from helpers.drawn_views import sent
 from helpers.view_builders import cluster_view, server
 
 from raftcore import Cluster
-from raftcore.course.recipes import by_hand
+from raftcore.recipes import by_hand
 from raftcore.vocabulary.messages import PreVoteReply, RequestVoteReply
 from widgets.play.frame import Frame
 from widgets.views.messages.folding import (

@@ -8,7 +8,7 @@ from weakref import ref
 
 import traitlets
 
-from raftcore.course.recipes import RECIPES, Recipe
+from raftcore.recipes import RECIPES, Recipe
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView

@@ -1,12 +1,12 @@
 """Situations worth watching: clusters that stand just before the interesting moment, and continue
 from there.
 
-from raftcore.course.recipes import RECIPES
+from raftcore import RECIPES
 
 cluster = RECIPES["Figure 8"].cluster()
 cluster.run_for(1_000)
 
-Each is a function that makes its cluster by ordinary actions. tests/course/test_recipes.py proves
+Each is a function that makes its cluster by ordinary actions. tests/test_recipes.py proves
 the sentence that it is described with.
 """
 

@@ -3,14 +3,11 @@
 Widgets read views and trace events, and send actions; none ever touches a server's state.
 """
 
-from widgets.challenge import Challenge
 from widgets.commit_plot.commit_plot import CommitPlot
 from widgets.lab import Lab
 from widgets.live_plot.live_plot import LivePlot
 from widgets.model_explorer import ModelExplorer
-from widgets.own_rules import try_it
 from widgets.page.html_export import to_html
-from widgets.prediction_widget import predict
 from widgets.replay import Replay
 from widgets.rich_display import register_pictures
 from widgets.rule_editor import RuleEditor
@@ -26,7 +23,6 @@ from widgets.views.transport.transport_bar import TransportBar
 register_pictures()
 
 __all__ = [
-    "Challenge",
     "CommandBar",
     "CommitPlot",
     "EventFeed",
@@ -41,7 +37,5 @@ __all__ = [
     "StatusLine",
     "Timeline",
     "TransportBar",
-    "predict",
     "to_html",
-    "try_it",
 ]

@@ -4,7 +4,7 @@ from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, button, opened, server
 
-CELL = """from widgets import Challenge
+CELL = """from widgets.course import Challenge
 lab = Challenge("Two leaders", seed=3)
 lab.speed = 1 / 3
 lab"""

@@ -85,7 +85,8 @@ def test_servers_plot_logs_and_stores_stay_in_sight(notebook: Page, lab: str):
     opened(
         notebook,
         (
-            f"from raftcore import Cluster\nfrom widgets import Challenge, Lab\nlab = {lab}\n"
+            "from raftcore import Cluster\nfrom widgets import Lab\n"
+            f"from widgets.course import Challenge\nlab = {lab}\n"
             "lab.dock()"
         ),
     )

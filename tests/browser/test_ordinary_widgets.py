@@ -6,7 +6,7 @@ from itertools import pairwise
 import nbformat
 from playwright.sync_api import Page, expect
 
-import widgets
+import widgets.course
 from browser.lab_page import LIMIT_MS, leader, wait_until
 from browser.notebook_page import EXECUTE, put
 from raftcore.course.copy_labs import LABS
@@ -18,11 +18,13 @@ SPECIAL = {
     "RuleEditor": "RuleEditor(Lab(led(), playing=False))",
     "predict": 'predict("Who can win the election?", seed=3)',
 }
-NAMES = [name for name in widgets.__all__ if name[0].isupper() or name in SPECIAL]
+PUBLIC = [*widgets.__all__, *widgets.course.__all__]
+NAMES = [name for name in PUBLIC if name[0].isupper() or name in SPECIAL]
 SETUP = f"""from ipywidgets import *
 from raftcore import Cluster
 from raftcore.modelcheck import Bounds, ModelPath
 from widgets import *
+from widgets.course import *
 
 def led():
     cluster = Cluster(size=3, seed=1)

@@ -13,7 +13,8 @@ DOCKED = """
 from pathlib import Path
 
 from raftcore import FIGURE_2, Cluster
-from widgets import Lab, predict
+from widgets import Lab
+from widgets.course import predict
 
 cluster = Cluster(size=3, config=FIGURE_2, logs={"S1": "1 1 1 1", "S2": "1 2", "S3": "1 2"})
 lab = Lab(cluster, playing=False).dock()
@@ -21,7 +22,8 @@ predict("Who can win the election?", cluster)
 """
 
 TWO_LEADERS = (
-    'from widgets import predict\npredict("Two servers lead. Does this violate Raft\'s rules?", '
+    "from widgets.course import predict\n"
+    'predict("Two servers lead. Does this violate Raft\'s rules?", '
     "seed=1)"
 )
 

@@ -53,7 +53,7 @@ async def main() -> None:
     load_ipython_extension(shell)
     sys.meta_path[sys.meta_path.index(PathFinder)] = FinderOfLess
     sys.addaudithook(refuse_processes_and_threads)
-    import widgets  # noqa: F401, PLC0415  the standard library must still see the real platform
+    import widgets.course  # noqa: F401, PLC0415  the standard library must see the real platform
 
     sys.platform = "emscripten"
     notebook = Path(sys.argv[1]).read_text(encoding="utf-8")  # noqa: ASYNC240

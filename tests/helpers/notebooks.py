@@ -21,7 +21,9 @@ def experiment(name: str, number: int) -> str:
     number: 1 for the first one; those with only a question do not count.
     """
     return [
-        code for code in code_cells(name) if not code.startswith("from widgets import predict\n")
+        code
+        for code in code_cells(name)
+        if not code.startswith("from widgets.course import predict\n")
     ][number - 1]
 
 

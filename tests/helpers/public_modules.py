@@ -12,4 +12,10 @@ PACKAGES = (
     "nodes",
     "conformance",
 )
-PUBLIC = ("raftcore", *(f"raftcore.{name}" for name in PACKAGES), "widgets", "widgets.figures")
+PUBLIC = (
+    "raftcore",
+    *(f"raftcore.{name}" for name in PACKAGES),
+    "widgets",
+    "widgets.figures",
+    "widgets.course",
+)

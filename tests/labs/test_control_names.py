@@ -13,6 +13,7 @@ NO_TEXT = {"Shift + Enter", "‹", "›", "×", "←"}
 SOURCES = [
     *(ROOT / "widgets/text").glob("*.js"),
     *(ROOT / "widgets/views").rglob("*.js"),
+    *(ROOT / "widgets/course").rglob("*.js"),
     ROOT / "widgets/views/drawer/drawer.py",
 ]
 SHOWN = {

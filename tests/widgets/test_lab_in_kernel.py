@@ -73,7 +73,8 @@ def test_running_a_cell_again_releases_the_runs_of_its_result(execute: Execute, 
     """IPython keeps the results of all cells."""
     execute(
         (
-            "from raftcore.modelcheck import Bounds, ModelPath\nfrom widgets import Challenge, "
+            "from raftcore.modelcheck import Bounds, ModelPath\n"
+            "from widgets.course import Challenge\nfrom widgets import "
             "ModelExplorer, Ring, predict"
         ),
         "imports",

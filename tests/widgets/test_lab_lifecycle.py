@@ -13,14 +13,15 @@ from ipywidgets.widgets.widget import _instances
 
 from raftcore import Cluster, Rules
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from widgets import Lab, Ring, predict, try_it
+from widgets import Lab, Ring
+from widgets.course import predict, try_it
+from widgets.course.prediction.prediction_widget import PredictionWidget
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.play.pacer import ThreadPacer
 from widgets.play.pane import FrameObserver
 from widgets.play.player import Player, _players
 from widgets.play.player_commands import handle_command
-from widgets.prediction_widget import PredictionWidget
 from widgets.views.base import View
 from widgets.views.shared_models import _models
 from widgets.views.static_output import StaticOutput

@@ -1,8 +1,8 @@
 // Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. Do not edit.
 
+type AnswerKind = "choice" | "several" | "number" | "order";
 type VerdictName = "holds" | "broken" | "idle" | "skipped" | "ahead" | "unknown" | "waits";
 type EntryState = [number, string, string, string];
-type AnswerKind = "choice" | "several" | "number" | "order";
 type RoleName = "follower" | "candidate" | "leader";
 type ServerPlace = "voter" | "learner" | "outsider";
 type VoteStatus = "held" | "flying" | "refused" | "none";
@@ -111,6 +111,49 @@ interface CommitPlotState {
   drawing: number;
 }
 
+/** A challenge, and how the run that is shown does in it.
+
+seed: in decimal digits. points, lesson: "" until it is solved. allowed: "" from then on. */
+interface ChallengeState {
+  name: string;
+  seed: string;
+  goal: string;
+  allowed: string;
+  hints: string[];
+  status: string;
+  actions: string;
+  points: string;
+  lesson: string;
+  verdict: "open" | "solved" | "over";
+}
+
+/** Whether an answer is right, and why. solution: the right options. */
+interface VerdictState {
+  right: boolean;
+  title: string;
+  sentences: string[];
+  solution: string[];
+}
+
+/** A question, and once it is answered the verdict.
+
+seed: that of the situation; None if a cluster was given.
+facts: what one must know besides the picture.
+unit: that of a number.
+can_show: whether the run continues. */
+interface PredictionState {
+  question: string;
+  seed: number | null;
+  facts: string;
+  kind: "choice" | "several" | "number" | "order";
+  options: string[];
+  unit: string;
+  given: string | number | string[] | null;
+  verdict: VerdictState | null;
+  can_show: boolean;
+  notice: string;
+}
+
 /** figure: plotly's JSON, or an SVG where there is no plotly.
 
 moment: the time shown, in words. problem: what went wrong in the user's function, or "". */
@@ -129,22 +172,6 @@ interface TimelineState {
   span_ms: number;
   drawing: number;
   has_figure: boolean;
-}
-
-/** A challenge, and how the run that is shown does in it.
-
-seed: in decimal digits. points, lesson: "" until it is solved. allowed: "" from then on. */
-interface ChallengeState {
-  name: string;
-  seed: string;
-  goal: string;
-  allowed: string;
-  hints: string[];
-  status: string;
-  actions: string;
-  points: string;
-  lesson: string;
-  verdict: "open" | "solved" | "over";
 }
 
 /** A property and its verdict. at_ms: when it will be violated, if its state is "ahead". */
@@ -406,33 +433,6 @@ interface NarrationState {
   playing: boolean;
   has_previous: boolean;
   has_next: boolean;
-}
-
-/** Whether an answer is right, and why. solution: the right options. */
-interface VerdictState {
-  right: boolean;
-  title: string;
-  sentences: string[];
-  solution: string[];
-}
-
-/** A question, and once it is answered the verdict.
-
-seed: that of the situation; None if a cluster was given.
-facts: what one must know besides the picture.
-unit: that of a number.
-can_show: whether the run continues. */
-interface PredictionState {
-  question: string;
-  seed: number | null;
-  facts: string;
-  kind: "choice" | "several" | "number" | "order";
-  options: string[];
-  unit: string;
-  given: string | number | string[] | null;
-  verdict: VerdictState | null;
-  can_show: boolean;
-  notice: string;
 }
 
 /** A peer's vote for a candidate: held, granted and on its way, refused, or none of these. */

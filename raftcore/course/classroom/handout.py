@@ -128,13 +128,13 @@ def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[d
         yield new_cell("markdown", PREDICTIONS)
     for question in assignment.questions:
         call = f"predict(\n    {_quoted(question)},\n    student=student,\n)"
-        yield new_cell("code", f"from widgets import predict\n\n{call}")
+        yield new_cell("code", f"from widgets.course import predict\n\n{call}")
     for place, name in enumerate(assignment.challenges, start=1):
         # with one name for all, a cell could save the run of another challenge
         lab = "lab" if place == 1 else f"lab_{place}"
         call = f"{lab} = Challenge({_quoted(name)}, student=student).dock()"
         yield new_cell("markdown", CHALLENGE.format(name=name))
-        yield new_cell("code", f"from widgets import Challenge\n\n{call}")
+        yield new_cell("code", f"from widgets.course import Challenge\n\n{call}")
         yield new_cell("markdown", "When the lab says that you have solved it, save the run:")
         yield new_cell("code", f"{lab}.cluster.recording.save({_quoted(_run_file(name))})")
     files = _homework_files(assignment)

@@ -19,7 +19,8 @@ from raftcore import Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.explain import why_no_leader
 from raftcore.trace.run import Run
-from widgets import Challenge, Lab
+from widgets import Lab
+from widgets.course import Challenge
 from widgets.play import questions
 from widgets.play.frame import Frame
 from widgets.play.player import Player, _players

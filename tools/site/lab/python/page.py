@@ -9,7 +9,8 @@ from raftcore import BASIC, Cluster
 from raftcore.cluster.link import Link
 from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.vocabulary.errors import RaftLabError
-from widgets import Challenge, Lab, RuleEditor
+from widgets import Lab, RuleEditor
+from widgets.course import Challenge
 from widgets.play.player import Player
 from widgets.play.schedule import FRAME_INTERVAL_S
 

@@ -5,9 +5,9 @@ from raftcore.course.challenges.challenge import Start
 from raftcore.trace.run import Run
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.student_seed import student_seed
+from widgets.course.challenge.challenge_panel import ChallengePanel
 from widgets.jupyter.boxes import Box, LayoutLike
 from widgets.lab import Lab
-from widgets.views.challenge.challenge_panel import ChallengePanel
 
 
 class Challenge(Lab):

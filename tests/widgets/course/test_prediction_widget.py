@@ -8,9 +8,10 @@ from pathlib import Path
 import pytest
 
 from raftcore import FIGURE_2, Cluster
-from widgets import Challenge, Lab, predict
+from widgets import Lab
+from widgets.course import Challenge, predict
+from widgets.course.prediction.prediction_widget import PredictionWidget
 from widgets.jupyter.dock_pane import dock_pane
-from widgets.prediction_widget import PredictionWidget
 
 QUESTION = "Who can win the election?"
 
@@ -129,7 +130,7 @@ def test_the_question_comes_before_the_picture_that_its_style_hides(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     laid: list[dict[str, object]] = []
-    for module in ("widgets.views.static_output", "widgets.prediction_widget"):
+    for module in ("widgets.views.static_output", "widgets.course.prediction.prediction_widget"):
         monkeypatch.setattr(f"{module}.display", lambda data, **_: laid.append(data))
     predict(QUESTION, cluster)._ipython_display_()
     assert ["image/svg+xml" in data for data in laid] == [False, True]

@@ -17,7 +17,8 @@ from raftcore.course.grading.solution import Solution
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
-from widgets import Lab, try_it
+from widgets import Lab
+from widgets.course import try_it
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.dock_pane import dock_pane
 

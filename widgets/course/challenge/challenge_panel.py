@@ -4,9 +4,9 @@ from raftcore.course.challenges.attempt import Attempt, Judgement
 from raftcore.course.challenges.challenge import MAX_POINTS, Start
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
+from widgets.course.challenge.state import ChallengeState
 from widgets.play.frame import Frame
 from widgets.views.base import View
-from widgets.views.challenge.state import ChallengeState
 
 
 class ChallengePanel(View):
@@ -16,7 +16,7 @@ class ChallengePanel(View):
     """
 
     _esm = read_assets("js/dist/challenge_panel.js")
-    _css = read_assets("views/challenge/challenge_panel.css")
+    _css = read_assets("course/challenge/challenge_panel.css")
 
     def __init__(self, start: Start) -> None:
         self._start = start

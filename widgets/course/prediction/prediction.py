@@ -6,9 +6,9 @@ from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
+from widgets.course.prediction.state import AnswerKind, PredictionState, VerdictState
 from widgets.play.frame import Frame
 from widgets.views.base import View
-from widgets.views.prediction.state import AnswerKind, PredictionState, VerdictState
 
 KINDS: Mapping[type, AnswerKind] = {
     Choice: "choice",
@@ -25,7 +25,7 @@ class PredictionView(View):
     """
 
     _esm = read_assets("js/dist/prediction.js")
-    _css = read_assets("views/prediction/prediction.css")
+    _css = read_assets("course/prediction/prediction.css")
 
     prediction: Prediction
     notice = ""

@@ -10,7 +10,8 @@ from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.keywords import checks_keywords
-from widgets.challenge import Challenge
+from widgets.course.challenge.challenge import Challenge
+from widgets.course.prediction.prediction import PredictionView
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, VBox, close_widgets, place
 from widgets.jupyter.dock_pane import dock_pane
@@ -22,7 +23,6 @@ from widgets.play.player import LIFECYCLE_LOCK, players_showing
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import moment_svg
 from widgets.views.log.log_grid import LogGrid
-from widgets.views.prediction.prediction import PredictionView
 from widgets.views.ring.ring import Ring
 from widgets.views.static_output import StaticOutput
 

@@ -7,9 +7,9 @@ import pytest
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.recipes import RECIPES
 from raftcore.vocabulary.errors import ConfigError
-from widgets import Challenge
+from widgets.course import Challenge
+from widgets.course.challenge.challenge_panel import ChallengePanel
 from widgets.play.player_commands import handle_command
-from widgets.views.challenge.challenge_panel import ChallengePanel
 from widgets.views.ring.ring import Ring
 
 

@@ -6,7 +6,7 @@ A lab closes when its cell runs again, and when another lab is created on the sa
 import atexit
 from functools import partial
 from types import TracebackType
-from typing import TYPE_CHECKING, Self
+from typing import Self
 
 from IPython.display import display
 
@@ -24,7 +24,6 @@ from widgets.play.opening import skip_to_first_election
 from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import open_run, show_run
 from widgets.play.traits import PlayerTraits
-from widgets.timeline.outcome import probabilities
 from widgets.timeline_view import Timeline
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import make_drawer
@@ -35,9 +34,6 @@ from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 from widgets.views.status.status_line import StatusLine
 from widgets.views.svg import StaticPicture
 from widgets.views.transport.transport_bar import TransportBar
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 DOCKED_TEXT = "When this cell runs in JupyterLab, the lab opens beside the notebook."
 CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is its last picture."
@@ -169,14 +165,6 @@ class Lab(Unsendable, VBox, PlayerTraits):
         they differ. Raises ConfigError.
         """
         self._player.compare(run)
-
-    def show_outcome(self, table: "pd.DataFrame") -> None:
-        """Show in the tab Timeline how probable an outcome was along the selected run: the table
-        that `when_inevitable` returned.
-
-        Raises ConfigError for another table, and ControlError once the lab is closed.
-        """
-        self._timeline.show_outcome(self.run.trace, probabilities(table))
 
     def show(self, run: Run, at_ms: float, *, playing: bool = True) -> None:
         """Select this run, which may be new to the lab, at this moment, and let time pass if

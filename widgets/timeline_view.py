@@ -5,7 +5,6 @@ from importlib.util import find_spec
 from IPython.display import DisplayHandle, display
 
 from raftcore.trace.run import Run
-from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
@@ -14,7 +13,6 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.timeline.drawing import NOTHING, browser_data, draw
-from widgets.timeline.outcome import Probability
 from widgets.timeline.state import TimelineState
 from widgets.timeline.static_timeline import timeline_svg
 from widgets.timeline.window import Window
@@ -45,7 +43,6 @@ class Timeline(View):
         self._shapes = NOTHING
         self._drawn: object = None
         self._next_number = 0
-        self._outcome: tuple[Trace, tuple[Probability, ...]] | None = None
         self._figure: DisplayHandle | None = None
         self._plot: LivePlot | None = None
         super().__init__(run, layout=layout)
@@ -60,16 +57,9 @@ class Timeline(View):
             self._draw(frame)
             super().show(frame)
 
-    def show_outcome(self, trace: Trace, outcome: tuple[Probability, ...]) -> None:
-        """Show how probable an outcome was along this run, while it is the selected one."""
-        with self._lock:
-            self._outcome, self._next_number = (trace, outcome), 0
-            if self._latest_frame is not None:
-                self.show(self._latest_frame)
-
     def release_trace(self) -> None:
         super().release_trace()
-        self._window = self._latest_frame = self._drawn = self._outcome = None
+        self._window = self._latest_frame = self._drawn = None
 
     def view_state(self, frame: Frame) -> TimelineState:
         """The moment shown, the run's end, and the length of time that is shown unless the person
@@ -129,10 +119,7 @@ class Timeline(View):
             return
         self._window.follow(frame.end_ms)
         violations = tuple(it.violation for it in frame.check_report.visible_violations)
-        outcome = self._outcome[1] if self._outcome and self._outcome[0] is frame.trace else ()
-        if self._drawn != (
-            drawn := (self._window, self._window.series.changes, violations, outcome)
-        ):
+        if self._drawn != (drawn := (self._window, self._window.series.changes, violations)):
             self._drawn, self._next_number = drawn, frame.number + FRAMES_PER_DRAWING
-            self._shapes = draw(self._window.series, violations, outcome)
+            self._shapes = draw(self._window.series, violations)
             self.drawing = browser_data(self._shapes, self._window.begin_ms)

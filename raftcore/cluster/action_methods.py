@@ -189,10 +189,3 @@ class ActionMethods(ABC):
     def flip_bit(self, server: ServerId) -> None:
         """Flip one bit of the data on the server's disk. The scenario's seed decides which one."""
         self._act_now(actions.FlipBit(0.0, server))
-
-    def reseed(self, seed: int) -> None:
-        """Draw all random numbers from another seed from now on.
-
-        Running timers and messages on their way stay as they are.
-        """
-        self._act_now(actions.Reseed(0.0, seed))

@@ -370,13 +370,6 @@ def apply_flip_bit(world: SimWorld, action: act.FlipBit) -> None:
         world.emit(DiskDamaged(world.now_ms, name, what))
 
 
-@applies(act.Reseed)
-def apply_reseed(world: SimWorld, action: act.Reseed) -> None:
-    """Draw all random numbers from another seed."""
-    world.emit_action(action)
-    world.reseed(action.seed)
-
-
 def _connect_or_cut(world: SimWorld, source: Address, target: Address, up: bool) -> None:
     """Connect or cut one direction of a link, unless it is so already."""
     link = world.network.link(source, target)

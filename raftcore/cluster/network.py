@@ -82,18 +82,14 @@ class _DirectedLink:
         if target not in net.receivers:
             raise LookupError(f"a message goes to {target}, and there is no {target}")
         self.receive, self.inbox = net.receivers[target]
-        self.reseed(source, target)
+        self.name = f"{net.seed} {source}->{target}"
+        self.draw_delay = net.distributed(Random(f"{self.name} delay").random)
+        self.streams: dict[str, Random] = {}
         self.last_arrival_ms = 0.0
         self.sent = 0
         self.link = net.healthy
         self.deliver_untraced: Receive = self._deliver_untraced  # bound once, not for each message
         self.set_state(net.healthy)
-
-    def reseed(self, source: Address, target: Address) -> None:
-        """Begin the random streams of the network's seed."""
-        self.name = f"{self.net.seed} {source}->{target}"
-        self.draw_delay = self.net.distributed(Random(f"{self.name} delay").random)
-        self.streams: dict[str, Random] = {}
 
     def set_state(self, link: Link) -> None:
         """Change the state, also for messages in flight.
@@ -218,13 +214,6 @@ class SimNetwork:
         for directions in () if is_new else self._directions.values():
             if address in directions:
                 directions[address].receive, directions[address].inbox = receive, inbox
-
-    def reseed(self, seed: int) -> None:
-        """Draw all delays and faults from another seed."""
-        self.seed = seed
-        for source, directions in self._directions.items():
-            for target, direction in directions.items():
-                direction.reseed(source, target)
 
     def _direction(self, source: Address, target: Address) -> _DirectedLink:
         """One direction, created on first use."""

@@ -171,14 +171,6 @@ class SimWorld:
             self._disk_streams[name] = Random(f"{self._seed} {name} disk")
         return self._disk_streams[name]
 
-    def reseed(self, seed: int) -> None:
-        """Replace all random streams by those of another seed."""
-        self._seed = seed
-        self._disk_streams.clear()
-        self.network.reseed(seed)
-        for name, server in self.servers.items():
-            self._draws[name] = server.node.state.draw = Random(f"{seed} {name} timeouts").random
-
     def _start_with_log(
         self, name: ServerId, entries: tuple[Entry, ...], current_term: Term
     ) -> None:

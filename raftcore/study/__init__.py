@@ -13,7 +13,6 @@ from raftcore._support.lazy_names import lazy_names
 from raftcore.study.campaign import campaign
 from raftcore.study.failover import ALL_CAN_WIN, PAPER_NETWORK, crash_leader, downtime
 from raftcore.study.formulas import earliest_timeout, expected_downtime, split_vote_rate
-from raftcore.study.inevitable import continuation, when_inevitable
 from raftcore.study.lease_guard import LEASE_GUARD, LEASE_MS, METHODS, answered, lose_leader
 from raftcore.study.log_repair import BACKTRACKING, messages_to_repair, repair_logs
 from raftcore.study.measures import (
@@ -40,7 +39,6 @@ from raftcore.study.networks import (
 from raftcore.study.parameters import draws, grid
 from raftcore.study.partial_connectivity import FAILURES, lose_links
 from raftcore.study.published import FIGURE_16, REFLOATED, compare
-from raftcore.study.queries import group_failures, precedence, situation_order
 from raftcore.study.refloated import AUTHORS_TIMERS, TIMERS, elect_leader, election_time
 from raftcore.study.workload import under_load
 from raftcore.workers import LocalProcesses
@@ -71,7 +69,6 @@ __all__ = [
     "client_latency",
     "commit_latency",
     "compare",
-    "continuation",
     "crash_leader",
     "downtime",
     "draws",
@@ -83,7 +80,6 @@ __all__ = [
     "expected_downtime",
     "failovers",
     "grid",
-    "group_failures",
     "late_replies",
     "lognormal",
     "lose_leader",
@@ -92,17 +88,14 @@ __all__ = [
     "normal",
     "overwritten_entries",
     "pareto",
-    "precedence",
     "read_table",
     "repair_logs",
     "replies",
-    "situation_order",
     "split_vote_rate",
     "spread_over_regions",
     "throughput",
     "traffic",
     "under_load",
-    "when_inevitable",
 ]
 
 

@@ -261,15 +261,6 @@ class SwapRules(TimedAction, frozen=True, tag=True):
     server: ServerId | None = None
 
 
-class Reseed(TimedAction, frozen=True, tag=True):
-    """Draw all random numbers from another seed from now on.
-
-    Running timers and messages on their way stay as they are.
-    """
-
-    seed: int
-
-
 Action: TypeAlias = (
     Crash
     | Restart
@@ -296,7 +287,6 @@ Action: TypeAlias = (
     | ReleaseMessage
     | DelayMessage
     | SetTimers
-    | Reseed
 )
 
 

@@ -267,13 +267,7 @@ def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
             yield from (("server", name) for name in (*action.voters, *action.learners))
         case act.TransferLeadership():
             yield "server", action.target
-        case (
-            act.Heal()
-            | act.SetConfig()
-            | act.MessageAction()
-            | act.Reseed()
-            | act.SwapRules(server=None)
-        ):
+        case act.Heal() | act.SetConfig() | act.MessageAction() | act.SwapRules(server=None):
             return
         case _:
             yield "server", action.server
@@ -402,15 +396,6 @@ def _message(action: act.MessageAction) -> dict[str, Any]:
     return {"message": message}
 
 
-def _seed(action: act.Reseed) -> dict[str, Any]:
-    seed = as_int(action.seed)
-    if seed is None or not 0 <= seed <= MAX_COUNT:
-        raise ConfigError(
-            f"seed={short_repr(action.seed)} must be a whole number from 0 to {MAX_COUNT:,}"
-        )
-    return {"seed": seed}
-
-
 def _swapped_rules(action: act.SwapRules) -> dict[str, Any]:
     given: object = action.rules
     if not isinstance(given, tuple) or not all(isinstance(rule, CustomRule) for rule in given):
@@ -438,7 +423,6 @@ _CHECKS: Mapping[type, Callable[[Any], dict[str, Any]]] = {
     act.CreateServer: _created,
     act.SwapRules: _swapped_rules,
     act.SetTimers: _timers,
-    act.Reseed: _seed,
     act.DropMessage: _message,
     act.DuplicateMessage: _message,
     act.HoldMessage: _message,

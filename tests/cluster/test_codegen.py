@@ -32,7 +32,6 @@ def everything_done() -> Cluster:
     cluster.partition({"S1"}, {"S2", "S3", "C1"})
     cluster.run_for(100 / 3)
     cluster.heal()
-    cluster.reseed(11)
     cluster.set_disk("S1", sync_ms=7)
     cluster.swap_rules(Rules(hears_leader=stickiness.hears_leader), "S2")
     cluster.set_clock_rate("S2", 1.5)

@@ -9,7 +9,7 @@ from helpers.plain_raft import PlainRaft
 
 from raftcore import Cluster, ConfigError
 from raftcore.nodes import Program, PySyncObj
-from raftcore.study import LocalProcesses, campaign, grid, group_failures, under_load
+from raftcore.study import LocalProcesses, campaign, grid, under_load
 from raftcore.study.failover import crash_leader
 from raftcore.study.log_repair import repair_logs
 from raftcore.study.refloated import elect_leader
@@ -82,18 +82,3 @@ def test_a_cluster_is_closed_also_if_its_run_fails(fails, monkeypatch):
     with ThreadPoolExecutor(1) as thread:
         quiet_campaign(run, which_raft, seeds=2, executor=thread)
     assert sorted(closed) == [0, 1]
-
-
-@pytest.mark.slow
-def test_the_failures_of_a_node_are_grouped():
-    def repeat_votes(seed):
-        cluster = Cluster(size=5, seed=seed, node=PySyncObj)
-        cluster.partition(["S1", "S2"], ["S3", "S4", "S5"])
-        cluster.set_link("S2", "S1", duplication=1)
-        cluster.time_out("S1")
-        cluster.run_for(100)
-        return cluster
-
-    with ThreadPoolExecutor(1) as thread:
-        table = quiet_campaign(repeat_votes, which_raft, seeds=1, executor=thread)
-    assert list(group_failures(table, node=PySyncObj)["property"]) == ["Elected by Majority"]

@@ -11,7 +11,6 @@ from raftcore import Cluster, Config, ReadMode, Rules
 from raftcore.study import campaign, grid, measures
 from raftcore.study.failover import downtime
 from raftcore.study.formulas import earliest_timeout, expected_downtime
-from raftcore.study.queries import precedence, situation_order
 from raftcore.study.workload import under_load
 from raftcore.vocabulary.errors import ConfigError
 
@@ -163,8 +162,6 @@ def test_a_recording_is_measured_like_its_cluster():
         ),
         (lambda: downtime(3), "3 is not a run"),
         (lambda: measures.throughput(None), "None is not a cluster"),
-        (lambda: situation_order([]), r"\[\] is not a cluster"),
-        (lambda: precedence(None), "None is not a table"),
         (lambda: earliest_timeout("4"), "servers='4' must be a whole number"),
         (lambda: expected_downtime(5, 4, "0.1"), "latency='0.1' must be a share"),
         (lambda: expected_downtime(5, 4, 0.1, None), "write=None must be a finite number"),

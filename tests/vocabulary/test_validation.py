@@ -63,7 +63,6 @@ SOUND: tuple[act.Action, ...] = (
         reads_fail=True,
     ),
     act.FlipBit(0.0, "S1"),
-    act.Reseed(0.0, 5),
     act.SwapRules(
         0.0,
         (

@@ -37,7 +37,6 @@ VALID_ACTIONS: tuple[act.Action, ...] = (
     act.SetClockRate(400.0, "S2", 1.1),
     act.SetDisk(400.0, "S2", sync_ms=2.0, capacity_bytes=None),
     act.Restart(450.0, "S1"),
-    act.Reseed(450.0, 5),
 )
 
 
@@ -82,7 +81,6 @@ METHODS: dict[str, int] = {
     "release_message": 1,
     "delay_message": 2,
     "set_timers": 1,
-    "reseed": 1,
     "act": 1,
 }
 CONFIG = (

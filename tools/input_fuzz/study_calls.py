@@ -13,7 +13,6 @@ from raftcore import Cluster
 from raftcore.study import campaign, draws, grid
 from raftcore.study.failover import crash_leader, downtime
 from raftcore.study.formulas import expected_downtime
-from raftcore.study.inevitable import when_inevitable
 from raftcore.study.log_repair import messages_to_repair, repair_logs
 from raftcore.study.measures import availability, throughput
 from raftcore.study.networks import (
@@ -26,7 +25,6 @@ from raftcore.study.networks import (
 )
 from raftcore.study.partial_connectivity import lose_links
 from raftcore.study.published import FIGURE_16, compare
-from raftcore.study.queries import group_failures, precedence, situation_order
 from raftcore.study.refloated import elect_leader
 from raftcore.study.workload import under_load
 from tools.input_fuzz.api_calls import is_accepted
@@ -109,13 +107,8 @@ STUDIES: tuple[Callable[[Random], object], ...] = (
     lambda random: compare(
         random.choice((TABLE, junk(random))), FIGURE_16, _column(random), _column(random)
     ),
-    lambda random: when_inevitable(
-        junk(random), junk(random), continuations=junk(random), executor=_thread()
-    ),
     lambda random: expected_downtime(junk(random), junk(random), junk(random), junk(random)),
-    lambda random: random.choice(
-        (availability, downtime, situation_order, throughput, precedence, group_failures)
-    )(junk(random)),
+    lambda random: random.choice((availability, downtime, throughput))(junk(random)),
     _campaign,
 )
 

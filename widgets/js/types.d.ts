@@ -35,7 +35,6 @@ type KernelCommand =
   | { type: "ReleaseMessage"; message: number }
   | { type: "DelayMessage"; message: number; by_ms: number }
   | { type: "SetTimers"; remaining_ms: Record<string, number> }
-  | { type: "Reseed"; seed: number }
   | { type: "AddServer"; voter: boolean }
   | { type: "SetMembership"; servers: string[]; become: "voter" | "learner" | "outsider" }
   | { type: "SubmitText"; client: string; text: string; through?: string | null }

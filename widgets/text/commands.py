@@ -205,8 +205,6 @@ def action_text(action: actions.Action) -> str:
         case actions.SwapRules():
             rules = ", ".join(map(rule_text, action.rules)) or "Raft's own rules"
             return f"use {rules} on {action.server or 'all servers'}"
-        case actions.Reseed():
-            return f"draw other random numbers, from seed {action.seed}"
         case actions.SetClockRate():
             return f"set the clock of {action.server} to {action.rate:g}×"
         case _:

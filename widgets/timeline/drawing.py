@@ -5,7 +5,7 @@ All timelines are painted from these shapes: in the browser by timeline.js, as a
 static_timeline.py, as a plotly figure by figures/timeline.py.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from math import inf
 from typing import Any, TypeAlias, cast
 
@@ -16,12 +16,11 @@ from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from widgets.text.commands import configuration_label
 from widgets.timeline.memberships import Membership
-from widgets.timeline.outcome import Probability
 from widgets.timeline.series import Band, Condition, Operation, ServerSeries, TimelineSeries
 
 # Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they
-# changed, the clients if they sent commands, the probability of an outcome if it is known.
-FAULTS, LANE, VOTERS, CLIENTS, OUTCOME = 12, 13, 12, 12, 18
+# changed, the clients if they sent commands.
+FAULTS, LANE, VOTERS, CLIENTS = 12, 13, 12, 12
 LOWEST_LANE, ROOMY_SERVERS = 11, 5
 CLIENT_ROWS = 3
 
@@ -46,8 +45,6 @@ LOOKS: dict[str, tuple[Attributes, str]] = {
     "operation": ({"fill": "soft"}, "soft"),
     "forgotten": ({"fill": "soft", "fill-opacity": "0.1"}, "soft"),
     "violation": ({"fill": "bad"}, "bad"),
-    "probability": ({"fill": "soft", "fill-opacity": "0.4"}, "ink"),
-    "probability label": ({"fill": "soft", "fill-opacity": "0.1"}, "ink"),
     "mark": ({"fill": "soft"}, "soft"),
     "ring": ({"fill": "none", "stroke": "soft", "stroke-width": "1.5"}, "soft"),
     "cross": ({"fill": "none", "stroke": "bad", "stroke-width": "2"}, "bad"),
@@ -119,25 +116,19 @@ class Drawing(Struct, frozen=True):
 NOTHING = Drawing(0.0, [], [], [])
 
 
-def draw(
-    series: TimelineSeries,
-    violations: Iterable[Violation] = (),
-    outcome: Sequence[Probability] = (),
-) -> Drawing:
-    """The shapes of this series, of these violations, and of the probability of an outcome."""
+def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawing:
+    """The shapes of this series and of these violations."""
     lane = lane_height(len(series.servers))
     voters = FAULTS + len(series.servers) * lane
     configurations = list(series.memberships.bands()) if series.memberships.has_changed else []
     clients = voters + VOTERS * bool(configurations)
     operations = [(clients + client_row(operation), operation) for operation in series.operations()]
     # also without operations, so that the first one moves nothing below the timeline
-    bottom = clients + CLIENTS
-    height = bottom + OUTCOME * bool(outcome)
+    height = clients + CLIENTS
     rows = {name: FAULTS + (row + 0.5) * lane for row, name in enumerate(series.servers)}
     shared = [("voters", voters + VOTERS / 2)] if configurations else []
     asked = [("clients", clients + CLIENTS / 2)] if operations else []
-    likely = [("outcome", bottom + OUTCOME / 2)] if outcome else []
-    names = [*rows.items(), *shared, *asked, *likely]
+    names = [*rows.items(), *shared, *asked]
     return Drawing(
         height,
         names,
@@ -153,7 +144,6 @@ def draw(
                 Bar("operation", it.begin_ms, ended(it.end_ms), y - 0.75, 1.5, operation_title(it))
                 for y, it in operations
             ),
-            *(bar for it in outcome for bar in outcome_bars(it, bottom + 2, OUTCOME - 3)),
             *(
                 Bar(
                     "violation",
@@ -320,19 +310,3 @@ def operation_point(y: float, operation: Operation) -> Point:
         return Point("ring", "disc", operation.begin_ms, y, operation_title(operation))
     look, glyph = OUTCOMES[operation.ok]
     return Point(look, glyph, operation.end_ms, y, operation_title(operation))
-
-
-# ---- the probability of an outcome
-
-
-def outcome_bars(it: Probability, top: float, height: float) -> Iterator[Bar]:
-    """A bar whose height is the probability, and a pale one of the whole height with the number."""
-    share = it.occurred / it.runs
-    title = (
-        f"the outcome occurred in {it.occurred} of {it.runs} continuations\n"
-        f"from {it.begin_ms:,.0f} ms"
-    )
-    yield Bar(
-        "probability", it.begin_ms, it.end_ms, top + height * (1 - share), height * share, title
-    )
-    yield Bar("probability label", it.begin_ms, it.end_ms, top, height, title, (f"{share:.0%}",))

@@ -222,12 +222,6 @@ def _membership_requested(action: actions.ChangeMembership, context: EventContex
     )
 
 
-def _reseeded(action: actions.Reseed, context: EventContext) -> Narration:
-    return Narration(
-        "From now on, timeouts and delays are drawn from other random numbers. §9.3", ()
-    )
-
-
 MESSAGE_ACTIONS = {
     actions.DropMessage: "is lost. §5.5",
     actions.DuplicateMessage: "is sent a second time. §5.5",
@@ -269,7 +263,6 @@ ACTIONS: dict[type, Callable[[Any, EventContext], Narration]] = {
     actions.SetDisk: _disk_changed,
     actions.FlipBit: _bit_flipped,
     actions.ChangeMembership: _membership_requested,
-    actions.Reseed: _reseeded,
 }
 """Sentences about actions without other notable consequences.
 

@@ -62,19 +62,21 @@ from raftcore.vocabulary.errors import (
     ServerNotFound,
     UnknownOutcomeError,
 )
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
     Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.scenario import Scenario

@@ -15,6 +15,7 @@ from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import Applied, MessageDropped, SnapshotInstalled
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.initial_logs import log_of
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
@@ -23,7 +24,6 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Entry,
-    InstallSnapshot,
     RequestVote,
     RequestVoteReply,
 )

@@ -11,12 +11,11 @@ from raftcore.consensus.extensions import pre_vote
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )

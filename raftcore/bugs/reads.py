@@ -17,14 +17,13 @@ from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.vocabulary.commands import Get, ReadMode
+from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
-    PreVote,
     RequestVote,
-    TimeoutNow,
 )
 from raftcore.vocabulary.reasons import Reason
 

@@ -8,7 +8,7 @@ from raftcore.consensus.extensions import snapshots
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import Index
-from raftcore.vocabulary.messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 
 # ---- wrong rules
 

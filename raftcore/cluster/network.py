@@ -22,14 +22,13 @@ from raftcore.vocabulary.events import (
     MessageRescheduled,
     MessageSent,
 )
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,
     ClientReply,
     Envelope,
-    InstallSnapshotReply,
     Message,
-    PreVoteReply,
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason

@@ -47,6 +47,13 @@ from raftcore.vocabulary.events import (
     TransferEnded,
     VoteDenied,
 )
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -54,13 +61,8 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix, Record, Snapshot
 from raftcore.vocabulary.reasons import Reason

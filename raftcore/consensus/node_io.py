@@ -7,6 +7,13 @@ from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -15,13 +22,8 @@ from raftcore.vocabulary.messages import (
     ClientRequest,
     Entry,
     Envelope,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raftcore.vocabulary.persistent_state import Record, Snapshot
 

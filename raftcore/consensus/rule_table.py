@@ -26,6 +26,13 @@ from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Result
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
@@ -34,13 +41,8 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raftcore.vocabulary.persistent_state import Session
 from raftcore.vocabulary.quorum import is_quorum

@@ -37,15 +37,9 @@ from raftcore.vocabulary.events import (
     VoteCounted,
     VoteGranted,
 )
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import (
-    ClientReply,
-    ClientRequest,
-    Entry,
-    Envelope,
-    InstallSnapshot,
-    Message,
-)
+from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Envelope, Message
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.reasons import Reason
 

@@ -30,13 +30,8 @@ from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, SNAPSHO
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.messages import (
-    AppendEntries,
-    AppendEntriesReply,
-    InstallSnapshotReply,
-    PreVoteReply,
-    RequestVoteReply,
-)
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
 from raftcore.vocabulary.reasons import STALE_TERM
 
 REFERENCE_RULE = "Raft's Own Rule"

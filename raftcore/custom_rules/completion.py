@@ -14,12 +14,11 @@ from msgspec.structs import replace
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.inferred_events import ReportedState
 from raftcore.vocabulary.basic_types import CANDIDATE, PROBE, REPLICATE, ServerId
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
-    InstallSnapshot,
-    InstallSnapshotReply,
     RequestVote,
     RequestVoteReply,
 )

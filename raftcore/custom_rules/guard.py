@@ -30,7 +30,8 @@ from raftcore.custom_rules.state_writes import StateWrites
 from raftcore.custom_rules.type_checks import type_check
 from raftcore.vocabulary.basic_types import LEADER, Address, Index
 from raftcore.vocabulary.events import AnyEvent
-from raftcore.vocabulary.messages import AppendEntries, InstallSnapshot, Message
+from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.messages import AppendEntries, Message
 
 
 def guarded(rules: Rules) -> Rules:

@@ -14,15 +14,9 @@ from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.state import NodeState
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import (
-    AppendEntries,
-    AppendEntriesReply,
-    Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    Rpc,
-)
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, Rpc
 from raftcore.vocabulary.persistent_state import is_snapshot_data
 
 LOG = logging.getLogger("raftcore.live")

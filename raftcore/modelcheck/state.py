@@ -5,12 +5,11 @@ from typing import NamedTuple, TypeAlias
 from raftcore.modelcheck.bounds import Budget
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import MessageSent
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Message,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )

@@ -31,6 +31,7 @@ from raftcore.nodes.translation import (
     message_of_node,
 )
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary import extension_messages as ext
 from raftcore.vocabulary import messages as lab
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
@@ -189,7 +190,7 @@ class NodeAdapter(RaftNode):
         if type(reply) is lab.RequestVoteReply:
             if reply.vote_granted and reply.term == me.current_term and me.role is CANDIDATE:
                 me.count_vote(reply.voter_id)
-        elif type(reply) is lab.PreVoteReply and reply.vote_granted and me.pre_votes:
+        elif type(reply) is ext.PreVoteReply and reply.vote_granted and me.pre_votes:
             self._note_pre_vote(reply.voter_id, reply.next_term)
 
     def _note_pre_vote(self, voter: ServerId, term: int) -> None:
@@ -278,9 +279,9 @@ class NodeAdapter(RaftNode):
                 me.emit(ev.AppendRefused(now_ms, me.id, target, term, index, unknown))
             case lab.RequestVoteReply(vote_granted=False), lab.RequestVote(term):
                 me.emit(ev.VoteDenied(now_ms, me.id, target, term, unknown))
-            case lab.PreVoteReply(vote_granted=False), lab.PreVote(term):
+            case ext.PreVoteReply(vote_granted=False), ext.PreVote(term):
                 me.emit(ev.VoteDenied(now_ms, me.id, target, term, unknown, pre_vote=True))
-            case lab.PreVote(term), _ if me.asked_ms != now_ms or not me.pre_votes:
+            case ext.PreVote(term), _ if me.asked_ms != now_ms or not me.pre_votes:
                 me.asked_ms, me.pre_votes, me.leader_id = now_ms, set(), None
                 me.emit(ev.PreVoteStarted(now_ms, me.id, term))
                 self._note_pre_vote(me.id, term)

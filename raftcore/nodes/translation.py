@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import assert_never
 
 from raftcore.nodes import protocol as node
+from raftcore.vocabulary import extension_messages as ext
 from raftcore.vocabulary import messages as lab
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.membership import Configuration
@@ -63,25 +64,25 @@ def message_for_node(it: lab.Rpc) -> tuple[ServerId, node.Message] | None:
             )
         case lab.RequestVoteReply():
             return it.voter_id, node.RequestVoteReply(it.term, it.voter_id, it.vote_granted)
-        case lab.PreVote():
+        case ext.PreVote():
             return it.candidate_id, node.PreVote(
                 it.next_term, it.candidate_id, it.last_log_index, it.last_log_term
             )
-        case lab.PreVoteReply():
+        case ext.PreVoteReply():
             return it.voter_id, node.PreVoteReply(
                 it.term, it.next_term, it.voter_id, it.vote_granted
             )
-        case lab.InstallSnapshot():
+        case ext.InstallSnapshot():
             if it.offset or not it.done:  # a live leader sends a very large one in chunks
                 return None
             return it.leader_id, node.InstallSnapshot(
                 it.term, it.leader_id, it.last_included_index, it.last_included_term, it.data
             )
-        case lab.InstallSnapshotReply():
+        case ext.InstallSnapshotReply():
             return it.follower_id, node.InstallSnapshotReply(
                 it.term, it.follower_id, it.last_included_index
             )
-        case lab.TimeoutNow():
+        case ext.TimeoutNow():
             return None
         case _:
             assert_never(it)
@@ -132,27 +133,27 @@ def message_of_node(
         case node.RequestVoteReply():
             return it.voter_id, lab.RequestVoteReply(it.term, it.voter_id, it.vote_granted)
         case node.PreVote():
-            return it.candidate_id, lab.PreVote(
+            return it.candidate_id, ext.PreVote(
                 it.next_term, it.candidate_id, it.last_log_index, it.last_log_term
             )
         case node.PreVoteReply():
-            asked_ms = request.asked_ms if type(request) is lab.PreVote else 0.0
-            return it.voter_id, lab.PreVoteReply(
+            asked_ms = request.asked_ms if type(request) is ext.PreVote else 0.0
+            return it.voter_id, ext.PreVoteReply(
                 it.term, it.next_term, it.voter_id, it.vote_granted, None, asked_ms
             )
         case node.InstallSnapshot():
             index, term = it.last_included_index, it.last_included_term
-            return it.leader_id, lab.InstallSnapshot(
+            return it.leader_id, ext.InstallSnapshot(
                 it.term, it.leader_id, index, term, configuration, 0, it.data, True
             )
         case node.InstallSnapshotReply():
             index = it.last_included_index
             heard = (
                 request.round
-                if isinstance(request, lab.InstallSnapshot) and request.term == it.term
+                if isinstance(request, ext.InstallSnapshot) and request.term == it.term
                 else 0
             )
-            return it.follower_id, lab.InstallSnapshotReply(
+            return it.follower_id, ext.InstallSnapshotReply(
                 it.term, it.follower_id, index, 0, index > 0, heard
             )
         case _:

@@ -19,6 +19,7 @@ import pyarrow as pa
 from msgspec import Struct
 
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary import extension_messages as ext
 from raftcore.vocabulary import messages as msg
 from raftcore.vocabulary.events import AnyEvent, Event
 from raftcore.vocabulary.messages import Message
@@ -84,11 +85,11 @@ _TERM_AND_INDEX_OF: Mapping[type, tuple[str, str | None]] = {
     msg.AppendEntriesReply: ("term", "match_index"),
     msg.RequestVote: ("term", "last_log_index"),
     msg.RequestVoteReply: ("term", None),
-    msg.PreVote: ("next_term", "last_log_index"),
-    msg.PreVoteReply: ("next_term", None),
-    msg.InstallSnapshot: ("term", "last_included_index"),
-    msg.InstallSnapshotReply: ("term", "last_included_index"),
-    msg.TimeoutNow: ("term", None),
+    ext.PreVote: ("next_term", "last_log_index"),
+    ext.PreVoteReply: ("next_term", None),
+    ext.InstallSnapshot: ("term", "last_included_index"),
+    ext.InstallSnapshotReply: ("term", "last_included_index"),
+    ext.TimeoutNow: ("term", None),
 }
 """The fields of a message that are in the columns `term` and `index` of its MessageSent.
 

@@ -90,7 +90,7 @@ MESSAGES: Columns = {
     "sent_at_ms": Column(TIME, "when it was sent"),
     "source": Column(TEXT, "the server or client that sent it"),
     "target": Column(TEXT, "the receiver"),
-    "kind": category("its class in raftcore.vocabulary.messages", MESSAGE_KINDS),
+    "kind": category("its class, such as AppendEntries", MESSAGE_KINDS),
     "term": Column(
         COUNT, "the sender's term, or the term of the election; none for a client's message"
     ),

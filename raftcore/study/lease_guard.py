@@ -22,7 +22,8 @@ from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.messages import ClientReply, ClientRequest, PreVote, RequestVote
+from raftcore.vocabulary.extension_messages import PreVote
+from raftcore.vocabulary.messages import ClientReply, ClientRequest, RequestVote
 
 LEASE_MS = 1_000.0
 KEYS, CLIENTS = 1_000, 300

@@ -17,7 +17,8 @@ from raftcore.study.parameters import Value
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.basic_types import CANDIDATE
 from raftcore.vocabulary.config import FIGURE_2
-from raftcore.vocabulary.messages import PreVote, RequestVote
+from raftcore.vocabulary.extension_messages import PreVote
+from raftcore.vocabulary.messages import RequestVote
 from raftcore.vocabulary.scalars import check_range
 
 NETWORK = replace(FIGURE_2, sync_ms=0.0, **normal(5, 3))

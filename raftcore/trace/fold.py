@@ -21,13 +21,9 @@ from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.messages import (
-    AppendEntriesReply,
-    ClientReply,
-    ClientRequest,
-    InstallSnapshotReply,
-)
+from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest
 from raftcore.vocabulary.reasons import STALE_TERM
 
 COMPLETED_KEPT = 8

@@ -1,4 +1,4 @@
-"""Log entries, the RPCs between servers, and the requests of clients.
+"""Log entries, the RPCs of Figure 2, and the requests of clients.
 
 Fields are in the paper's order.
 
@@ -20,6 +20,7 @@ from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.extension_messages import ExtensionRpc
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 
@@ -64,36 +65,6 @@ class RequestVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True)
     reason: Reason | None = None
 
 
-class PreVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """A server asks whether it would get a vote in an election for `next_term` (thesis 9.6).
-
-    Nobody's state changes.
-
-    asked_ms: identifies the attempt, by the sender's clock, since there may be several for one
-    term. Replies repeat it.
-    """
-
-    next_term: Term
-    candidate_id: ServerId
-    last_log_index: Index
-    last_log_term: Term
-    asked_ms: float = 0.0
-
-
-class PreVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """The reply to PreVote, with the voter's own term.
-
-    `next_term` and `asked_ms` are those of the request.
-    """
-
-    term: Term
-    next_term: Term
-    voter_id: ServerId
-    vote_granted: bool
-    reason: Reason | None = None
-    asked_ms: float = 0.0
-
-
 @final
 class AppendEntries(Struct, frozen=True, gc=False, array_like=True, tag=True):
     """A leader replicates entries; without entries it is a heartbeat (§5.3).
@@ -133,54 +104,6 @@ class AppendEntriesReply(Struct, frozen=True, gc=False, array_like=True, tag=Tru
     conflict_index: Index = 0
     reason: Reason | None = None
     round: int = 0
-
-
-class InstallSnapshot(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """A leader sends a chunk of its snapshot to a follower that needs entries which are compacted
-    away (§7, Figure 13).
-    """
-
-    term: Term
-    leader_id: ServerId
-    last_included_index: Index
-    last_included_term: Term
-    configuration: Configuration
-    offset: int
-    data: bytes
-    done: bool
-    round: int = 0
-
-
-class InstallSnapshotReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """The reply to InstallSnapshot.
-
-    offset: bytes that the follower holds of the snapshot that ends at `last_included_index`.
-
-    installed: the follower's log covers the whole snapshot. A refusal for a stale term carries only
-    `term` and `reason`.
-    """
-
-    term: Term
-    follower_id: ServerId
-    last_included_index: Index
-    offset: int
-    installed: bool
-    round: int = 0
-    reason: Reason | None = None
-
-
-class TimeoutNow(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """A leader asks a follower with a complete log to start an election at once (thesis 3.10).
-
-    round: the leader's latest heartbeat round. The leader repeats the request in every round while
-    the transfer lasts, so the follower can ignore one that is older than the latest round it
-    received. answered: the latest round that the follower had answered, as far as the leader knew.
-    """
-
-    term: Term
-    leader_id: ServerId
-    round: int = 0
-    answered: int = 0
 
 
 class ClientRequest(Struct, frozen=True, gc=False, array_like=True, tag=True):
@@ -232,17 +155,7 @@ _FAILURES = frozenset({Reason.MISMATCH, Reason.TOO_LARGE})
 _UNKNOWN = frozenset({Reason.SESSION_EXPIRED, Reason.OVERTAKEN})
 
 
-Rpc: TypeAlias = (
-    AppendEntries
-    | AppendEntriesReply
-    | RequestVote
-    | RequestVoteReply
-    | PreVote
-    | PreVoteReply
-    | InstallSnapshot
-    | InstallSnapshotReply
-    | TimeoutNow
-)
+Rpc: TypeAlias = AppendEntries | AppendEntriesReply | RequestVote | RequestVoteReply | ExtensionRpc
 """The messages between servers. Each except PreVote carries its sender's term."""
 
 Message: TypeAlias = Rpc | ClientRequest | ClientReply

@@ -13,16 +13,14 @@ from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Role
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import VoteCounted
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply, TimeoutNow
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raftcore.vocabulary.persistent_state import HardState
 from raftcore.vocabulary.reasons import Reason

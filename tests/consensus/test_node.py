@@ -21,6 +21,7 @@ from raftcore.vocabulary.events import (
     VoteDenied,
     VoteGranted,
 )
+from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
 from raftcore.vocabulary.initial_logs import log_of
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
@@ -29,10 +30,8 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Entry,
-    PreVote,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix
 from raftcore.vocabulary.reasons import Reason

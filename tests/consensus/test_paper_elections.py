@@ -11,15 +11,17 @@ from hypothesis import strategies as st
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
-    InstallSnapshot,
-    InstallSnapshotReply,
     Message,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )

@@ -9,7 +9,8 @@ from raftcore import Cluster
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.basic_types import FOLLOWER
 from raftcore.vocabulary.events import TransferEnded
-from raftcore.vocabulary.messages import AppendEntriesReply, TimeoutNow
+from raftcore.vocabulary.extension_messages import TimeoutNow
+from raftcore.vocabulary.messages import AppendEntriesReply
 
 
 def give_up(play: RaftNetwork) -> None:

@@ -6,13 +6,13 @@ from helpers.raft_network import STANDARD_RULES, WITHOUT_SNAPSHOTS, RaftNetwork,
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Saved
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
-    PreVoteReply,
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason

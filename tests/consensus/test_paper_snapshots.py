@@ -12,14 +12,13 @@ from hypothesis import strategies as st
 from raftcore.consensus.node_io import DeadlineReached, SnapshotReady
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT
 from raftcore.vocabulary.events import SnapshotInstalled, SnapshotTaken
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.initial_logs import log_of
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
     RequestVote,
     RequestVoteReply,
 )

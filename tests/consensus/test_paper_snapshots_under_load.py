@@ -7,7 +7,8 @@ from msgspec.structs import replace
 
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.events import SnapshotInstalled
-from raftcore.vocabulary.messages import AppendEntriesReply, InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.messages import AppendEntriesReply
 
 
 def test_chunks_are_resent_only_after_a_reply_to_a_later_round() -> None:

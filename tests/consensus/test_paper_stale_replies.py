@@ -14,14 +14,16 @@ from raftcore.consensus.node_io import DeadlineReached, SnapshotReady
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, SNAPSHOT
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVoteReply,
+)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
-    InstallSnapshot,
-    InstallSnapshotReply,
     Message,
-    PreVoteReply,
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason

@@ -9,13 +9,13 @@ from raftcore.consensus.node_io import DeadlineReached, ProposeTransfer
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import TransferEnded, TransferStarted
+from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientRequest,
     RequestVote,
-    TimeoutNow,
 )
 from raftcore.vocabulary.reasons import Reason
 

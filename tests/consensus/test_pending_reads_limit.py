@@ -14,11 +14,11 @@ from raftcore.consensus.node_io import DeadlineReached, ProposalBatch
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import QuorumHeard
+from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
-    PreVoteReply,
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason

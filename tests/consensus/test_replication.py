@@ -25,13 +25,13 @@ from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Follower
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import AppendRefused
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientRequest,
     Entry,
-    InstallSnapshot,
     Message,
 )
 from raftcore.vocabulary.reasons import Reason

@@ -18,13 +18,8 @@ from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.messages import (
-    AppendEntriesReply,
-    Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    RequestVote,
-)
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.messages import AppendEntriesReply, Entry, RequestVote
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 
 TEN_IN_FLIGHT = Config(max_entries_per_message=2, max_messages_in_flight=5, snapshot_chunk_bytes=10)

@@ -28,14 +28,13 @@ from raftcore.vocabulary.events import (
     VoteCounted,
     VoteGranted,
 )
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
     Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
     RequestVote,
     RequestVoteReply,
 )

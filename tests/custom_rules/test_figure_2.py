@@ -12,13 +12,12 @@ from raftcore.consensus.state import NodeState
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.basic_types import FOLLOWER
 from raftcore.vocabulary.events import SnapshotInstalled
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
-    InstallSnapshot,
-    InstallSnapshotReply,
     RequestVote,
     RequestVoteReply,
 )

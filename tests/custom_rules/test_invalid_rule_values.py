@@ -13,7 +13,7 @@ from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import snapshots
 from raftcore.recording import Recording
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.messages import InstallSnapshot
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.persistent_state import Snapshot
 
 

@@ -12,7 +12,8 @@ from raftcore.custom_rules.guard import guarded
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import Paused, RoleChanged
-from raftcore.vocabulary.messages import AppendEntries, Entry, InstallSnapshot, RequestVote
+from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.messages import AppendEntries, Entry, RequestVote
 from raftcore.vocabulary.persistent_state import Snapshot
 
 DATA = b"\x82\xa8kv_store\x80\xa8sessions\x80"

@@ -17,8 +17,9 @@ from raftcore.fuzz.hunt import hunt
 from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import ClientReply, ClientRequest, TimeoutNow
+from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.reasons import Reason
 from tests.helpers.led_clusters import led
 

@@ -18,11 +18,10 @@ from raftcore.fuzz.workload import RandomRun
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )

@@ -7,9 +7,10 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import REPLICATE
 from raftcore.vocabulary.commands import Cas, Get, ReadMode, Set
 from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, Entry, InstallSnapshot
+from raftcore.vocabulary.messages import AppendEntries, Entry
 from raftcore.vocabulary.reasons import Reason
 
 Play = Callable[[TraceBuilder], object]

@@ -2,10 +2,8 @@
 
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import (
-    InstallSnapshot,
-)
 from raftcore.vocabulary.persistent_state import Snapshot
 
 DATA = b"0123456789"

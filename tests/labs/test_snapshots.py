@@ -3,7 +3,7 @@
 from helpers.notebooks import cluster_of
 
 from raftcore.vocabulary.events import SnapshotInstalled
-from raftcore.vocabulary.messages import InstallSnapshot
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 LAB = "07_snapshots.ipynb"
 

@@ -7,13 +7,12 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.live.guarded_server import GuardedNode
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
     RequestVoteReply,
     Rpc,
 )

@@ -9,8 +9,8 @@ from helpers.waiting import run_async
 from raftcore.live.link_faults import HEALTHY, LinkFaults
 from raftcore.live.outgoing import MAX_WAITING_MESSAGES
 from raftcore.live.wire import Parcel
+from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.messages import TimeoutNow
 from raftcore.vocabulary.reasons import Reason
 
 

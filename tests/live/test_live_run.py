@@ -26,7 +26,7 @@ from raftcore.vocabulary.events import (
     MessageSent,
     Restarted,
 )
-from raftcore.vocabulary.messages import TimeoutNow
+from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.reasons import Reason
 
 

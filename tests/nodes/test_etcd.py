@@ -13,7 +13,7 @@ from raftcore.fuzz import swarm
 from raftcore.nodes import Etcd, Role, etcd
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import UnknownRulesError
-from raftcore.vocabulary.messages import InstallSnapshot
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 MIXES = {
     "only etcd": Etcd,

@@ -24,13 +24,8 @@ from raftcore.vocabulary.events import (
     QuorumHeard,
     TimerSet,
 )
-from raftcore.vocabulary.messages import (
-    AppendEntries,
-    AppendEntriesReply,
-    Entry,
-    PreVoteReply,
-    RequestVoteReply,
-)
+from raftcore.vocabulary.extension_messages import PreVoteReply
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, RequestVoteReply
 from widgets.page.patches import Patch, patch, rounded
 from widgets.play.frame import Frame, changed_keys
 from widgets.text.events import event_kind, event_participants, event_text

@@ -3,20 +3,22 @@
 from typing import assert_never
 
 from raftcore.checks.format import counted
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
     Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
     Message,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from widgets.text.commands import command_label, command_text
 from widgets.text.format import clip

@@ -5,7 +5,7 @@ from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.checks.entry_tree import EntryNode
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
-from raftcore.vocabulary.messages import InstallSnapshot
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 

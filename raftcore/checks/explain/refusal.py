@@ -13,13 +13,8 @@ from raftcore.vocabulary.events import (
     MessageSent,
     VoteDenied,
 )
-from raftcore.vocabulary.messages import (
-    AppendEntriesReply,
-    ClientReply,
-    InstallSnapshotReply,
-    PreVoteReply,
-    RequestVoteReply,
-)
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
+from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
 
 _UNKNOWN = "{server} does not report why it refused."

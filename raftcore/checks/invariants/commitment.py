@@ -17,7 +17,8 @@ from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
-from raftcore.vocabulary.messages import AppendEntriesReply, InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.quorum import has_majority
 
 

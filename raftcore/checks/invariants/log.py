@@ -10,17 +10,19 @@ from raftcore.checks.traced_server import TracedServer
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, Index, Term
-from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import (
-    AppendEntries,
-    AppendEntriesReply,
+from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
     PreVote,
     PreVoteReply,
+    TimeoutNow,
+)
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 
 

@@ -34,7 +34,8 @@ from raftcore.vocabulary.actions import FlipBit, SetDisk
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.messages import AppendEntries, InstallSnapshot
+from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.messages import AppendEntries
 
 
 class Node(Protocol):

@@ -2,7 +2,7 @@
 
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.events import PreVoteStarted, PreVoteWithdrawn, VoteCounted
-from raftcore.vocabulary.messages import PreVote, PreVoteReply
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.reasons import Reason
 
 

@@ -9,7 +9,7 @@ from raftcore.consensus.log import up_to
 from raftcore.consensus.state import NodeState, SnapshotTransfer
 from raftcore.vocabulary.basic_types import SNAPSHOT, Index, ServerId
 from raftcore.vocabulary.events import SnapshotInstalled, SnapshotTaken
-from raftcore.vocabulary.messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import STALE_TERM
 

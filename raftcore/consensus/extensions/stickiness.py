@@ -2,7 +2,8 @@
 
 from raftcore.consensus.extensions.reads import confirm_rounds
 from raftcore.consensus.state import NodeState
-from raftcore.vocabulary.messages import PreVote, RequestVote
+from raftcore.vocabulary.extension_messages import PreVote
+from raftcore.vocabulary.messages import RequestVote
 
 
 def hears_leader(me: NodeState, request: RequestVote | PreVote) -> bool:

@@ -15,7 +15,8 @@ from raftcore.consensus.leader_state import LeaderState, LeaderTransfer
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import FOLLOWER, ServerId
 from raftcore.vocabulary.events import TransferEnded, TransferStarted
-from raftcore.vocabulary.messages import RequestVote, TimeoutNow
+from raftcore.vocabulary.extension_messages import TimeoutNow
+from raftcore.vocabulary.messages import RequestVote
 
 # ---- leader
 

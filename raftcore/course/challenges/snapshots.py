@@ -17,7 +17,7 @@ from raftcore.vocabulary.actions import (
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Crashed, MessageDelivered, SnapshotInstalled
-from raftcore.vocabulary.messages import InstallSnapshot
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 FEW_IN_FLIGHT = Config(snapshot_every=0, max_entries_per_message=1, max_messages_in_flight=1)
 """After a snapshot, a leader keeps as many entries as may be in flight: here one."""

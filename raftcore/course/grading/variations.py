@@ -7,8 +7,9 @@ from msgspec.structs import replace
 
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.state_copy import copy_state
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, Entry, InstallSnapshot
+from raftcore.vocabulary.messages import AppendEntries, Entry
 from raftcore.vocabulary.persistent_state import Session
 
 

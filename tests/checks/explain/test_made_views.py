@@ -25,6 +25,7 @@ from raftcore.vocabulary.events import (
     ReadStarted,
     VoteDenied,
 )
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -32,9 +33,7 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Entry,
-    InstallSnapshotReply,
     Message,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )

@@ -22,10 +22,10 @@ from raftcore.vocabulary.events import (
     MessageSent,
     VoteDenied,
 )
+from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,
     ClientReply,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )

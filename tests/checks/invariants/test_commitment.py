@@ -5,8 +5,9 @@ from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntriesReply, Entry, InstallSnapshotReply
+from raftcore.vocabulary.messages import AppendEntriesReply, Entry
 
 # ---- Commit Only Own Term
 

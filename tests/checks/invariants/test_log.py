@@ -5,8 +5,9 @@ from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Set
+from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, Entry, PreVote
+from raftcore.vocabulary.messages import AppendEntries, Entry
 
 # ---- Leader Append-Only
 

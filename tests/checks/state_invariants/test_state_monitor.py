@@ -16,14 +16,9 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import FlipBit, SetDisk
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import (
-    AppendEntries,
-    Entry,
-    InstallSnapshot,
-    Message,
-    RequestVoteReply,
-)
+from raftcore.vocabulary.messages import AppendEntries, Entry, Message, RequestVoteReply
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.scalars import LONGEST_MS
 

@@ -16,7 +16,15 @@ from typing import Any, TypeAlias
 from raftcore.consensus import state
 from raftcore.consensus.extensions import reads, snapshots
 from raftcore.course.grading import EXERCISES
-from raftcore.vocabulary import basic_types, commands, messages, persistent_state, quorum, reasons
+from raftcore.vocabulary import (
+    basic_types,
+    commands,
+    extension_messages,
+    messages,
+    persistent_state,
+    quorum,
+    reasons,
+)
 
 Change: TypeAlias = str | tuple[str, ...]
 
@@ -45,6 +53,7 @@ DEBUGGING = (
 MODULES = (
     basic_types,
     commands,
+    extension_messages,
     messages,
     persistent_state,
     quorum,

@@ -6,7 +6,8 @@ from helpers.view_builders import cluster_view, server
 
 from raftcore import Cluster
 from raftcore.recipes import by_hand
-from raftcore.vocabulary.messages import PreVoteReply, RequestVoteReply
+from raftcore.vocabulary.extension_messages import PreVoteReply
+from raftcore.vocabulary.messages import RequestVoteReply
 from widgets.play.frame import Frame
 from widgets.views.messages.folding import (
     ELECTION_OVER,

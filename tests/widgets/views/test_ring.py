@@ -17,14 +17,14 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageDropped, TransferStarted
-from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import (
+from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
     PreVote,
     PreVoteReply,
     TimeoutNow,
 )
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 from widgets import Lab
 from widgets.play.commands import execute_command, parse_command

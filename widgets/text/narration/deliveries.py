@@ -7,19 +7,21 @@ from math import inf
 from raftcore.checks.format import counted
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
-    InstallSnapshot,
-    InstallSnapshotReply,
     Message,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raftcore.vocabulary.reasons import Reason
 from widgets.text.commands import command_text

@@ -4,7 +4,8 @@ from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Address, Role, ServerId
-from raftcore.vocabulary.messages import PreVote, RequestVote, TimeoutNow
+from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
+from raftcore.vocabulary.messages import RequestVote
 from raftcore.vocabulary.reasons import Reason
 from widgets.text.narration.moment import EventContext, Narration, count_text
 

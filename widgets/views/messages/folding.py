@@ -11,12 +11,11 @@ from msgspec.structs import replace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import MessageSent
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
     ClientReply,
     ClientRequest,
-    PreVote,
-    PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )

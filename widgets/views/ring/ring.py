@@ -12,19 +12,21 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId, Term
 from raftcore.vocabulary.events import MessageDropped, MessageSent
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
-    InstallSnapshot,
-    InstallSnapshotReply,
     Message,
-    PreVote,
-    PreVoteReply,
     RequestVoteReply,
-    TimeoutNow,
 )
 from raftcore.vocabulary.scenario import MAX_SERVERS
 from widgets.assets import read_assets

@@ -2,8 +2,9 @@
 
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import PreVoteReply, RequestVoteReply
+from raftcore.vocabulary.messages import RequestVoteReply
 from widgets.text.cluster_status import can_commit
 from widgets.text.faults import connected_groups, disk_fault_texts
 from widgets.text.quorums import Quorum, current_quorums, quorums, tally

@@ -14,7 +14,7 @@ from raftcore.course.predictions.situations import (
     set_order,
 )
 from raftcore.vocabulary.events import MessageDelivered
-from raftcore.vocabulary.messages import InstallSnapshot
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 
 def follower_behind(seed: int) -> Cluster:

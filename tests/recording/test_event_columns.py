@@ -31,8 +31,9 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.messages import Message, TimeoutNow
+from raftcore.vocabulary.messages import Message
 
 times = st.floats(0, 1e9)
 SIMPLE: dict[Any, st.SearchStrategy[Any]] = {

@@ -11,10 +11,9 @@ clock and disk.
 
 from collections import deque
 from collections.abc import Callable, Iterable
-from functools import partial
 from itertools import groupby
 from math import inf
-from typing import final
+from typing import Protocol, final
 
 from raftcore.consensus.extensions.snapshots import max_log_bytes
 from raftcore.consensus.node import RaftNode
@@ -28,7 +27,7 @@ from raftcore.consensus.node_io import (
     Stimulus,
 )
 from raftcore.consensus.rule_table import Rules
-from raftcore.nodes.adapter import Attachment, NodeAdapter
+from raftcore.consensus.state import NodeState
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
@@ -49,11 +48,38 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Envelope
-from raftcore.vocabulary.persistent_state import Checkpoint, Snapshot, is_snapshot_data
+from raftcore.vocabulary.persistent_state import Checkpoint, HardState, Snapshot, is_snapshot_data
 from raftcore.vocabulary.source_lines import definition_place
 
 _SAVED, _DEADLINE_REACHED = Saved(), DeadlineReached()
 _TIMED_OUT = DeadlineReached(forced=True)
+
+
+class Raft(Protocol):
+    """What a server needs of its node: the built-in RaftNode, or the adapter of another Raft.
+
+    emits_timers: whether it emits TimerSet. Otherwise the server does that for each new deadline.
+    """
+
+    rules: Rules
+    emits_timers: bool
+
+    @property
+    def state(self) -> NodeState:
+        """Its role, log and clock."""
+
+    @property
+    def hard_state(self) -> HardState:
+        """The term and the vote that it has asked to save."""
+
+    def start(self, now_ms: float) -> Ready:
+        """Start. This is called once, before the first step."""
+
+    def step(self, stimulus: Stimulus, now_ms: float) -> Ready:
+        """Process one stimulus, and return what the server must do."""
+
+    def stop(self) -> None:
+        """Release what it holds, such as a process. This may be called again."""
 
 
 class Server:
@@ -68,14 +94,14 @@ class Server:
     send: sends messages from this server.
     emit: receives events, or None.
     on_halt: called with a reason when the server stops by itself.
-    attachment: another Raft that takes the place of the built-in one, or None.
+    make_node: makes another Raft from the arguments of RaftNode; None for the built-in one.
 
     Call `start` once; after `stop`, the server does nothing. Subclasses may replace the log
     (`wal_type`) and the state machine (`machine_type`). Views and checks read snapshots, so their
     format must stay the same.
     """
 
-    node_type = RaftNode
+    node_type: Callable[..., Raft] = RaftNode
     wal_type = WriteAheadLog
     machine_type = StateMachine
 
@@ -91,7 +117,7 @@ class Server:
         send: Callable[[Address, Iterable[Envelope]], None],
         emit: Callable[[Event], None] | None,
         on_halt: Callable[[ServerId, str], None],
-        attachment: Attachment | None = None,
+        make_node: Callable[..., Raft] | None = None,
     ) -> None:
         self.id = server_id
         self._config = config
@@ -101,10 +127,7 @@ class Server:
         self._on_halt = on_halt
         self._wal = self.wal_type(disk)
         recovered = self._wal.recover()
-        node_type: Callable[..., RaftNode] = (
-            partial(NodeAdapter, attachment, emit) if attachment else self.node_type
-        )
-        self.node = node_type(
+        self.node = (make_node or self.node_type)(
             server_id,
             bootstrap,
             config,
@@ -114,8 +137,6 @@ class Server:
             recovered.snapshot,
             recovered.entries,
         )
-        self.adapter = self.node if isinstance(self.node, NodeAdapter) else None
-        """The node, if it is another Raft."""
         self._machine = self.machine_type(config.session_timeout_ms)
         self.use_rules(rules)
         self.applied_index: Index = 0
@@ -164,8 +185,7 @@ class Server:
         if not self.alive:
             return
         self.alive = False
-        if self.adapter:
-            self.adapter.stop()
+        self.node.stop()
         leader_state = self.node.state.leader_state
         was_asked = (leader_state and leader_state.change) or any(
             isinstance(it, ProposeConfChange) for it in self._inbox
@@ -269,8 +289,7 @@ class Server:
         if emit := self._emit:
             for event in ready.events:
                 emit(event)
-            # another Raft may have more timers, so its adapter emits the one that counts
-            if ready.deadline_ms != self._deadline_ms and not self.adapter:
+            if ready.deadline_ms != self._deadline_ms and not self.node.emits_timers:
                 emit(TimerSet(self.node.state.now_ms, self.id, ready.deadline_ms))
         self._deadline_ms = ready.deadline_ms
         if self._unsaved:
@@ -457,16 +476,14 @@ class Server:
             return
         self._syncing, self._just_saved = False, True
         if self._emit:
-            state = self.node.state
-            # another Raft may forget to save them
-            saved = self.adapter.state.hard_state if self.adapter else state
+            saved = self.node.hard_state
             self._emit(
                 Synced(
                     self._clock.now_ms,
                     self.id,
                     saved.current_term,
                     saved.voted_for,
-                    state.log.last_index,
+                    self.node.state.log.last_index,
                 )
             )
         self._process_waiting()

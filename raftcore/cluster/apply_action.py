@@ -256,7 +256,7 @@ def apply_swap_rules(world: SimWorld, action: act.SwapRules) -> None:
     """Replace the rules of one server, or of all servers."""
     if action.server is not None:
         world.server(action.server)
-    if action.server is None or world.rules.attachment(action.server):
+    if action.server is None or world.rules.node_of(action.server):
         world.require_built_in("follow other rules")
     rules = world.rules.table(action.rules)
     world.emit_action(action)

@@ -132,8 +132,7 @@ class SimWorld:
     def close(self) -> None:
         """End the nodes of all servers."""
         for server in self.servers.values():
-            if server.adapter:
-                server.adapter.stop()
+            server.node.stop()
 
     def require_built_in(self, what: str) -> None:
         """Raise ControlError if a server runs another Raft, for which this is not defined."""
@@ -239,7 +238,7 @@ class SimWorld:
             self.network.send,
             self.emit,
             self._halt,
-            self.rules.attachment(name),
+            self.rules.adapter_factory(name, self.emit),
         )
 
     def _rules_of(self, name: ServerId) -> Rules:

@@ -76,6 +76,8 @@ class RaftNode:
     random numbers in [0, 1) for election timeouts.
     """
 
+    emits_timers = False  # the server emits each new deadline
+
     def __init__(
         self,
         server_id: ServerId,
@@ -108,6 +110,14 @@ class RaftNode:
         self.state.now_ms = now_ms
         self._dispatch(stimulus)
         return self._ready()
+
+    def stop(self) -> None:
+        """Do nothing: a server may crash at any moment, so Raft has no rule for stopping."""
+
+    @property
+    def hard_state(self) -> HardState:
+        """The term and the vote, which each step saves."""
+        return HardState(self.state.current_term, self.state.voted_for)
 
     def _dispatch(self, stimulus: Stimulus) -> None:
         me, rules = self.state, self.rules

@@ -21,7 +21,7 @@ from raftcore.custom_rules.names import (
 from raftcore.custom_rules.python_node import NodeType, PythonNode, is_node_type, node_title
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited, with_timeout
 from raftcore.custom_rules.timer_check import with_timer_check
-from raftcore.nodes.adapter import Attachment, NodeStep
+from raftcore.nodes.adapter import Attachment, Emit, NodeAdapter, NodeStep
 from raftcore.nodes.program import Program
 from raftcore.server import Server
 from raftcore.vocabulary.actions import Action, SwapRules
@@ -161,13 +161,17 @@ class Rulebook(Struct, frozen=True):
             return {name: self.node[name] for name in sorted(self.node)}
         return {None: self.node} if self.node else {}
 
-    def attachment(self, name: ServerId) -> Attachment | None:
-        """How this server gets its Raft; None for the built-in one."""
-        node = self.nodes.get(name) or self.nodes.get(None)
+    def node_of(self, name: ServerId) -> NodeType | None:
+        """This server's Raft; None for the built-in one."""
+        return self.nodes.get(name) or self.nodes.get(None)
+
+    def adapter_factory(self, name: ServerId, emit: Emit) -> Callable[..., NodeAdapter] | None:
+        """The `make_node` of this server; None for the built-in Raft."""
+        node = self.node_of(name)
         if node is None:
             return None
         launch = node if isinstance(node, Program) else partial(PythonNode, node, self.timeout_s)
-        return Attachment(node_title(node), launch, self.node_steps)
+        return partial(NodeAdapter, Attachment(node_title(node), launch, self.node_steps), emit)
 
     def fitted(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
         """The configuration without what the built-in Raft may not expect of another one.

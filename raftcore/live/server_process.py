@@ -137,7 +137,7 @@ class ServerProcess:
             self._send,
             self._emit,
             self._halt,
-            book.attachment(server_id),
+            book.adapter_factory(server_id, self._emit),
         )
         self._server.reports_applied = self._trace is not None
         # which this server had saved

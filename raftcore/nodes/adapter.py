@@ -7,7 +7,6 @@ timers. All other reads go through the log.
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeAlias
 
-from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import (
     DeadlineReached,
     ProposalBatch,
@@ -69,13 +68,13 @@ MAX_QUOTED = 500
 """The characters of an input that an error shows."""
 
 
-class NodeAdapter(RaftNode):
-    """A RaftNode whose decisions another Raft makes. Its steps raise RuleError.
+class NodeAdapter:
+    """Lets a server run another Raft (see `Raft` in server.py). Its steps raise RuleError.
 
     emit: gets what the node prints at once, so that a step that fails does not lose it.
     """
 
-    state: Mirror
+    emits_timers = True  # a node may have several, so the mirror emits the one that counts
 
     def __init__(
         self,
@@ -123,10 +122,21 @@ class NodeAdapter(RaftNode):
         self._call(protocol.OnStart(me.own_ms(now_ms), me.id, list(me.peers), seed, timing, saved))
         return self._ready()
 
+    def step(self, stimulus: Stimulus, now_ms: float) -> Ready:
+        """Process one stimulus at `now_ms`, and return what the server must do."""
+        self.state.now_ms = now_ms
+        self._dispatch(stimulus)
+        return self._ready()
+
     def stop(self) -> None:
         """End the node."""
         if self._node:
             self._node.close()
+
+    @property
+    def hard_state(self) -> HardState:
+        """The term and the vote that the node has saved. It may report others."""
+        return self.state.hard_state
 
     def _dispatch(self, stimulus: Stimulus) -> None:
         me = self.state
@@ -229,7 +239,8 @@ class NodeAdapter(RaftNode):
     def _take_over(self, given: Input, output: Output, request: lab.Rpc | None) -> None:
         """Emit the changes of one step in the order in which Raft makes them."""
         me, state = self.state, output.state
-        if me.role is LEADER is not state.role and me.current_term == state.current_term:
+        steps_down = me.role is LEADER and state.role is not LEADER
+        if steps_down and me.current_term == state.current_term:
             me.note_commit(state.commit_index)  # it has committed before it stepped down
         me.note_role(state)
         applies = output.apply

@@ -10,7 +10,7 @@ from raftcore.course import (
     EXERCISES,
     PLAIN,
     Answer,
-    Challenge,
+    ChallengeSpec,
     Criterion,
     Exercise,
     Number,
@@ -64,7 +64,7 @@ def solve(cluster):
     cluster.run_for(1_000)
 
 
-CHALLENGES["New leader"] = Challenge(
+CHALLENGES["New leader"] = ChallengeSpec(
     name="New leader",
     goal="Have another leader than {leader}.",
     start=cluster_with_leader,

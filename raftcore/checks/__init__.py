@@ -14,9 +14,9 @@ from raftcore.checks.explain import why_no_leader, why_not_committed, why_pendin
 from raftcore.checks.linearizability import (
     KEY_VALUE,
     REGISTER,
+    LinearizabilityResult,
     Model,
     Operation,
-    Result,
     Verdict,
     check,
     history,
@@ -30,9 +30,9 @@ from raftcore.checks.violation import Violation
 __all__ = [
     "KEY_VALUE",
     "REGISTER",
+    "LinearizabilityResult",
     "Model",
     "Operation",
-    "Result",
     "Verdict",
     "Violation",
     "check",

@@ -6,6 +6,6 @@
 """
 
 from raftcore.conformance.scenarios import SCENARIOS
-from raftcore.conformance.suite import PARTS, Result, check_node
+from raftcore.conformance.suite import PARTS, ScenarioResult, check_node
 
-__all__ = ["PARTS", "SCENARIOS", "Result", "check_node"]
+__all__ = ["PARTS", "SCENARIOS", "ScenarioResult", "check_node"]

@@ -11,7 +11,7 @@ from xml.etree import ElementTree as ET
 from raftcore._support.atomic_files import save_atomically
 from raftcore.cluster.viewers import viewer
 from raftcore.conformance.scenarios import SCENARIOS
-from raftcore.conformance.suite import PARTS, RANDOM, RUNS, Result, check_node
+from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
 from raftcore.custom_rules.python_node import NodeType, is_node_type
 from raftcore.fuzz.command_line import Terminal
 from raftcore.nodes import Program
@@ -95,7 +95,7 @@ def load_node(name: str) -> NodeType:
     return node
 
 
-def _table(results: Sequence[Result]) -> Iterator[str]:
+def _table(results: Sequence[ScenarioResult]) -> Iterator[str]:
     """A line for each part, and for each named scenario that was run."""
     for part in dict.fromkeys(it.part for it in results):
         own = [it for it in results if it.part == part]
@@ -111,7 +111,7 @@ def _table(results: Sequence[Result]) -> Iterator[str]:
                 yield f"  {verdict:7}{it.name:25}{SCENARIOS[it.name].description}{like}"
 
 
-def _details(result: Result, folder: Path) -> Iterator[str]:
+def _details(result: ScenarioResult, folder: Path) -> Iterator[str]:
     """Save the page of a failure, and say how to see it again."""
     if found := result.found:
         page = folder / f"{result.title}.html"
@@ -125,7 +125,7 @@ def _details(result: Result, folder: Path) -> Iterator[str]:
     yield f"repeat it: --only {result.name} --seed {result.seed}{runs}"
 
 
-def junit_xml(results: Sequence[Result]) -> bytes:
+def junit_xml(results: Sequence[ScenarioResult]) -> bytes:
     """One test suite for each part. It has no times, so the same results give the same bytes."""
     root = ET.Element("testsuites")
     for part in dict.fromkeys(it.part for it in results):

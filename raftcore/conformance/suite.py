@@ -46,7 +46,7 @@ CONFIG = Config(snapshot_every=0, client_limit_ms=600_000, session_timeout_ms=6_
 SNAPSHOT_EVERY = 8
 
 
-class Result(Struct, frozen=True):
+class ScenarioResult(Struct, frozen=True):
     """The result of a named scenario, or of a random run, whose name is "random".
 
     sentence: why it has not passed, or "". was_run: False if the node hung in an earlier one.
@@ -106,7 +106,7 @@ def check_node(
     shrink: bool = True,
     cores: int | None = None,
     on_progress: Callable[[str], object] | None = None,
-) -> list[Result]:
+) -> list[ScenarioResult]:
     """Test a subclass of Node or a Program, and return a result for each scenario and random run.
 
     - only: names of PARTS and of SCENARIOS
@@ -211,8 +211,10 @@ def _begin(
 # ---- failures
 
 
-def _results(jobs: Sequence[_Job], outcomes: Sequence[Outcome], rules: Rulebook) -> list[Result]:
-    results = [Result(*job, rules) for job in jobs]
+def _results(
+    jobs: Sequence[_Job], outcomes: Sequence[Outcome], rules: Rulebook
+) -> list[ScenarioResult]:
+    results = [ScenarioResult(*job, rules) for job in jobs]
     first: dict[str, str] = {}
     for place, outcome in enumerate(outcomes):
         if outcome is None:
@@ -229,7 +231,7 @@ def _results(jobs: Sequence[_Job], outcomes: Sequence[Outcome], rules: Rulebook)
     return ran + [replace(it, sentence=sentence, was_run=False) for it in not_run]
 
 
-def _with_failure(result: Result, found: Counterexample) -> Result:
+def _with_failure(result: ScenarioResult, found: Counterexample) -> ScenarioResult:
     """The failure gets the node of this process, since a worker knows only a copy of it."""
     scenario = replace(found.scenario, rules=result.rules.names())
     found = replace(found, scenario=scenario, rules=result.rules)

@@ -5,7 +5,13 @@ CHALLENGES, QUESTIONS and EXERCISES list what there is. `grade` gives points for
 `load_raft` reads from a file. The other names serve to write new ones.
 """
 
-from raftcore.course.challenges import CHALLENGES, Challenge, cluster_with_leader, verify, with_logs
+from raftcore.course.challenges import (
+    CHALLENGES,
+    ChallengeSpec,
+    cluster_with_leader,
+    verify,
+    with_logs,
+)
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report, grade, student_seed
 from raftcore.course.grading.exercise import PLAIN
@@ -23,7 +29,7 @@ __all__ = [
     "PLAIN",
     "QUESTIONS",
     "Answer",
-    "Challenge",
+    "ChallengeSpec",
     "Criterion",
     "Exercise",
     "Number",

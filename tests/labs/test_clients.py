@@ -4,7 +4,13 @@ import pytest
 from helpers.notebooks import cluster_of, experiment, names_after
 
 from raftcore import Cluster
-from raftcore.checks.linearizability import KEY_VALUE, Result, Verdict, check, history
+from raftcore.checks.linearizability import (
+    KEY_VALUE,
+    LinearizabilityResult,
+    Verdict,
+    check,
+    history,
+)
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.events import Completed
 
@@ -20,7 +26,7 @@ def reads(cluster: Cluster) -> dict[str, str | None]:
     }
 
 
-def judged(cluster: Cluster) -> Result:
+def judged(cluster: Cluster) -> LinearizabilityResult:
     return check(history(cluster), KEY_VALUE)
 
 

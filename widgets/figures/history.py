@@ -16,9 +16,9 @@ import plotly.graph_objects as go
 from raftcore.checks.linearizability import (
     BUDGET,
     KEY_VALUE,
+    LinearizabilityResult,
     Model,
     Operation,
-    Result,
     Verdict,
     check,
     history,
@@ -97,7 +97,9 @@ def _operations(source: Iterable[Operation]) -> tuple[Operation, ...]:
     return tuple(operations)
 
 
-def _part(operations: tuple[Operation, ...], result: Result) -> tuple[Operation, ...]:
+def _part(
+    operations: tuple[Operation, ...], result: LinearizabilityResult
+) -> tuple[Operation, ...]:
     """At most MAX_OPERATIONS: those before the contradiction, or the latest."""
     if len(operations) <= MAX_OPERATIONS:
         return operations
@@ -114,7 +116,10 @@ class _HistoryPlot:
     """The rows from the top: leaders, then clients in the order of their first operation."""
 
     def __init__(
-        self, operations: tuple[Operation, ...], result: Result, background: Background
+        self,
+        operations: tuple[Operation, ...],
+        result: LinearizabilityResult,
+        background: Background,
     ) -> None:
         self._result, self._background = result, background
         self._operations = shown = _part(operations, result)

@@ -9,7 +9,7 @@ from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
-from raftcore.checks.linearizability import KEY_VALUE, Result, Verdict, check
+from raftcore.checks.linearizability import KEY_VALUE, LinearizabilityResult, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
 from raftcore.checks.vacuity import lacking_reports
@@ -83,7 +83,7 @@ class CheckReport(Struct, frozen=True):
     violations: tuple[ViolationReport, ...] = ()
     first_violations: tuple[ViolationReport, ...] = ()
     operation_count: int = 0
-    result: Result | None = None
+    result: LinearizabilityResult | None = None
     has_state_invariants: bool = False
     unchecked_lease_reads: UncheckedLeaseReads | None = None
     situations: frozenset[str] = frozenset()
@@ -122,7 +122,7 @@ class HistoryChecker:
         self._operations: tuple[Operation, ...] = ()
         self._result = check((), KEY_VALUE)
 
-    def check(self, operations: tuple[Operation, ...]) -> Result:
+    def check(self, operations: tuple[Operation, ...]) -> LinearizabilityResult:
         """Whether this history is linearizable, as far as BUDGET allows."""
         if operations != self._operations:
             self._operations, self._result = operations, check(operations, KEY_VALUE, BUDGET)
@@ -231,7 +231,9 @@ class RunChecker:
             for it in operations
         )
 
-    def _check_history(self, position: int, operations: tuple[Operation, ...]) -> Result:
+    def _check_history(
+        self, position: int, operations: tuple[Operation, ...]
+    ) -> LinearizabilityResult:
         """Check the operations of this position, unless those of a later one are linearizable: then
         every prefix of them is, too.
         """
@@ -267,7 +269,9 @@ class RunChecker:
         result = self._strict_history_checker.check(tuple(strict))
         return self._contradiction(result, result.cannot_follow) if result.cannot_follow else None
 
-    def _contradiction(self, result: Result, operation: Operation) -> ViolationReport:
+    def _contradiction(
+        self, result: LinearizabilityResult, operation: Operation
+    ) -> ViolationReport:
         """This operation, which fits no order of the history, as a violation."""
         ended = int(operation.ended)
         return self._report(

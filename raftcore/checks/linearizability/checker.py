@@ -40,7 +40,7 @@ class Verdict(Enum):
     UNKNOWN = "unknown"
 
 
-class Result(Struct, frozen=True):
+class LinearizabilityResult(Struct, frozen=True):
     """A verdict with its evidence.
 
     longest_prefix: operations in a legal order. For LINEARIZABLE, all operations that are known to
@@ -89,7 +89,7 @@ class Result(Struct, frozen=True):
 
 def check(
     history: Iterable[Operation], model: Model, budget: int = BUDGET, *, initial: str | None = None
-) -> Result:
+) -> LinearizabilityResult:
     """Check a history against a model, in at most `budget` steps. Stale reads are ignored.
 
     initial: the value of every key before the first operation; None: all keys are absent.
@@ -121,7 +121,7 @@ def check(
     )
 
 
-def _search(searches: list[Search], budget: int) -> Result:
+def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
     """Continue all searches in turn until one refutes its key, all have found an order, or the
     steps or the memory are used up.
     """
@@ -131,7 +131,7 @@ def _search(searches: list[Search], budget: int) -> Result:
         before_bytes = search.held_bytes
         left -= search.advance(min(STEPS_PER_TURN, left), MEMORY_BYTES - held_bytes)
         if search.refuted:
-            return Result(
+            return LinearizabilityResult(
                 Verdict.NOT_LINEARIZABLE, search.prefix(), search.cannot_follow, budget - left
             )
         if search.found:
@@ -146,7 +146,7 @@ def _search(searches: list[Search], budget: int) -> Result:
             largest.release()
             out_of_memory = True
     verdict = Verdict.UNKNOWN if undecided or out_of_memory else Verdict.LINEARIZABLE
-    return Result(
+    return LinearizabilityResult(
         verdict,
         _merge([search.prefix() for search in searches]),
         None,

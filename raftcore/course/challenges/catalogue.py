@@ -1,6 +1,6 @@
 """All challenges by name, in the order of the labs."""
 
-from raftcore.course.challenges.challenge import Challenge
+from raftcore.course.challenges.challenge import ChallengeSpec
 from raftcore.course.challenges.clients import CLIENTS
 from raftcore.course.challenges.elections import ELECTIONS
 from raftcore.course.challenges.membership import MEMBERSHIP
@@ -25,12 +25,12 @@ TOPICS = (
     TIMING,
 )
 
-CHALLENGES: dict[str, Challenge] = {
+CHALLENGES: dict[str, ChallengeSpec] = {
     challenge.name: challenge for topic in TOPICS for challenge in topic
 }
 
 
-def find_challenge(name: str) -> Challenge:
+def find_challenge(name: str) -> ChallengeSpec:
     """The challenge of this name. Raises ConfigError."""
     challenge = CHALLENGES.get(str(name))
     if challenge is None:

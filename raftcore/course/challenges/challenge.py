@@ -41,7 +41,7 @@ LIMIT_MS = 60_000.0
 """Simulated time for each challenge."""
 
 
-class Challenge(Struct, frozen=True, kw_only=True):
+class ChallengeSpec(Struct, frozen=True, kw_only=True):
     """A situation, and a goal to reach in it by few actions.
 
     - goal, hints: may contain {leader}, the leader at the start, and {other}, the server after it
@@ -104,7 +104,7 @@ class Start:
     position: how many events there are by then.
     """
 
-    def __init__(self, challenge: Challenge, cluster: Cluster) -> None:
+    def __init__(self, challenge: ChallengeSpec, cluster: Cluster) -> None:
         self.challenge = challenge
         self.scenario: Scenario = cluster.scenario
         self.at_ms = cluster.now_ms

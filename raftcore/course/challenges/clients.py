@@ -1,7 +1,7 @@
 """Challenges about what clients see (§8, thesis ch. 6)."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -139,7 +139,7 @@ def solve_unknown(cluster: Cluster) -> None:
 
 
 CLIENTS = (
-    Challenge(
+    ChallengeSpec(
         name="Old value",
         goal=(
             "These leaders answer reads under a lease. Let C1 read an old value of x, "
@@ -170,7 +170,7 @@ CLIENTS = (
             "Leases trade a promise about clocks for faster reads. ReadIndex needs no such promise."
         ),
     ),
-    Challenge(
+    ChallengeSpec(
         name="Sent twice, applied once",
         goal="Bring one command of C1 into the log twice. The state machine must notice it.",
         start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
@@ -190,7 +190,7 @@ CLIENTS = (
         section="§8",
         teaches="Each command has a number, so that servers recognise it when it comes again.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Applied twice",
         goal=(
             "These servers keep no client sessions. Let C1 append 1 to x once, "
@@ -212,7 +212,7 @@ CLIENTS = (
         section="§8",
         teaches="Without sessions, a command can take effect as often as it arrives.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Done, but nobody knows",
         goal=(
             "Let C1 give up on a command that has taken effect. Here clients ask once, "

@@ -1,7 +1,7 @@
 """Challenges about elections (§5.2)."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -124,7 +124,7 @@ def solve_two_leaders(cluster: Cluster) -> None:
 
 
 ELECTIONS = (
-    Challenge(
+    ChallengeSpec(
         name="Chosen leader",
         goal=(
             "Make {other} the leader. Its clock is slow, so its election timer "
@@ -147,7 +147,7 @@ ELECTIONS = (
         section="§5.2",
         teaches="The first server that misses the leader usually replaces it.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Three split votes",
         goal="Cause three split votes in a row: all running servers vote, and nobody wins.",
         start=start_split_votes,
@@ -167,7 +167,7 @@ ELECTIONS = (
         section="§5.2",
         teaches="Election timeouts are random so that servers rarely become candidates together.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Two leaders",
         goal="Let two servers lead at the same time.",
         start=lambda seed: cluster_with_leader(seed, config=FIGURE_2),

@@ -1,7 +1,7 @@
 """Challenges about membership changes (§6)."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -116,7 +116,7 @@ def solve_removed_server(cluster: Cluster) -> None:
 
 
 MEMBERSHIP = (
-    Challenge(
+    ChallengeSpec(
         name="Halfway",
         goal=(
             "Begin to make S4, S5 and S6 voters, and stop the change halfway for a second, "
@@ -139,7 +139,7 @@ MEMBERSHIP = (
         section="§6",
         teaches="At no time can the old and the new majority decide without each other.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="All servers replaced",
         goal=(
             "Replace S1, S2 and S3 by S4, S5 and S6, crash the old ones, and have a client served."
@@ -164,7 +164,7 @@ MEMBERSHIP = (
         section="§6",
         teaches="The data moves with the membership. No client has to wait for a restart.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Removed server",
         goal=(
             "Let a server that was removed depose {leader}. These servers have neither pre-vote "

@@ -3,7 +3,7 @@
 from itertools import combinations
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Heal, Isolate, Partition, SetLink, Submit
@@ -107,7 +107,7 @@ def solve_two_links(cluster: Cluster) -> None:
 
 
 PARTITIONS = (
-    Challenge(
+    ChallengeSpec(
         name="No majority",
         goal="Keep the cluster without any leader for two seconds, while all servers run.",
         start=cluster_with_leader,
@@ -127,7 +127,7 @@ PARTITIONS = (
         section="§5.2",
         teaches="If no group has a majority, the cluster waits. It never guesses.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="One cut link",
         goal="Cut a single link, so that the leader changes twice. These servers have no pre-vote.",
         start=lambda seed: cluster_with_leader(
@@ -158,7 +158,7 @@ PARTITIONS = (
             "all others hear."
         ),
     ),
-    Challenge(
+    ChallengeSpec(
         name="Deaf leader",
         goal="Let {leader} step down, though every message that it sends arrives.",
         start=cluster_with_leader,
@@ -181,7 +181,7 @@ PARTITIONS = (
             "so that another one can serve clients."
         ),
     ),
-    Challenge(
+    ChallengeSpec(
         name="Two links are enough",
         goal=(
             "Cut eight of the ten links between servers, and then let a client's "

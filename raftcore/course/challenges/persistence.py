@@ -3,7 +3,7 @@ server answers).
 """
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.judges import judge_lost_write
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -96,7 +96,7 @@ def solve_damaged_disk(cluster: Cluster) -> None:
 
 
 PERSISTENCE = (
-    Challenge(
+    ChallengeSpec(
         name="Slow disk",
         goal=(
             "Have {leader} replaced, although all servers run and no link is slow. "
@@ -116,7 +116,7 @@ PERSISTENCE = (
         section="Figure 2",
         teaches="To the others, a server with a slow disk looks like a crashed one.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Disks that lose writes",
         goal=(
             "These disks report writes as done that a power failure takes away. "
@@ -142,7 +142,7 @@ PERSISTENCE = (
         section="Figure 2",
         teaches="Raft is safe only if the disk keeps what it has reported as synced.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Full disk",
         goal="Let {leader} halt because of its disk, and yet C1 gets its answer.",
         start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
@@ -159,7 +159,7 @@ PERSISTENCE = (
         section="Figure 2",
         teaches="A server with a broken disk is a crashed server, and the cluster survives that.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Damaged disk",
         goal="Let a server refuse to start because of a single wrong bit.",
         start=lambda seed: cluster_with_leader(seed, size=3, clients=2),

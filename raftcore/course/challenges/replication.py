@@ -1,7 +1,7 @@
 """Challenges about replication and commitment (§5.3)."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import removed_entries
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -73,7 +73,7 @@ def _has_entries(message: object) -> bool:
 
 
 REPLICATION = (
-    Challenge(
+    ChallengeSpec(
         name="Removed entries",
         goal="Let a server remove three commands of clients from its log at once.",
         start=lambda seed: cluster_with_leader(seed, clients=3),
@@ -96,7 +96,7 @@ REPLICATION = (
         section="§5.3",
         teaches="An entry in a leader's log is no promise. Only a committed one stays.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Missing entry",
         goal="Let a follower refuse entries because it lacks the one before them.",
         start=lambda seed: cluster_with_leader(seed, size=3, clients=1),

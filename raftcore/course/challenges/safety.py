@@ -6,7 +6,7 @@ from raftcore.bugs.replication import count_any_term
 from raftcore.checks.format import counted
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
-from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import judge_lost_write, removed_entries
 from raftcore.course.challenges.starts import NO_TIMEOUTS, cluster_with_leader, with_logs
 from raftcore.course.challenges.wrong_rules import vote_for_all, vote_for_any_log
@@ -168,7 +168,7 @@ def solve_vote_for_all(cluster: Cluster) -> None:
 
 
 SAFETY = (
-    Challenge(
+    ChallengeSpec(
         name="Figure 7",
         goal="These are the logs of Figure 7. Elect a leader whose log has fewer than ten entries.",
         start=lambda seed: with_logs(seed, FIGURE_7, NO_TIMEOUTS),
@@ -191,7 +191,7 @@ SAFETY = (
             "than many old ones."
         ),
     ),
-    Challenge(
+    ChallengeSpec(
         name="Figure 8",
         goal=(
             "S1 and S2 have an entry of term 2. Bring it to a third server, "
@@ -222,7 +222,7 @@ SAFETY = (
         section="§5.4.2",
         teaches="An entry of an earlier term is not committed because a majority has it.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Figure 8 (e)",
         goal=(
             "Three servers have entry 2 of term 2, and S5 could still replace it. "
@@ -245,7 +245,7 @@ SAFETY = (
             "so that older ones can be committed."
         ),
     ),
-    Challenge(
+    ChallengeSpec(
         name="Commit by counting",
         goal=(
             "These leaders commit whatever a majority has, also entries of earlier terms. "
@@ -273,7 +273,7 @@ SAFETY = (
         section="§5.4.2",
         teaches="This is why a leader counts only entries of its own term.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Lose a write",
         goal=(
             "These servers vote without comparing logs. Lose a write that a client "
@@ -301,7 +301,7 @@ SAFETY = (
         section="§5.4.1",
         teaches="The comparison of logs in RequestVote is what keeps committed entries.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Two leaders in one term",
         goal="These servers forget for whom they have voted. Elect two leaders in the same term.",
         start=lambda seed: cluster_with_leader(

@@ -1,7 +1,7 @@
 """Challenges about snapshots (§7)."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import Challenge, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -95,7 +95,7 @@ def solve_interrupted_snapshot(cluster: Cluster) -> None:
 
 
 SNAPSHOTS = (
-    Challenge(
+    ChallengeSpec(
         name="Too far behind",
         goal=(
             "Let a follower need a snapshot, because the leader no longer has the "
@@ -123,7 +123,7 @@ SNAPSHOTS = (
             "Snapshots keep logs short, and bring followers up to date that were away for long."
         ),
     ),
-    Challenge(
+    ChallengeSpec(
         name="Interrupted snapshot",
         goal=(
             "{other} was down and needs a snapshot, which takes several messages. "

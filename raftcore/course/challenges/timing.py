@@ -1,7 +1,7 @@
 """Challenges about time (§5.6: broadcast time ≪ election timeout ≪ MTBF)."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import Challenge, GoalMissed, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.starts import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -141,7 +141,7 @@ def solve_slow_clock(cluster: Cluster) -> None:
 
 
 TIMING = (
-    Challenge(
+    ChallengeSpec(
         name="Fast failover",
         goal="Have a new leader less than 150 ms after the old one crashed.",
         start=cluster_with_leader,
@@ -164,7 +164,7 @@ TIMING = (
         section="§9.3",
         teaches="The election timeout decides how long clients notice a crash.",
     ),
-    Challenge(
+    ChallengeSpec(
         name="Endless elections",
         goal=(
             "Let ten terms in a row begin without a leader, by a change of the timing only. "
@@ -190,7 +190,7 @@ TIMING = (
             "Raft is safe but elects nobody."
         ),
     ),
-    Challenge(
+    ChallengeSpec(
         name="Lossy network",
         goal=(
             "30 % of all messages are lost, and two of five servers are down. "
@@ -218,7 +218,7 @@ TIMING = (
             "A longer election timeout tolerates a worse network, but a crash is noticed later."
         ),
     ),
-    Challenge(
+    ChallengeSpec(
         name="Slow clock",
         goal=(
             "A leader without a majority steps down after an election timeout. "

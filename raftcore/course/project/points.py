@@ -73,7 +73,7 @@ def _grade(part: str, mistakes: Mapping[str, str | None], first: str) -> Grade:
     return Grade(part, tuple(criteria), first)
 
 
-def _mistake(criterion: str, results: list[conformance.Result]) -> str | None:
+def _mistake(criterion: str, results: list[conformance.ScenarioResult]) -> str | None:
     """Why a criterion gets no points, or None."""
     if criterion == ASKS_FOR_VOTES:
         asks = any(it.passed for it in results) or _has_asked_for_votes(results[0])
@@ -84,7 +84,7 @@ def _mistake(criterion: str, results: list[conformance.Result]) -> str | None:
     return next((it.sentence for it in own if not it.passed), None)
 
 
-def _has_asked_for_votes(failed: conformance.Result) -> bool:
+def _has_asked_for_votes(failed: conformance.ScenarioResult) -> bool:
     if not failed.found:
         return False
     try:
@@ -95,7 +95,7 @@ def _has_asked_for_votes(failed: conformance.Result) -> bool:
         return False
 
 
-def _shrunk(node: NodeType, failed: conformance.Result) -> Counterexample | None:
+def _shrunk(node: NodeType, failed: conformance.ScenarioResult) -> Counterexample | None:
     """The failure with few actions, or as it was if it does not repeat.
 
     An endless loop stays as it was too, since each replay would wait for the timeout.

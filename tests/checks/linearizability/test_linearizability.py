@@ -19,9 +19,9 @@ from raftcore import Cluster
 from raftcore.checks.linearizability import (
     KEY_VALUE,
     REGISTER,
+    LinearizabilityResult,
     Model,
     Operation,
-    Result,
     Verdict,
     check,
     checker,
@@ -339,7 +339,7 @@ def test_a_finished_search_frees_its_memory(monkeypatch: pytest.MonkeyPatch) -> 
 
 
 def test_an_empty_history_is_linearizable() -> None:
-    assert check([], REGISTER) == Result(Verdict.LINEARIZABLE, (), None, 0)
+    assert check([], REGISTER) == LinearizabilityResult(Verdict.LINEARIZABLE, (), None, 0)
 
 
 @pytest.mark.parametrize("budget", [0, -1, 1.5, True, None])

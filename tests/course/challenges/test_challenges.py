@@ -3,7 +3,7 @@
 import pytest
 from msgspec import UNSET
 
-from raftcore.course.challenges import CHALLENGES, Challenge, verify
+from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.challenges.challenge import MAX_POINTS, Start
 from raftcore.vocabulary.actions import Action, Partition, SetClockRate, SetDisk, SetLink, SetTimers
 from raftcore.vocabulary.config import Config
@@ -17,7 +17,7 @@ each = pytest.mark.parametrize("challenge", CHALLENGES.values(), ids=CHALLENGES)
 @each
 @pytest.mark.parametrize("seed", SEEDS)
 def test_the_solution_solves_it_with_as_many_actions_as_it_says(
-    challenge: Challenge, seed: int
+    challenge: ChallengeSpec, seed: int
 ) -> None:
     cluster = challenge.start(seed)
     given = len(cluster.scenario.actions)
@@ -55,7 +55,7 @@ def lab_offers(action: Action, config: Config) -> bool:
 
 @pytest.mark.slow
 @each
-def test_waiting_does_not_solve_it(challenge: Challenge) -> None:
+def test_waiting_does_not_solve_it(challenge: ChallengeSpec) -> None:
     for seed in SEEDS:
         cluster = challenge.start(seed)
         cluster.run_for(10_000)
@@ -66,7 +66,7 @@ def test_waiting_does_not_solve_it(challenge: Challenge) -> None:
 
 
 @each
-def test_its_texts_fit_its_start(challenge: Challenge) -> None:
+def test_its_texts_fit_its_start(challenge: ChallengeSpec) -> None:
     start = Start(challenge, challenge.start(4))
     assert start.at_ms > 0  # a lab lets the time of a new cluster pass
     assert not any("{" in start.text(template) for template in (challenge.goal, *challenge.hints))

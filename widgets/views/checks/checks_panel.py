@@ -6,7 +6,7 @@ from raftcore.checks.coverage import Situation
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
-from raftcore.checks.linearizability import Result, Verdict
+from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE
@@ -133,7 +133,7 @@ def linearizability_row(checked: CheckReport) -> InvariantState:
     return {"name": f"{LINEARIZABLE}: on pause", "about": LINEARIZABILITY, "state": "waits"}
 
 
-def linearizability_name(operations: int, result: Result) -> str:
+def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
     return (
         f"{LINEARIZABLE}: unknown within {result.steps:,} steps"
         if result.verdict is Verdict.UNKNOWN

@@ -11,7 +11,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from raftcore.consensus.leader_state import LeaderState, rescaled_moment
+from raftcore.consensus.extensions.leader_state import LeaderState, rescaled_moment
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
 from raftcore.vocabulary.basic_types import (

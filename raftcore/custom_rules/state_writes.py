@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from operator import attrgetter
 from typing import Any
 
-from raftcore.consensus.leader_state import LeaderState
+from raftcore.consensus.extensions.leader_state import LeaderState
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState, SnapshotTransfer
 from raftcore.custom_rules.errors import safe_repr

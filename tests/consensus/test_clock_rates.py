@@ -11,7 +11,7 @@ from helpers.raft_network import WITHOUT_SNAPSHOTS, RaftNetwork, network_led_by_
 from msgspec import Struct
 
 from raftcore import Cluster
-from raftcore.consensus import leader_state as leaders_state
+from raftcore.consensus.extensions import leader_state as leaders_state
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER

@@ -3,8 +3,8 @@
 import pytest
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
+from raftcore.consensus.extensions.leader_state import LeaderTransfer
 from raftcore.consensus.extensions.transfer import why_no_transfer
-from raftcore.consensus.leader_state import LeaderTransfer
 from raftcore.consensus.node_io import DeadlineReached, ProposeTransfer
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
 from raftcore.vocabulary.commands import Set

@@ -9,7 +9,12 @@ from math import inf
 import pytest
 from msgspec.structs import replace
 
-from raftcore.consensus.leader_state import ConfChange, LeaderState, LeaderTransfer, PendingRead
+from raftcore.consensus.extensions.leader_state import (
+    ConfChange,
+    LeaderState,
+    LeaderTransfer,
+    PendingRead,
+)
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, PROBE

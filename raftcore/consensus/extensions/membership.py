@@ -5,8 +5,8 @@ since any two majorities overlap (4.1); any other change uses a joint configurat
 takes each step only after the previous one is committed.
 """
 
+from raftcore.consensus.extensions.leader_state import ConfChange
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
-from raftcore.consensus.leader_state import ConfChange
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import MembershipChangeEnded

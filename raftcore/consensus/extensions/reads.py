@@ -7,7 +7,7 @@ later leader existed when that round was sent. This confirms reads (ReadIndex, 6
 lease (6.4.1) and tells a leader whether it is cut off (6.2).
 """
 
-from raftcore.consensus.leader_state import MAX_PENDING_READS, LeaderState, PendingRead
+from raftcore.consensus.extensions.leader_state import MAX_PENDING_READS, LeaderState, PendingRead
 from raftcore.consensus.state import NodeState, refuse
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.events import QuorumHeard, ReadStarted

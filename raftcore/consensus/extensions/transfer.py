@@ -10,8 +10,8 @@ from math import inf
 
 from msgspec.structs import replace
 
+from raftcore.consensus.extensions.leader_state import LeaderState, LeaderTransfer
 from raftcore.consensus.extensions.reads import start_round
-from raftcore.consensus.leader_state import LeaderState, LeaderTransfer
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import FOLLOWER, ServerId
 from raftcore.vocabulary.events import TransferEnded, TransferStarted

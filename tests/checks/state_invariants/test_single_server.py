@@ -26,7 +26,12 @@ from raftcore.checks.state_invariants.single_server import (
     check_server,
     inputs_of_any_role,
 )
-from raftcore.consensus.leader_state import ConfChange, LeaderState, LeaderTransfer, PendingRead
+from raftcore.consensus.extensions.leader_state import (
+    ConfChange,
+    LeaderState,
+    LeaderTransfer,
+    PendingRead,
+)
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState

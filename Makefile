@@ -46,7 +46,7 @@ help:
 	@echo 'make fuzz     test Raft in $(RUNS) random runs, and pass random input to every public function (CASES=$(CASES) of each kind)'
 	@echo 'make mutants  change the code in small ways, and list changes that no test detects (PACKAGE=raftcore/storage SAMPLE=200)'
 	@echo 'make bench    measure speed and memory'
-	@echo 'make bench-check    do the same, and fail where a ratio is 30 % worse than at the latest make bench-publish'
+	@echo 'make bench-check    do the same, and fail where a ratio is 30 % worse than at the last make bench-publish'
 	@echo 'make pictures make the pictures of README.md in a real browser'
 	@echo 'make tidy     format the code, write generated files, and clear the outputs of tracked notebooks'
 	@echo 'make setup    only install, in .venv (PYTHON=$(PYTHON)); the commands above do this too'
@@ -56,7 +56,7 @@ help:
 setup: $(READY)
 	@echo "Installed in .venv, with $$($(HERE)/python --version). Next: make lab"
 
-# Each stamp file is made again when a file that it depends on is newer.
+# Each stamp file is remade when a file that it depends on is newer.
 $(READY): pyproject.toml constraints.txt
 	@test -x $(HERE)/python || command -v '$(PYTHON)' >/dev/null || \
 	    { echo '$(PYTHON) was not found. Install Python 3.11 or newer, or name one: make setup PYTHON=/path/to/python3' >&2; exit 1; }
@@ -94,7 +94,7 @@ $(NODE_TOOLS): package.json
 JUPYTERLAB = JUPYTERLAB_WORKSPACES_DIR=.venv/workspaces $(HERE)/python -m jupyterlab
 
 lab: $(READY)
-	@echo 'The lab opens in your browser. If it does not, open the address shown below. Press Ctrl-C twice to end it.'
+	@echo 'The lab opens in your browser. If it does not, open the address shown below. Press Ctrl-C twice to stop it.'
 	@$(JUPYTERLAB) workspaces import widgets/jupyterlab_workspace.json >/dev/null
 	@$(JUPYTERLAB) --ip=127.0.0.1 --port=$(PORT) $(AS_ROOT) $(SCREEN) \
 	    --log-level=WARN --LabApp.default_url=/lab/tree/labs/00_tour.ipynb
@@ -103,7 +103,7 @@ etcd: $(READY)
 	@$(HERE)/python -c 'import sys; sys.tracebacklimit = 0; from raftcore.nodes import Etcd; Etcd.build()'
 	@echo 'Etcd is built: Cluster(node=Etcd)'
 
-# If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait for ever.
+# If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait forever.
 PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0 --ignore=tests/test_tidy.py
 
 test: $(TOOLS)
@@ -129,7 +129,7 @@ check: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@$(if $(NPM),npm run --silent check,echo 'npm is not installed: the JavaScript is not checked.')
 	@echo 'All checks passed.'
 
-# These tools extend JupyterLab, so they are not installed in .venv. With the versions in constraints.txt, pip would search for very long.
+# These tools extend JupyterLab, so they are not installed in .venv. With the versions in constraints.txt, pip would search for a very long time.
 build/course/.ready: $(READY)
 	@'$(PYTHON)' -m venv build/course
 	@build/course/bin/python -m pip --disable-pip-version-check -qq install --editable . 'nbgrader>=0.9.6' 'otter-grader>=7'

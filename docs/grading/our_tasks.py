@@ -45,7 +45,7 @@ def copies(run: Cluster) -> Answer:
         right=right,
         unit="servers",
         why={number: why for number, why in wrong.items() if number != right},
-        reason="The leader sends the command to all others, and those that run store it. §5.3",
+        reason="The leader sends the command to all others, and those that are running store it. §5.3",
     )
 
 
@@ -66,7 +66,7 @@ def solve(cluster):
 
 CHALLENGES["New leader"] = ChallengeSpec(
     name="New leader",
-    goal="Have another leader than {leader}.",
+    goal="Get a server other than {leader} elected.",
     start=cluster_with_leader,
     allowed=(Crash,),
     budget=2,

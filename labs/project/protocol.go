@@ -1,5 +1,5 @@
 // What raft.go can use, and below that how it talks to the lab (docs/nodes.md). Leave this file as
-// it is. The names are those of Python's Node, in the spelling of Go.
+// it is. The names are those of Python's Node, in Go's spelling.
 package main
 
 import (
@@ -33,12 +33,12 @@ func (n *Node) Send(target string, message Message) {
 	n.addEffect("send", jsonObject{"target": target, "message": fields})
 }
 
-// SetTimer starts a timer, or starts it again. It runs out once.
+// SetTimer starts or restarts a timer. It runs out once.
 func (n *Node) SetTimer(name string, afterMs float64) {
 	n.addEffect("timers", jsonObject{"name": name, "after_ms": afterMs})
 }
 
-// StopTimer stops a timer, if it runs.
+// StopTimer stops a timer, if it is running.
 func (n *Node) StopTimer(name string) {
 	n.addEffect("timers", jsonObject{"name": name})
 }
@@ -55,7 +55,7 @@ func (n *Node) SaveEntries(firstIndex int, entries []Entry) {
 	n.addEffect("save", jsonObject{"type": "entries", "first_index": firstIndex, "entries": entries})
 }
 
-// SaveSnapshot replaces the saved snapshot and log by this snapshot and the entries that follow it.
+// SaveSnapshot replaces the saved snapshot and log with this snapshot and the entries that follow it.
 func (n *Node) SaveSnapshot(snapshot Snapshot, entries []Entry) {
 	n.addEffect("save", jsonObject{"type": "snapshot", "snapshot": snapshot, "entries": entries})
 }
@@ -98,7 +98,7 @@ type Saved struct {
 	Entries     []Entry  `json:"entries"`
 }
 
-// Command is a client's command, which Raft never looks into. nil makes an entry a no-op.
+// Command is a client's command, which Raft never looks inside. nil makes an entry a no-op.
 type Command = json.RawMessage
 
 type Entry struct {

@@ -14,7 +14,7 @@ README = Path(__file__).parents[2] / "README.md"
 INTRODUCTION = """# Benchmarks
 
 Only what a user waits for has a target. The other rows, such as the comparisons with simpy and
-PySyncObj, are information. A target with a unit applies to the column *here*, and one without to
+PySyncObj, are for reference. A target with a unit applies to the column *here*, and one without to
 the ratio.
 
 A row is measured through the public interface, unless it begins with *internal*: then it calls
@@ -31,7 +31,7 @@ O(1) for the length of the run and of the log, and O(n) for the followers. The s
 about double or triple, so a cost of O(n) looks like a rising curve.
 
 `make bench` measures all of this, `make bench-publish` writes this page, and `make bench-check`
-fails where a ratio is 30 % worse. Below each table stands when it was measured.
+fails where a ratio is 30 % worse. The line below each table says when it was measured.
 """
 
 

@@ -1,4 +1,4 @@
-# Grades each push of a student. Put this file into .github/workflows of the repository that students copy,
+# Grades each push by a student. Put this file into .github/workflows of the repository that students copy,
 # and autograder.py with the folders raftcore and labs into a public repository.
 name: Grade
 on: push

@@ -19,9 +19,9 @@ const TEXT = {
   opening: "Python is starting, to open the link …",
   pending: "Your click is kept. Python is starting …",
   failed: (/** @type {string} */ why) =>
-    `Python could not be started (${why}). Check the connection, and load the page again.`,
+    `Python could not be started (${why}). Check the connection, and reload the page.`,
   error: (/** @type {string} */ why) =>
-    `The lab has met an error (${why}). If it does not go on, load the page again.`,
+    `The lab ran into an error (${why}). If it does not continue, reload the page.`,
 };
 
 const element = (/** @type {string} */ id) => /** @type {any} */ (document.getElementById(id));

@@ -77,7 +77,7 @@ class Page:
             case {"type": "ChooseChallenge", "name": name}:
                 self.show(Challenge(name) if name else introduction())
             case {"type": "OpenLink", "fragment": fragment, "run_code": run_code}:
-                answer = {"problem": "the lab has met an error"}
+                answer = {"problem": "the lab ran into an error"}
                 try:
                     answer = self._open_link(fragment, run_code)
                 finally:  # the page waits for it

@@ -18,5 +18,6 @@ def viewer(name: str) -> Callable[..., Any]:
         show: Callable[..., Any] = found.load()
         return show
     raise ControlError(
-        f"no installed package shows runs as {name!r}; install the lab again: make setup"
+        f"the {name!r} viewer is missing because the lab is not installed in this Python "
+        "environment; run `pip install .` in the project's folder"
     )

@@ -55,6 +55,20 @@ def test_an_import_loads_no_tables_and_no_plots(package: str, heavy: set[str]):
     assert said.strip() == "[]"
 
 
+def test_a_lab_opens_without_the_course_and_the_tools_for_testing():
+    program = (
+        "import sys; from raftcore import Cluster; from widgets import Lab\n"
+        "Lab(Cluster(), playing=False).close()\n"
+        "print(*sys.modules, file=sys.stderr)"
+    )
+    loaded = subprocess.run(
+        [sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True
+    ).stderr.split()
+    needless = r"(raftcore|widgets)\.(course|fuzz|bugs|modelcheck|conformance|study|live)"
+    assert "widgets.lab" in loaded
+    assert [name for name in loaded if re.fullmatch(needless, name)] == []
+
+
 @pytest.mark.slow
 def test_no_test_module_imports_another():
     """What several of them need stands in tests/helpers, or in a helper of tests/browser."""

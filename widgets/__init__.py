@@ -3,14 +3,15 @@
 Widgets read views and trace events, and send actions; none ever touches a server's state.
 """
 
+from typing import TYPE_CHECKING
+
+from raftcore._support.lazy_names import lazy_names
 from widgets.commit_plot.commit_plot import CommitPlot
 from widgets.lab import Lab
 from widgets.live_plot.live_plot import LivePlot
-from widgets.model_explorer import ModelExplorer
 from widgets.page.html_export import to_html
 from widgets.replay import Replay
 from widgets.rich_display import register_pictures
-from widgets.rule_editor import RuleEditor
 from widgets.timeline_view import Timeline
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.event_feed.event_feed import EventFeed
@@ -19,6 +20,14 @@ from widgets.views.ring.ring import Ring
 from widgets.views.status.status_line import StatusLine
 from widgets.views.stores.kv_table import KvTable
 from widgets.views.transport.transport_bar import TransportBar
+
+if TYPE_CHECKING:
+    from widgets.model_explorer import ModelExplorer
+    from widgets.rule_editor import RuleEditor
+else:  # a lab opens without the model checker and the fuzzer
+    __getattr__ = lazy_names(
+        __name__, {"ModelExplorer": "widgets.model_explorer", "RuleEditor": "widgets.rule_editor"}
+    )
 
 register_pictures()
 
@@ -39,3 +48,7 @@ __all__ = [
     "TransportBar",
     "to_html",
 ]
+
+
+def __dir__() -> set[str]:
+    return {*globals(), *__all__}

@@ -15,14 +15,14 @@ import { answerQuestions } from "./why.js";
  */
 /**
  * @typedef {{ type: "CommitAnswer", given: string | number | string[] } | { type:
- *   "ShowContinuation" } | { type: "AskAgain" }} PredictionCommand
+ *   "ShowContinuation" } | { type: "AskAgain" | "RestartChallenge" }} CourseCommand
  */
 /**
  * @typedef {{ type: "RunRule" | "StartHunt", rule: string, source: string } | { type:
  *   "ContinueHunt" | "StopHunt" }} EditorCommand
  */
 /**
- * @typedef {KernelCommand | ViewCommand | PredictionCommand | EditorCommand | { type: "ChooseNext",
+ * @typedef {KernelCommand | ViewCommand | CourseCommand | EditorCommand | { type: "ChooseNext",
  *   index: number }} Command
  */
 /** @typedef {(command: Command) => void} Send Sends a command to the kernel. */

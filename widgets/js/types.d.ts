@@ -56,7 +56,6 @@ type KernelCommand =
   | { type: "SaveRun" }
   | { type: "SelectRun"; run: number }
   | { type: "OpenRecipe"; name: string }
-  | { type: "OpenChallenge"; name: string; seed: string }
   | { type: "StopComparing" }
   | { type: "ForkRun" }
   | { type: "Undo" }
@@ -112,10 +111,9 @@ interface CommitPlotState {
 
 /** A challenge, and how the run that is shown does in it.
 
-seed: in decimal digits. points, lesson: "" until it is solved. allowed: "" from then on. */
+points, lesson: "" until it is solved. allowed: "" from then on. */
 interface ChallengeState {
   name: string;
-  seed: string;
   goal: string;
   allowed: string;
   hints: string[];

@@ -7,9 +7,9 @@ An action needs no "at_ms": it is taken now.
 """
 
 from collections.abc import Mapping
-from typing import Annotated, Any, Literal, TypeAlias, get_args
+from typing import Any, Literal, TypeAlias, get_args
 
-from msgspec import Meta, Struct, ValidationError, convert
+from msgspec import Struct, ValidationError, convert
 from msgspec.structs import replace
 
 from raftcore import Cluster
@@ -144,16 +144,6 @@ class OpenRecipe(Struct, frozen=True, tag=True):
     name: str
 
 
-class OpenChallenge(Struct, frozen=True, tag=True):
-    """Start this challenge (raftcore/course/challenges) again.
-
-    seed: in decimal digits, since JavaScript has no large whole numbers.
-    """
-
-    name: str
-    seed: Annotated[str, Meta(pattern="^-?[0-9]{1,100}$")]
-
-
 class StopComparing(Struct, frozen=True, tag=True):
     """Show only the selected run."""
 
@@ -227,7 +217,6 @@ PlayerCommand: TypeAlias = (
     | SaveRun
     | SelectRun
     | OpenRecipe
-    | OpenChallenge
     | StopComparing
     | ForkRun
     | Undo

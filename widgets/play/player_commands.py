@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Any
 
 from raftcore import Cluster
-from raftcore.course.challenges import find_challenge
 from raftcore.recipes import RECIPES
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
@@ -18,15 +17,17 @@ from widgets.text.error_text import violation_text
 
 
 def handle_command(player: Player, data: commands.UiCommand, *, compared: bool = False) -> None:
-    """Execute a command for the selected run, or for the compared one.
+    """Execute a command for the selected run, or for the compared one."""
+    carry_out(player, lambda: _dispatch(player, data, compared))
 
-    An error becomes the notice. A closed player ignores commands.
-    """
+
+def carry_out(player: Player, act: Callable[[], None]) -> None:
+    """Do what a person has asked for. An error becomes the notice. A closed player does nothing."""
     if player.closed:
         return
     player.notice = player.confirmation = ""
     player.end_introduction()
-    player.guard(lambda: _dispatch(player, data, compared))
+    player.guard(act)
     player.wake()
 
 
@@ -75,14 +76,6 @@ def open_recipe(player: Player, name: str) -> None:
             f"there is no recipe {short_repr(name)}; choose from {', '.join(RECIPES)}"
         )
     show_from_start(player, recipe.cluster(), recipe.name)
-
-
-def open_challenge(player: Player, name: str, seed: int) -> None:
-    """Select a new run of this challenge.
-
-    Raises ConfigError. A recipe may have the same name, so the run is called a challenge.
-    """
-    show_from_start(player, find_challenge(name).start(seed), f"Challenge: {name}")
 
 
 def show_from_start(player: Player, cluster: Cluster, name: str) -> None:
@@ -142,9 +135,6 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.SaveRun: lambda player, _: save_run(player),
     commands.SelectRun: lambda player, command: player.playhead.select(command.run),
     commands.OpenRecipe: lambda player, command: open_recipe(player, command.name),
-    commands.OpenChallenge: lambda player, command: open_challenge(
-        player, command.name, int(command.seed)
-    ),
     commands.StopComparing: lambda player, _: player.playhead.stop_comparing(),
     commands.ForkRun: lambda player, _: player.fork(),
     commands.Undo: lambda player, _: player.undo(),

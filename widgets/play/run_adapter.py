@@ -24,7 +24,6 @@ from raftcore.cluster.internals import (
 )
 from raftcore.cluster.link import Link
 from raftcore.cluster.simulation import GivenAction
-from raftcore.modelcheck import ModelPath
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.run import Run
 from raftcore.vocabulary.actions import Submit
@@ -56,6 +55,15 @@ class LiveActor(TakesActions, Protocol):
     """
 
     def is_running(self, server: str) -> bool: ...
+
+
+@runtime_checkable
+class ChosenPath(Protocol):
+    """A ModelPath. Its package is not imported here, so that a lab opens without it."""
+
+    def choose(self, index: int) -> None: ...
+
+    def as_code(self) -> str: ...
 
 
 class InvariantResults(Struct, frozen=True):
@@ -204,8 +212,8 @@ class ClusterAdapter(RunAdapter):
 class ModelPathAdapter(RunAdapter):
     """A path of the model checker. It is repeated by its choices, not by a scenario."""
 
-    def __init__(self, path: ModelPath) -> None:
-        super().__init__(path)
+    def __init__(self, run: Run, path: ChosenPath) -> None:
+        super().__init__(run)
         self._path = path
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> NoReturn:
@@ -296,8 +304,8 @@ def adapt_run(run: Run) -> RunAdapter:
     """The adapter for this kind of run."""
     if isinstance(run, Cluster):
         return ClusterAdapter(run)
-    if isinstance(run, ModelPath):
-        return ModelPathAdapter(run)
+    if isinstance(run, ChosenPath):
+        return ModelPathAdapter(run, run)
     if isinstance(run, LiveActor):
         return LiveClusterAdapter(run, run)
     if run.scenario.live:

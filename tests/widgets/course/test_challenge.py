@@ -27,6 +27,10 @@ def panel(lab: Challenge) -> dict[str, object]:
     return view.state
 
 
+def start_again(lab: Challenge) -> None:
+    lab.children[0].children[0]._on_message(None, {"type": "RestartChallenge"}, [])
+
+
 def status(lab: Challenge) -> tuple[object, ...]:
     shown = panel(lab)
     return shown["verdict"], shown["actions"], shown["points"]
@@ -97,10 +101,7 @@ def test_what_was_done_before_the_start_ends_the_attempt(lab: Challenge) -> None
 def test_it_starts_again_in_a_new_run(lab: Challenge) -> None:
     first = lab.cluster
     first.crash("S1")
-    shown = panel(lab)
-    handle_command(
-        lab._player, {"type": "OpenChallenge", "name": shown["name"], "seed": shown["seed"]}
-    )
+    start_again(lab)
     assert lab.notice == ""
     assert lab.cluster is not first
     assert lab.cluster.scenario == CHALLENGES["Two leaders"].start(3).scenario
@@ -109,7 +110,7 @@ def test_it_starts_again_in_a_new_run(lab: Challenge) -> None:
 
 def test_a_challenge_is_not_taken_for_the_recipe_of_the_same_name() -> None:
     with Challenge("Figure 8") as lab:
-        handle_command(lab._player, {"type": "OpenChallenge", "name": "Figure 8", "seed": "1"})
+        start_again(lab)
         branch = lab._player.playhead.main.branch
         assert "Figure 8" in RECIPES
         assert (branch.name, branch.recipe in RECIPES) == ("Challenge: Figure 8", False)

@@ -43,12 +43,10 @@ function startChallengePanel(root, send) {
   const points = html("b", { class: "rl-points" });
   const actions = html("span", { class: "rl-soft", title: CHALLENGE.actions });
   const hints = makeHints();
-  const start = { name: "", seed: "" };
-  const restart = () => send({ type: "OpenChallenge", ...start });
   const again = button(CHALLENGE.again, {
     "data-do": "start-again",
     title: CHALLENGE.againAbout,
-    onclick: restart,
+    onclick: () => send({ type: "RestartChallenge" }),
   });
   const task = html(
     "div",
@@ -63,7 +61,6 @@ function startChallengePanel(root, send) {
 
   /** @param {ChallengeState} state */
   function update(state) {
-    Object.assign(start, { name: state.name, seed: state.seed });
     setAttributes(root, { "data-verdict": state.verdict });
     setAttributes(name, { text: state.name });
     setAttributes(goal, { text: state.goal });

@@ -5,12 +5,15 @@ from raftcore.course.challenges.challenge import MAX_POINTS, Start
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.course.challenge.state import ChallengeState
+from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
+from widgets.play.player import Player
+from widgets.play.player_commands import carry_out, show_from_start
 from widgets.views.base import View
 
 
 class ChallengePanel(View):
-    """Sends OpenChallenge (play/commands.py).
+    """Sends RestartChallenge, which it handles itself.
 
     Each run of the lab is an attempt of its own, and counts up to the moment shown.
     """
@@ -31,7 +34,6 @@ class ChallengePanel(View):
         challenge = start.challenge
         return {
             "name": challenge.name,
-            "seed": str(start.scenario.seed),
             "goal": start.text(challenge.goal),
             "allowed": "" if judged.solved else f"You may: {challenge.allowed_text}.",
             "hints": [start.text(hint) for hint in challenge.hints],
@@ -58,6 +60,17 @@ class ChallengePanel(View):
         if frame.run not in self._attempts:
             self._attempts[frame.run] = Attempt(self._start, runs[frame.run])
         return self._attempts[frame.run].judgement_at(frame.position)
+
+    def _handle(self, command: UiCommand) -> None:
+        if command["type"] != "RestartChallenge":
+            super()._handle(command)
+        elif (player := self._player) is not None:
+            carry_out(player, lambda: self._restart(player))
+
+    def _restart(self, player: Player) -> None:
+        challenge, seed = self._start.challenge, self._start.scenario.seed
+        # a recipe may have the same name
+        show_from_start(player, challenge.start(seed), f"Challenge: {challenge.name}")
 
     def release_trace(self) -> None:
         self._attempts = {}

@@ -6,11 +6,10 @@ from typing import Literal, TypedDict
 class ChallengeState(TypedDict):
     """A challenge, and how the run that is shown does in it.
 
-    seed: in decimal digits. points, lesson: "" until it is solved. allowed: "" from then on.
+    points, lesson: "" until it is solved. allowed: "" from then on.
     """
 
     name: str
-    seed: str
     goal: str
     allowed: str
     hints: list[str]

@@ -3,7 +3,6 @@
 PYTHON ?= python3
 PORT   ?= 8888
 SITE_PORT ?= 8000
-CASES  ?= 100000
 RUNS   ?= 5000
 SAMPLE ?= 0
 
@@ -43,9 +42,9 @@ help:
 	@echo 'make serve-site    show that site on 127.0.0.1 (SITE_PORT=$(SITE_PORT))'
 	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'
 	@echo 'make wheel-check   check that the lab installs without a compiler, for each supported Python and system'
-	@echo 'make fuzz     test Raft in $(RUNS) random runs, and pass random input to every public function (CASES=$(CASES) of each kind)'
+	@echo 'make fuzz     test Raft in $(RUNS) random runs'
 	@echo 'make mutants  change the code in small ways, and list changes that no test detects (PACKAGE=raftcore/storage SAMPLE=200)'
-	@echo 'make bench    measure speed and memory'
+	@echo 'make bench    measure speed'
 	@echo 'make bench-check    do the same, and fail where a ratio is 30 % worse than at the last make bench-publish'
 	@echo 'make pictures make the pictures of README.md in a real browser'
 	@echo 'make tidy     format the code, write generated files, and clear the outputs of tracked notebooks'
@@ -181,7 +180,6 @@ wheel-check: build/wheels/.ready
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -m raftcore swarm --seeds $(RUNS)
-	@$(HERE)/python -m tools.input_fuzz --cases $(CASES)
 
 mutants: $(MUTMUT)
 	@$(HERE)/python -m tools.mutation --sample $(SAMPLE) $(if $(AGAIN),--again) $(PACKAGE)

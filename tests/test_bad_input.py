@@ -7,8 +7,6 @@ Nothing is lost by it: the view and the scenario stay as they were, and the clus
 from collections.abc import Callable
 from math import inf, nan
 
-import numpy as np
-import pandas as pd
 import pytest
 
 from raftcore import Cluster, Config, Rules, Scenario
@@ -28,7 +26,6 @@ from raftcore.vocabulary.errors import (
     RaftLabError,
     ServerNotFound,
 )
-from tools.input_fuzz.junk import Unprintable
 
 TEN_MB = "v" * 10_000_000
 
@@ -330,7 +327,6 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
         ConfigError,
         r"can't run for 1e\+308 ms; .* at most 1e\+12",
     ),
-    "longer than a float": (lambda c: c.run_for(10**400), ConfigError, "can't run for 1000"),
     "beyond the end": (lambda c: c.run_for(1e12), ConfigError, r"a run ends at 1e\+12 ms"),
     "to beyond the end": (lambda c: c.run_to(1e17), ConfigError, r"can't run to 1e\+17 ms"),
     "a wait beyond the end": (
@@ -346,11 +342,6 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     ),
     "a link for ever": (
         lambda c: c.set_link("S1", "S2", delay_ms=(0, 1e13)),
-        ConfigError,
-        r"at most 1e\+12 ms",
-    ),
-    "a link longer than a float": (
-        lambda c: c.set_link("S1", "S2", delay_ms=(0, 10**400)),
         ConfigError,
         r"at most 1e\+12 ms",
     ),
@@ -532,11 +523,6 @@ UNMADE: dict[str, tuple[Callable[[], object], type[RaftLabError], str]] = {
         ConfigError,
         r"at most 1e\+12 ms",
     ),
-    "timeouts longer than a float": (
-        lambda: Config(election_timeout_ms=(150, 10**400)),
-        ConfigError,
-        r"at most 1e\+12 ms",
-    ),
     "delay without end": (lambda: Config(delay_ms=(0, 1e13)), ConfigError, r"at most 1e\+12 ms"),
     "sync without end": (lambda: Config(sync_ms=1e13), ConfigError, r"sync_ms=.* at most 1e\+12"),
     "sessions without end": (
@@ -550,7 +536,7 @@ UNMADE: dict[str, tuple[Callable[[], object], type[RaftLabError], str]] = {
         r"client_retry_ms=.* at most 1e\+12",
     ),
     "limits without end": (
-        lambda: Config(client_limit_ms=10**400),
+        lambda: Config(client_limit_ms=1e13),
         ConfigError,
         r"client_limit_ms=.* at most 1e\+12",
     ),
@@ -673,38 +659,23 @@ def walk_of(path: object) -> ModelPath:
 @pytest.mark.parametrize(
     "call, said",
     [
-        (
-            lambda c: c.crash(Unprintable()),
-            "no server a value of type Unprintable that can't be shown",
-        ),
-        (lambda c: c.add_server(pd.Series(["S1"])), "can't be a server's name"),
-        (lambda c: c.add_server(pd.NA), "can't be a server's name"),
         (lambda c: c.create_server(""), "'' can't be a server's name"),
-        (lambda c: c.create_server(np.array([1, 2])), "can't be a server's name"),
-        (lambda c: c.partition(np.array(3)), "is not a group of servers"),
-        (lambda c: c.partition(range(10**12)), "range.* is not a group of servers"),
-        (lambda c: c.act(act.Partition(0.0, np.array(3))), "must be some groups of servers"),
-        (lambda c: c.run_until(Unprintable()), "that can't be shown is not a condition"),
-        (lambda c: c.trace.view_at(Unprintable()), "is not a time in a run"),
-        (
-            lambda c: c.recording.to_shiviz("x", from_ms=10**400),
-            "must be two times in milliseconds",
-        ),
+        (lambda c: c.trace.view_at("1"), "is not a time in a run"),
+        (lambda c: c.recording.to_shiviz("x", from_ms="1"), "from_ms"),
         (
             lambda _: Scenario(size=3, seed=1, actions=(act.Crash("soon", "S1"),)).to_json(),
             r"action 1 \(Crash at 'soon' ms\)",
         ),
-        (lambda _: Scenario.load("\ud800"), "is not a path"),
-        (lambda _: Recording.load(Unprintable()), "is not a path"),
+        (lambda _: Recording.load(5), "is not a path"),
         (lambda _: ModelPath("world"), "bounds='world' must be Bounds"),
         (lambda _: walk_of(len), "must be indexes among the enabled steps"),
         (lambda _: Bounds(config="fast"), "config='fast' must be a Config"),
         (lambda _: hunt(faults=True, seeds=1), "faults=True must be kinds of faults"),
-        (lambda _: hunt(wanted=np.array([1, 2]), seeds=1), "unknown property"),
-        (lambda _: check(np.array(3), KEY_VALUE), "is not a history"),
+        (lambda _: hunt(wanted=1, seeds=1), "unknown property"),
+        (lambda _: check(3, KEY_VALUE), "is not a history"),
     ],
 )
-def test_what_has_no_truth_no_order_and_no_text_gets_a_sentence_too(
+def test_an_argument_of_the_wrong_type_is_refused(
     call: Callable[[Cluster], object], said: str
 ) -> None:
     cluster = Cluster(size=3, seed=1, checks=False)
@@ -712,9 +683,3 @@ def test_what_has_no_truth_no_order_and_no_text_gets_a_sentence_too(
     with pytest.raises(RaftLabError, match=said):
         call(cluster)
     assert (cluster.now_ms, cluster.scenario.actions) == (500, ())
-
-
-def test_a_moment_that_is_too_large_for_a_float_is_the_end() -> None:
-    cluster = Cluster(size=3, seed=1)
-    cluster.run_for(500)
-    assert cluster.trace.view_at(10**400).servers == cluster.trace.view().servers

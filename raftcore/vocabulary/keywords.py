@@ -77,19 +77,7 @@ def short_repr(
     >>> short_repr("S1"), len(short_repr("x" * 10_000_000))
     ("'S1'", 80)
     """
-    try:
-        # Python refuses to write very long numbers
-        if isinstance(value, int) and value.bit_length() > 10_000:
-            return f"a number of {value.bit_length():,} bits"
-        text = str(
-            show(value[: limit + 1] if isinstance(value, str | bytes | list | tuple) else value)
-        )
-    except KeyboardInterrupt:
-        raise
-    except BaseException:  # noqa: BLE001
-        # the value's own __repr__ may raise anything; the error is about something else
-        return f"a value of type {type(value).__name__} that can't be shown"
-    text = _ADDRESS.sub("", text)
+    text = _ADDRESS.sub("", show(value))
     # half of a surrogate pair can't be sent to a browser
     text = text.encode(errors="backslashreplace").decode()
     return text if len(text) <= limit else f"{text[: limit - 1]}…"

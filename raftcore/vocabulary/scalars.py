@@ -38,22 +38,15 @@ def as_float(value: object) -> float | None:
     >>> as_float(3), as_float(10**400), as_float(False), as_float("3")
     (3.0, inf, None, None)
     """
-    if not is_number(value):
+    if type(value) is float:
+        return value
+    # NumPy registers its durations as numbers, but they have a unit of their own
+    if not isinstance(value, Real) or isinstance(value, bool) or _dtype_kind(value) == "m":
         return None
     try:
-        return float(value)  # type: ignore[arg-type]  # is_number has looked
-    except OverflowError:
-        return inf if value > 0 else -inf  # type: ignore[operator]  # as above
-
-
-def is_number(value: object) -> bool:
-    """Whether it is a number.
-
-    Booleans are not, and neither are NumPy's durations, although it registers them as numbers.
-    """
-    return type(value) is float or (
-        isinstance(value, Real) and as_bool(value) is None and _dtype_kind(value) != "m"
-    )
+        return float(value)
+    except OverflowError:  # a file may hold an integer of any length
+        return -inf if value < 0 else inf
 
 
 def as_bool(value: object) -> bool | None:

@@ -7,8 +7,8 @@ same bytes as one that was typed.
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
-from itertools import chain, islice
-from os import fsencode
+from itertools import chain
+from os import PathLike
 from pathlib import Path
 from typing import Any
 
@@ -224,25 +224,15 @@ def sorted_names(names: object) -> tuple[Address, ...]:
     return tuple(sorted(as_group(names), key=str))
 
 
-MAX_ITEMS = 10_000
-"""An iterable may have no end."""
-
-
 def as_list(values: object) -> list[Any] | None:
-    """The items of an iterable; None for text, for what is not iterable, and for more than
-    MAX_ITEMS.
+    """The items of an iterable; None for text, and for a value that is not iterable.
 
-    >>> as_list({1: 2}), as_list("S1"), as_list(5), as_list(range(10**12))
-    ([1], None, None, None)
+    >>> as_list({1: 2}), as_list("S1"), as_list(5)
+    ([1], None, None)
     """
-    if isinstance(values, str | bytes):
+    if isinstance(values, str | bytes) or not isinstance(values, Iterable):
         return None
-    try:
-        # raises TypeError if it is not iterable
-        found = list(islice(iter(values), MAX_ITEMS + 1))  # type: ignore[call-overload]
-    except TypeError:
-        return None
-    return found if len(found) <= MAX_ITEMS else None
+    return list(values)
 
 
 def as_plain_str(value: Any) -> Any:
@@ -449,14 +439,10 @@ def check_path(path: object) -> Path:
 
     Raises ConfigError if it can't be one.
     """
-    try:
-        found = Path(path)  # type: ignore[arg-type]  # raises TypeError if it is no path
-        fsencode(found)
-    except (TypeError, UnicodeError):
-        found = None
-    if found is None or "\0" in str(found):
+    if not isinstance(path, str | PathLike):
         raise ConfigError(
             f'{short_repr(path)} is not a path; give a string or a Path, for example "run.json"'
         )
+    found = Path(path)
     # a name such as ~old.json is no user's folder
     return found.expanduser() if found.parts[:1] == ("~",) else found

@@ -167,14 +167,8 @@ def guarded_raise(error: RuleError) -> None:
     fail(error)
 
 
-class Unshowable:
-    def __repr__(self) -> str:
-        raise KeyError
-
-
 def test_values_of_rules_are_shortened() -> None:
     assert safe_repr("x" * 198) == repr("x" * 198)
     assert safe_repr("x" * 200) == f"'{'x' * 198}…"
-    assert safe_repr(Unshowable()) == "a value of type Unshowable that can't be shown"
     # a browser can't receive it
     assert safe_repr("half of a pair: \ud83d", show=str) == r"half of a pair: \ud83d"

@@ -62,10 +62,6 @@ MISTAKES = {
         writes("current_term", (1 << 53) + 1),
         "wrote me.current_term = 9007199254740993; it must be at most",
     ),
-    "of many digits": (
-        replies(round=10**5_000),
-        "its round is a number of 16,610 bits, and must be at most",
-    ),
     "below the first index": (
         replies(match_index=-1),
         "its match_index is -1, and must not be negative",

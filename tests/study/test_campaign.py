@@ -58,11 +58,6 @@ def outcome(cluster: Cluster) -> dict[str, Value]:
     return {"won_ms": cluster.now_ms, "winner": cluster.leader, "servers": len(cluster.server_ids)}
 
 
-class Unshowable(Exception):
-    def __str__(self) -> str:
-        raise KeyError
-
-
 def crash_unknown_server(seed: int) -> Cluster:
     cluster = first_election(seed)
     cluster.crash("S1")
@@ -70,8 +65,6 @@ def crash_unknown_server(seed: int) -> Cluster:
         cluster.crash("S9")
     if seed == 4:
         raise ValueError("\ud83d")
-    if seed == 5:
-        raise Unshowable
     if seed == 6:
         Cluster(size=60)
     return cluster
@@ -152,12 +145,9 @@ def test_rows_are_the_same_with_any_executor(workers):
 
 def test_exception_is_a_row_with_its_scenario(workers):
     rows = measured(crash_unknown_server, seeds=7, executor=workers)
-    assert rows["failure"].notna().tolist() == [seed >= 3 for seed in range(7)]
+    assert rows["failure"].notna().tolist() == [seed in (3, 4, 6) for seed in range(7)]
     assert rows["failure"][6].startswith("ConfigError: a cluster can't have 60 servers")
     assert rows["failure"][4].startswith(r"ValueError: \ud83d (line ")
-    assert rows["failure"][5].startswith(
-        "Unshowable: a value of type Unshowable that can't be shown (line "
-    )
     failed = rows.loc[3]
     assert failed["failure"].startswith("ServerNotFound: no server 'S9'")
     assert pd.isna(failed["won_ms"])

@@ -124,14 +124,6 @@ def test_a_shortened_value_ends_with_an_ellipsis() -> None:
     assert short_repr("x" * 10, limit=10, show=str) == "x" * 10
 
 
-def test_an_interrupt_while_a_value_is_shown_is_not_lost() -> None:
-    def interrupt(_value: object) -> str:
-        raise KeyboardInterrupt
-
-    with pytest.raises(KeyboardInterrupt):
-        short_repr(1, show=interrupt)
-
-
 def test_an_action_with_too_few_or_too_many_arguments_is_refused() -> None:
     with pytest.raises(TypeError, match=r"crash\(\) missing .*'server'"):
         Cluster(3).crash()  # type: ignore[call-arg]

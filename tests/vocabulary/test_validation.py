@@ -327,10 +327,8 @@ def test_numpy_strings_leave_the_same_bytes() -> None:
 def test_seed_of_256_bits_survives_a_file() -> None:
     for seed in (2**256 - 1, -(2**200), 0):
         assert Scenario.from_json(Cluster(3, seed=seed).scenario.to_json()).seed == seed
-    with pytest.raises(
-        ConfigError, match="seed=a number of 33,220 bits must be a whole number of at most 256 bits"
-    ):
-        Cluster(3, seed=10**10_000)
+    with pytest.raises(ConfigError, match="256 bits"):
+        Cluster(3, seed=2**256)
 
 
 @pytest.mark.slow

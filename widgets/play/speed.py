@@ -1,11 +1,10 @@
 """The speed of a lab: simulated milliseconds in a real one."""
 
 import math
-from typing import Any
 
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.scalars import is_number
+from raftcore.vocabulary.scalars import as_float
 
 DEFAULT_SPEED = 1 / 20
 """A message is visible for about 0.3 s, and a crashed leader is replaced in about 4 s."""
@@ -13,12 +12,11 @@ DEFAULT_SPEED = 1 / 20
 SLOWEST, FASTEST = 1 / 1000, 10.0
 
 
-def clamp_speed(speed: Any) -> float:
+def clamp_speed(speed: object) -> float:
     """The nearest possible speed. Raises ConfigError for what is no number."""
-    if is_number(speed):
-        nearest = float(min(max(speed, SLOWEST), FASTEST))
-        if not math.isnan(nearest):
-            return nearest
+    number = as_float(speed)
+    if number is not None and not math.isnan(number):
+        return min(max(number, SLOWEST), FASTEST)
     raise ConfigError(
         f"speed={short_repr(speed)} must be a number: simulated milliseconds in a real one, "
         "from 1/1000 to 10"

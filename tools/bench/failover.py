@@ -24,7 +24,7 @@ CONFIG = Config(
     sync_ms=0.0,
 )
 
-MEDIAN, P95 = 16, 21
+MEDIAN = 16
 
 
 def whole_ticks(draw: Callable[[], float]) -> Callable[[], float]:
@@ -61,21 +61,6 @@ def failover_ticks(seed: int) -> int:
 
 
 def measurements() -> list[Measurement]:
-    ticks = sorted(failover_ticks(seed) for seed in range(TRIALS))
-    median, p95 = ticks[TRIALS // 2], ticks[TRIALS * 95 // 100]
-    return [
-        Measurement(
-            "internal: failover in ticks, median",
-            f"{median}",
-            f"etcd-io/raft {MEDIAN}",
-            median / MEDIAN,
-            is_cost=True,
-        ),
-        Measurement(
-            "internal: failover in ticks, 95 % within",
-            f"{p95}",
-            f"etcd-io/raft {P95}",
-            p95 / P95,
-            is_cost=True,
-        ),
-    ]
+    median = sorted(map(failover_ticks, range(TRIALS)))[TRIALS // 2]
+    name, theirs = "failover in ticks, median", f"etcd-io/raft {MEDIAN}"
+    return [Measurement(name, f"{median}", theirs, median / MEDIAN, is_cost=True)]

@@ -7,16 +7,6 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 
-class Point(NamedTuple):
-    """A point of a growth curve: the cost at a size, and what its expected order predicts from the
-    first point.
-    """
-
-    size: int
-    cost: float
-    expected: float
-
-
 class Measurement(NamedTuple):
     """One row of the table.
 
@@ -30,7 +20,6 @@ class Measurement(NamedTuple):
     ratio: float
     target: str = ""
     met: bool | None = None
-    curve: tuple[Point, ...] = ()
     is_cost: bool = False
 
 

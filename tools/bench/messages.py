@@ -6,7 +6,7 @@ import simpy
 
 from raftcore import Cluster
 from raftcore.vocabulary.events import MessageDelivered
-from tools.bench.measurement import Measurement, best_of, rate
+from tools.bench.measurement import Measurement, best_of, processor_s, rate
 
 ROUNDS = 20
 SPAN_MS = 20_000
@@ -35,36 +35,15 @@ def ping_pong(messages: int = 3_000) -> float:
     return rate(play)
 
 
-def delivered_in_span() -> int:
-    """Number of messages that are delivered in SPAN_MS. It is the same in every run."""
-    cluster = led_cluster(trace=True)
-    before = len(cluster.trace)
-    cluster.run_for(SPAN_MS)
-    return sum(isinstance(event, MessageDelivered) for event in cluster.trace[before:])
-
-
-def led_cluster(trace: bool) -> Cluster:
-    cluster = Cluster(size=5, seed=7, trace=trace)
+def heartbeats() -> float:
+    """Messages that five idle servers deliver per second, with a trace."""
+    cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
-    return cluster
-
-
-def heartbeats(trace: bool, delivered: int) -> float:
-    cluster = led_cluster(trace)
-
-    def idle() -> int:
-        cluster.run_for(SPAN_MS)
-        return delivered
-
-    return rate(idle)
+    before = len(cluster.trace)
+    seconds = processor_s(lambda: cluster.run_for(SPAN_MS))
+    return sum(isinstance(event, MessageDelivered) for event in cluster.trace[before:]) / seconds
 
 
 def measurements() -> list[Measurement]:
-    delivered = delivered_in_span()
-    theirs, off, on = best_of(
-        ROUNDS, ping_pong, lambda: heartbeats(False, delivered), lambda: heartbeats(True, delivered)
-    )
-    return [
-        Measurement("messages/s, trace off", f"{off:,.0f}", f"simpy {theirs:,.0f}", off / theirs),
-        Measurement("messages/s, trace on", f"{on:,.0f}", f"simpy {theirs:,.0f}", on / theirs),
-    ]
+    theirs, own = best_of(ROUNDS, ping_pong, heartbeats)
+    return [Measurement("messages/s", f"{own:,.0f}", f"simpy {theirs:,.0f}", own / theirs)]

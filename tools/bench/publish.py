@@ -2,12 +2,11 @@
 the figures in README.md.
 """
 
-import json
 import re
 from pathlib import Path
 from textwrap import fill
 
-from tools.bench.results import BASELINE, LATEST, Result, Results, Row, read, write
+from tools.bench.results import BASELINE, LATEST, Result, Results, read, write
 
 PAGE = Path(__file__).parents[2] / "docs" / "benchmarks.md"
 README = Path(__file__).parents[2] / "README.md"
@@ -17,18 +16,12 @@ Only what a user waits for has a target. The other rows, such as the comparisons
 PySyncObj, are for reference. A target with a unit applies to the column *here*, and one without to
 the ratio.
 
-A row is measured through the public interface, unless it begins with *internal*: then it calls
-parts of the lab directly, and a user may get less. The *live* rows are those of three server
-processes with real fsync, sessions and no trace, and of `Client`s that each set 16 bytes, one
-command after another, as `python -m raftcore bench` does.
+The *live* rows are those of three server processes with real fsync, sessions and no trace, and of
+`Client`s that each set 16 bytes, one command after another, as `python -m raftcore bench` does.
 
 The ratio is the median of up to three runs, with the lowest and the highest. A ratio of two
 measurements of the same run depends little on the machine; one to a limit or a reference does. A
 load average far above 1 means that other programs were running. A tick is one heartbeat interval.
-
-In the growth curves, the bars are measured. The line continues the first bar in the expected order:
-O(1) for the length of the run and of the log, and O(n) for the followers. The sizes below the bars
-about double or triple, so a cost of O(n) looks like a rising curve.
 
 `make bench` measures all of this, `make bench-publish` writes this page, and `make bench-check`
 fails where a ratio is 30 % worse. The line below each table says when it was measured.
@@ -60,35 +53,9 @@ def table(title: str, result: Result) -> str:
     )
 
 
-def chart(row: Row) -> str:
-    """A growth curve in Mermaid, which GitHub and JupyterLab draw."""
-    sizes = ", ".join(f'"{point.size:,}"' for point in row.curve)
-    costs, expected = (
-        [round(point.cost) for point in row.curve],
-        [round(point.expected) for point in row.curve],
-    )
-    colours = {"xyChart": {"plotColorPalette": "#4c9be8, #e8710a"}}
-    settings = json.dumps({"xyChart": {"height": 340}, "themeVariables": colours})
-    return f"""```mermaid
-%%{{init: {settings}}}%%
-xychart-beta
-    title "{row.name}"
-    x-axis "{row.name.partition(", by ")[2]}" [{sizes}]
-    y-axis "µs" 0 --> {round(1.1 * max(costs + expected))}
-    bar {costs}
-    line {expected}
-```
-"""
-
-
 def page(results: Results) -> str:
-    parts = [INTRODUCTION, *notes(results)]
-    for name, result in results.items():
-        parts += [
-            table(name.replace("_", " "), result),
-            *(chart(row) for row in result.rows if row.curve),
-        ]
-    return "\n".join(parts)
+    tables = (table(name.replace("_", " "), result) for name, result in results.items())
+    return "\n".join([INTRODUCTION, *notes(results), *tables])
 
 
 def with_live_figures(readme: str, results: Results) -> str:

@@ -13,7 +13,7 @@ import msgspec
 from msgspec import Struct
 
 from raftcore.workers import count_cores
-from tools.bench.measurement import Measurement, Point
+from tools.bench.measurement import Measurement
 
 LATEST = Path(__file__).parents[2] / "build" / "bench.json"
 BASELINE = Path(__file__).with_name("baseline.json")
@@ -35,7 +35,6 @@ class Row(Struct, frozen=True, omit_defaults=True):
     ratio: float
     lowest: float
     highest: float
-    curve: tuple[Point, ...] = ()
     is_cost: bool = False
 
     @property

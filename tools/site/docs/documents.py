@@ -1,6 +1,5 @@
 """The Markdown files, and a page for each other file or folder that a page links to."""
 
-import json
 import os
 import re
 import shutil
@@ -17,9 +16,7 @@ def write(sources: Path) -> None:
     shutil.copytree(ROOT / "docs" / "pictures", sources / "docs" / "pictures")
     for pattern in DOCUMENTS:
         for file in ROOT.glob(pattern):
-            text = file.read_text(encoding="utf-8")
-            text = re.sub(r"(?s)```mermaid\n(.*?)```", _chart_as_table, text)
-            save(sources / file.relative_to(ROOT), text)
+            save(sources / file.relative_to(ROOT), file.read_text(encoding="utf-8"))
 
 
 def save(file: Path, text: str) -> None:
@@ -55,20 +52,3 @@ def _write_page_of(path: Path, sources: Path) -> None:
         language, code = LANGUAGES.get(path.suffix, "text"), path.read_text(encoding="utf-8")
         body = f"{download_link(path, sources)}\n\n``````{language}\n{code}``````"
     save(page, f"{UNLISTED}# `{name}`\n\n{body}\n")
-
-
-def _chart_as_table(block: re.Match[str]) -> str:
-    """The numbers of a chart of the benchmarks. Drawing it would need Mermaid's 3 MB of script."""
-    chart = re.search(
-        r'title "(.*)"\s+x-axis "(.*?)" (.*)\s+y-axis "(.*)".*\s+bar (.*)\s+line (.*)', block[1]
-    )
-    if not chart:
-        raise SystemExit(f"The site shows only the charts of tools/bench/publish.py:\n{block[0]}")
-    title, across, sizes, unit, measured, expected = chart.groups()
-    rows = [
-        [across, *json.loads(sizes)],
-        ["---"] * (1 + len(json.loads(sizes))),
-        [f"measured, {unit}", *(f"{cost:,}" for cost in json.loads(measured))],
-        [f"expected, {unit}", *(f"{cost:,}" for cost in json.loads(expected))],
-    ]
-    return f"*{title}*\n\n" + "\n".join(f"| {' | '.join(row)} |" for row in rows)

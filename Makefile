@@ -179,7 +179,7 @@ wheel-check: build/wheels/.ready
 	@echo 'Every dependency of the lab has wheels for all of these, except pysyncobj, which is pure Python.'
 
 fuzz: $(TOOLS)
-	@$(HERE)/python -m raftcore swarm --seeds $(RUNS)
+	@$(HERE)/python -c 'import sys; from raftcore.fuzz import hunt; found = hunt(seeds=$(RUNS), keep_going=True); sys.exit(found and found.as_code())'
 
 mutants: $(MUTMUT)
 	@$(HERE)/python -m tools.mutation --sample $(SAMPLE) $(if $(AGAIN),--again) $(PACKAGE)

@@ -28,7 +28,6 @@ COMMANDS = {
         "members",
     ),
     "raftcore.course.copy_labs": ("labs",),
-    "raftcore.fuzz.command_line": ("swarm",),
     "raftcore.conformance.command_line": ("test",),
     "raftcore.course.classroom.command_line": ("handout", "grade", "assignment"),
 }

@@ -10,7 +10,6 @@ import pytest
 
 from raftcore import Cluster, Rules, diff
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending
-from raftcore.checks.linearizability.history_files import read_edn, read_jepsen, read_kv
 from raftcore.cluster.internals import act_now
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import Bounds, explore
@@ -38,9 +37,6 @@ def test_what_is_no_path_gets_a_sentence(run: Cluster, path: object) -> None:
         *(getattr(run.recording, name) for name in WRITERS),
         run.scenario.save,
         partial(to_html, run),
-        read_edn,
-        read_kv,
-        read_jepsen,
     ]
     for call in calls:
         with pytest.raises(RaftLabError, match="is not a path"):

@@ -10,7 +10,7 @@ from math import inf, nan
 import pytest
 
 from raftcore import Cluster, Config, Rules, Scenario
-from raftcore.checks.linearizability import KEY_VALUE, check
+from raftcore.checks.linearizability import check
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt
 from raftcore.modelcheck import Bounds, ModelPath
@@ -672,7 +672,7 @@ def walk_of(path: object) -> ModelPath:
         (lambda _: Bounds(config="fast"), "config='fast' must be a Config"),
         (lambda _: hunt(faults=True, seeds=1), "faults=True must be kinds of faults"),
         (lambda _: hunt(wanted=1, seeds=1), "unknown property"),
-        (lambda _: check(3, KEY_VALUE), "is not a history"),
+        (lambda _: check(3), "is not a history"),
     ],
 )
 def test_an_argument_of_the_wrong_type_is_refused(

@@ -10,14 +10,12 @@ from pathlib import Path
 import pytest
 
 from raftcore import Cluster, Config, Scenario
-from raftcore.checks.linearizability.history_files import read_edn
 from raftcore.recording import Recording
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.errors import ConfigError, FileError, RaftLabError
 from raftcore.vocabulary.initial_logs import LATEST_TERM, LONGEST_LOG
 
 LONG = "x" * 100_000
-CALL = "{:process 0, :type :invoke, :f :write, :value 1}"
 
 
 def changed(old: str, new: str) -> str:
@@ -40,27 +38,12 @@ INPUTS: dict[str, Callable[[], object]] = {
         )
     ),
 }
-HISTORIES = {
-    "a verb": CALL.replace("write", LONG),
-    "a value": (
-        f"{CALL.replace('1', repr(LONG).replace(chr(39), chr(34)))}\n{CALL.replace('invoke', 'ok')}"
-    ),
-}
 
 
 @pytest.mark.parametrize("name", INPUTS)
 def test_an_error_shows_little_of_a_long_input(name: str) -> None:
     with pytest.raises(RaftLabError) as caught:
         INPUTS[name]()
-    assert len(str(caught.value)) < 1_500
-
-
-@pytest.mark.parametrize("name", HISTORIES)
-def test_so_does_that_of_a_history(name: str, tmp_path: Path) -> None:
-    path = tmp_path / "history.edn"
-    path.write_text(HISTORIES[name])
-    with pytest.raises(RaftLabError, match="line") as caught:
-        read_edn(path)
     assert len(str(caught.value)) < 1_500
 
 

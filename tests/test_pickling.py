@@ -13,7 +13,7 @@ from helpers.recorded_runs import run_of
 from raftcore import Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import election
-from raftcore.fuzz import hunt, silent, swarm
+from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.runner import run_seed
 from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.recording import InMemorySource, Recording
@@ -80,7 +80,7 @@ def test_a_scenario_a_trace_and_a_view_come_back() -> None:
 
 
 @pytest.mark.slow
-def test_what_a_hunt_a_swarm_and_an_exploration_find_comes_back() -> None:
+def test_what_a_hunt_and_an_exploration_find_comes_back() -> None:
     found = hunt(VOTE_TWICE.rules, seeds=300, wanted="Vote Once", cores=1, on_progress=silent)
     assert found is not None
     assert sent(found) == found
@@ -90,8 +90,6 @@ def test_what_a_hunt_a_swarm_and_an_exploration_find_comes_back() -> None:
     assert sent(result) == result
     explored = explore(Bounds(size=3, terms=1, commands=0, crashes=1, rules=VOTE_TWICE.rules))
     assert sent(explored) == explored
-    swarmed = swarm(seeds=2, cores=1, on_progress=silent)
-    assert sent(swarmed) == swarmed
 
 
 @pytest.mark.slow

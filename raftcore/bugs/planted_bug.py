@@ -5,7 +5,7 @@ from collections.abc import Callable
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
+from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.liveness.convergence import (
     check_answered,
     check_not_refused,
@@ -97,7 +97,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
             )
             return next((it.sentence for it in (check_answered(cluster.view), *refused) if it), "")
         if self.property == "Linearizability":
-            result = check(history(cluster), KEY_VALUE)
+            result = check(history(cluster))
             return result.sentence if result.verdict is Verdict.NOT_LINEARIZABLE else ""
         return next(
             (found.sentence for found in cluster.violations if found.property == self.property), ""

@@ -12,35 +12,23 @@
 
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.checks.linearizability import (
-    KEY_VALUE,
-    REGISTER,
     LinearizabilityResult,
-    Model,
     Operation,
     Verdict,
     check,
     history,
-    read_edn,
-    read_jepsen,
-    read_kv,
 )
 from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
 
 __all__ = [
-    "KEY_VALUE",
-    "REGISTER",
     "LinearizabilityResult",
-    "Model",
     "Operation",
     "Verdict",
     "Violation",
     "check",
     "check_trace",
     "history",
-    "read_edn",
-    "read_jepsen",
-    "read_kv",
     "why_no_leader",
     "why_not_committed",
     "why_pending",

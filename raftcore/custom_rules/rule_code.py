@@ -25,7 +25,7 @@ USED_NAMES = {
     *(f"s{number}" for number in range(1, MAX_SERVERS + 1)),
     *("Bounds", "ModelPath", "model_path"),  # raftcore/modelcheck/path.py
     # raftcore/fuzz/hunt.py
-    *("KEY_VALUE", "Verdict", "check", "history", "why_not_live", "why_not_live_after_heal"),
+    *("Verdict", "check", "history", "why_not_live", "why_not_live_after_heal"),
     "LostWrites",
 }
 """Names that generated code uses itself, so no rule gets one of them."""

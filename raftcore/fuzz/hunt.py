@@ -155,8 +155,8 @@ _ASSERTIONS = {
     ),
     ANSWERED: ("from raftcore.fuzz import why_not_live\n", "assert why_not_live(cluster) is None"),
     LINEARIZABILITY: (
-        "from raftcore.checks import KEY_VALUE, Verdict, check, history\n",
-        "assert check(history(cluster), KEY_VALUE).verdict is not Verdict.NOT_LINEARIZABLE",
+        "from raftcore.checks import Verdict, check, history\n",
+        "assert check(history(cluster)).verdict is not Verdict.NOT_LINEARIZABLE",
     ),
 }
 
@@ -188,6 +188,8 @@ def hunt(
     config: Config | None = None,
     node: AnyNode = None,
     seconds: float | None = None,
+    *,
+    keep_going: bool = False,
 ) -> Counterexample | None:
     """Run random clusters until a check fails, and shrink the failure.
 
@@ -214,6 +216,8 @@ def hunt(
     - node: another Raft to test, as for Cluster
     - seconds: wall-clock time after which no more runs are awaited. A failure is still shrunk. How
       many runs there are then depends on the machine
+    - keep_going: run all seeds before shrinking, and report how many runs violate each property.
+      A rule that does not return or causes an endless run still ends the hunt
 
     An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while
     another property is wanted, or if servers go on answering each other in an idle cluster.
@@ -238,15 +242,18 @@ def hunt(
         closing(map_seeds(work, numbers, workers)) as runs,
     ):
         try:
-            failures = _failures(runs, counts, limit_s, wanted, lambda text: show(text + note))
-            found = _shortest(failures, book, show)
+            failures = _failures(
+                runs, counts, limit_s, wanted, keep_going, lambda text: show(text + note)
+            )
+            found = _shortest(list(failures) if keep_going else failures, book, show)
         except RuleError as error:
             hide_wrapper_frames(error)
             raise
         except KeyboardInterrupt:
             show(f"interrupted after {counts.summary(wanted)}")
             raise
-        show(_outcome(found) if found else counts.summary(wanted) + note)
+        totals = [counts.summary(wanted) + note] if keep_going or not found else []
+        show("\n".join([*totals, _outcome(found)] if found else totals))
         return found
 
 
@@ -255,6 +262,7 @@ def _failures(
     counts: RunStatistics,
     limit_s: float,
     wanted: str | None,
+    keep_going: bool,
     show: Callable[[str], object],
 ) -> Iterator[tuple[int, Failure]]:
     """Count the runs and yield their failures, until time is up or EXTRA_RUNS are tried."""
@@ -262,7 +270,10 @@ def _failures(
     for seed, result in runs:
         counts.add(seed, result)
         if result.failure:
-            enough = min(enough, counts.runs + EXTRA_RUNS)
+            if not keep_going:
+                enough = min(enough, counts.runs + EXTRA_RUNS)
+            elif result.failure.is_timeout:
+                enough = counts.runs
             yield seed, result.failure
         else:
             show(f"seed {seed}: {_verdict(result, wanted)}")

@@ -61,7 +61,7 @@ class RunStatistics:
         return (*lacking_reports(seen), *(one.name for one in STATE_INVARIANTS))
 
     def summary(self, wanted: str | None) -> str:
-        """What a search that found nothing has exercised, and what not.
+        """The properties that were violated, or else what the runs have exercised and missed.
 
         `wanted`: the only property that was checked, or None for all.
         """
@@ -69,8 +69,7 @@ class RunStatistics:
         unknown = f", {self.undecided:,} undecided" if self.undecided else ""
         skipped = self.not_checked
         if self.failed:
-            seed, failure = self.failed[0]
-            return f"{runs}: seed {seed} violates {failure.violation.property}"
+            return "\n".join([f"{runs}{unknown}: {len(self.failed):,} failed", *self._violated()])
         if wanted in skipped:
             return f"{runs}: {wanted} was not checked, since the nodes do not report its input"
         if wanted:
@@ -92,3 +91,12 @@ class RunStatistics:
         return "\n".join(
             [*lines, *(f"{what}: {', '.join(names)}" for what, names in missing.items() if names)]
         )
+
+    def _violated(self) -> list[str]:
+        seeds: dict[str, list[int]] = {}
+        for seed, failure in self.failed:
+            seeds.setdefault(failure.violation.property, []).append(seed)
+        return [
+            f"{name}: {counted(len(failed), 'run')}, first with seed {failed[0]}"
+            for name, failed in seeds.items()
+        ]

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.clients import ClientIntegrity
-from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
+from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     CONVERGENCE,
@@ -332,7 +332,7 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
         return repeated
     if not _counts(LINEARIZABILITY, wanted, cluster):
         return None
-    result = check(history(cluster), KEY_VALUE, MAX_CHECK_STEPS)
+    result = check(history(cluster), MAX_CHECK_STEPS)
     final.undecided = result.verdict is Verdict.UNKNOWN
     if not final.undecided and LINEARIZABILITY_PREMISE.name in cluster.situations:
         final.checked.add(LINEARIZABILITY)

@@ -19,7 +19,6 @@ from raftcore.checks.linearizability.client_history import (
     Operation,
     observed_value,
 )
-from raftcore.checks.linearizability.edn_parser import to_edn
 from raftcore.recording.event_columns import column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import natural_sort_key
@@ -181,13 +180,13 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
         )
         value, result = (
             _command_value(event.command),
-            "" if held is UNSET else f" :result {to_edn(held)},",
+            "" if held is UNSET else f" :result {edn_text(held)},",
         )
         if isinstance(event.command, Get):
-            value, result = to_edn(None if held is UNSET else held), ""
+            value, result = edn_text(None if held is UNSET else held), ""
         yield (
             f"{{:process {process}, :type :{outcome}, :f :{_VERBS[type(event.command)]}, "
-            f":key {to_edn(event.command.key)}, "
+            f":key {edn_text(event.command.key)}, "
             f":value {value},{result} :time {round(event.at_ms * NS_PER_MS)}}}"
         )
         if outcome == "info" and process == processes[event.client]:
@@ -220,7 +219,12 @@ def _earlier_commands(history: Iterable[Operation]) -> Iterator[Any]:
 def _command_value(command: Command) -> str:
     match command:
         case Set() | Append():
-            return to_edn(command.value)
+            return edn_text(command.value)
         case Cas():
-            return f"[{to_edn(command.expected)} {to_edn(command.value)}]"
-    return to_edn(None)
+            return f"[{edn_text(command.expected)} {edn_text(command.value)}]"
+    return edn_text(None)
+
+
+def edn_text(text: str | None) -> str:
+    """A text as an EDN string, which has the same form as in JSON; nil for None."""
+    return "nil" if text is None else json.dumps(text, ensure_ascii=False)

@@ -342,8 +342,7 @@ class Recording:
                 self._is_fixed = False
 
     def to_edn(self, path: str | Path) -> None:
-        """Write the client history in Jepsen's format, one EDN map for each call and each outcome;
-        `read_edn` reads it.
+        """Write the client history in Jepsen's format, one EDN map for each call and each outcome.
 
         Reads that `history` marks as stale are left out. Raises OSError.
         """

@@ -6,12 +6,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from helpers.histories import read_edn
 
 from raftcore import Cluster, Config
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.leases import LeasePolicy
-from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, history
-from raftcore.checks.linearizability.history_files import read_edn
+from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules
 from raftcore.custom_rules.rulebook import CORRECT
@@ -75,9 +75,9 @@ def verdicts(cluster: Cluster, folder: Path, rules: AnyRules = None) -> dict[str
     return {
         "violations": not cluster.violations,
         "recorded violations": not len(loaded.violations),
-        "history": check(history(cluster), KEY_VALUE).verdict is Verdict.LINEARIZABLE,
-        "recorded history": check(history(loaded), KEY_VALUE).verdict is Verdict.LINEARIZABLE,
-        "EDN": check(read_edn(folder / "run.edn"), KEY_VALUE).verdict is Verdict.LINEARIZABLE,
+        "history": check(history(cluster)).verdict is Verdict.LINEARIZABLE,
+        "recorded history": check(history(loaded)).verdict is Verdict.LINEARIZABLE,
+        "EDN": check(read_edn(folder / "run.edn")).verdict is Verdict.LINEARIZABLE,
         "lab": not RunChecker(cluster).report_at(len(cluster.trace), paused=True).violations,
         "lab of the recording": not RunChecker(loaded)
         .report_at(len(cluster.trace), paused=True)

@@ -6,10 +6,11 @@ from typing import Any
 
 import pytest
 from helpers.broken_rules import deny_every_vote
+from helpers.histories import read_edn
 from helpers.raft_network import terms_of
 
 from raftcore import Cluster, Role, Rules, Scenario
-from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, read_edn
+from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import history
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix
@@ -197,9 +198,9 @@ def test_a_run_is_repeated_with_its_logs(tmp_path: Path) -> None:
 def test_clients_may_read_what_the_logs_contain(tmp_path: Path) -> None:
     cluster = drawn("8e")
     assert cluster.client("C1").get("x2").value == "2"
-    assert check(history(cluster), KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(history(cluster)).verdict is Verdict.LINEARIZABLE
     cluster.recording.to_edn(tmp_path / "run.edn")
-    assert check(read_edn(tmp_path / "run.edn"), KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(read_edn(tmp_path / "run.edn")).verdict is Verdict.LINEARIZABLE
 
 
 class ForgetsItsLog(WriteAheadLog):

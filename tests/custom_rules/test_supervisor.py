@@ -11,7 +11,7 @@ from raftcore import Cluster, Config, Rules
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.fuzz import hunt, runner, swarm
+from raftcore.fuzz import hunt, runner
 from raftcore.fuzz.progress_line import silent
 from raftcore.modelcheck import Bounds, explore
 from raftcore.server import Server
@@ -115,7 +115,7 @@ def test_a_server_class_is_named_with_what_it_raises(
     "run",
     [
         lambda book: explore(Bounds(rules=book)),
-        lambda book: swarm(book, cores=1, on_progress=silent),
+        lambda book: hunt(book, cores=1, on_progress=silent),
     ],
 )
 def test_the_traceback_of_a_constructor_is_short(run) -> None:
@@ -204,11 +204,13 @@ def test_the_model_checker_names_a_server_class_that_is_not_deterministic() -> N
     )
 
 
-def test_a_swarm_ends_at_code_that_does_not_return_and_names_it(
+def test_a_hunt_that_keeps_going_ends_at_code_that_does_not_return_and_names_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(runner, "RULE_CPU_LIMIT_S", 0.2)
-    result = swarm(Rulebook(server=Endless, timeout_s=0.2), seeds=3, cores=1, on_progress=silent)
-    [(_, failure)] = result.failed
-    assert failure.violation.property == "the server class Endless does not return"
-    assert "\nseed 0: the server class Endless has not returned" in str(result)
+    said: list[str] = []
+    book = Rulebook(server=Endless, timeout_s=0.2)
+    found = hunt(book, seeds=3, cores=1, on_progress=said.append, keep_going=True)
+    assert found
+    assert "Endless" in found.violation.property
+    assert said[-1].startswith("1 run: 1 failed")

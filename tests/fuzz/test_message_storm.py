@@ -3,12 +3,13 @@
 from collections.abc import Callable
 
 import pytest
+from helpers.random_runs import random_runs
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules import supervisor
-from raftcore.fuzz import hunt, message_storm, silent, swarm
+from raftcore.fuzz import hunt, message_storm, silent
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntriesReply
 
@@ -34,14 +35,15 @@ def test_a_storm_ends_a_hunt() -> None:
 @pytest.mark.slow
 def test_heartbeats_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(message_storm, "USUAL_MESSAGES", 0)
-    assert not swarm(answering(0), seeds=5, cores=1, on_progress=silent).failed
+    assert not random_runs(5, answering(0)).failed
 
 
-def test_a_storm_that_grows_ends_a_swarm(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_storm_that_grows_ends_its_run(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "MAX_SCHEDULED", 500)
-    result = swarm(answering(2), seeds=3, cores=1, on_progress=silent)
-    assert result.runs == 1
-    assert "(again) causes an endless run: 500 messages and timers are pending" in str(result)
+    [(_, failure)] = random_runs(1, answering(2)).failed
+    assert "(again) causes an endless run: 500 messages and timers are pending" in str(
+        failure.violation
+    )
 
 
 def test_only_a_run_with_many_actions_may_have_many_pending_messages(

@@ -4,13 +4,7 @@ import pytest
 from helpers.notebooks import cluster_of, experiment, names_after
 
 from raftcore import Cluster
-from raftcore.checks.linearizability import (
-    KEY_VALUE,
-    LinearizabilityResult,
-    Verdict,
-    check,
-    history,
-)
+from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check, history
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.events import Completed
 
@@ -27,7 +21,7 @@ def reads(cluster: Cluster) -> dict[str, str | None]:
 
 
 def judged(cluster: Cluster) -> LinearizabilityResult:
-    return check(history(cluster), KEY_VALUE)
+    return check(history(cluster))
 
 
 def test_two_reads_during_a_write_may_differ():

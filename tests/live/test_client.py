@@ -7,10 +7,11 @@ import signal
 from pathlib import Path
 
 import pytest
+from helpers.histories import read_edn
 from helpers.interrupt_at_line import handler
 from helpers.waiting import run_async, wait_until
 
-from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, read_edn
+from raftcore.checks.linearizability import Verdict, check
 from raftcore.live import Client, LiveCluster, client
 from raftcore.live.cluster_file import DataDirectory, create_cluster
 from raftcore.live.wire import Parcel, Refused, encode_frame
@@ -179,7 +180,7 @@ def test_clients_of_one_name_get_their_own_answers(cluster: LiveCluster, tmp_pat
     run_async(write_both())
     assert cluster.violations == ()
     cluster.recording.to_edn(tmp_path / "history.edn")
-    assert check(read_edn(tmp_path / "history.edn"), KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(read_edn(tmp_path / "history.edn")).verdict is Verdict.LINEARIZABLE
 
 
 def test_clients_have_names_that_recordings_accept(cluster: LiveCluster):

@@ -7,9 +7,10 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from helpers.histories import read_edn
 from helpers.waiting import run_async
 
-from raftcore.checks.linearizability import KEY_VALUE, Verdict, check, read_edn
+from raftcore.checks.linearizability import Verdict, check
 from raftcore.live import Client, LiveCluster
 
 SECONDS = float(os.environ.get("LIVE_SECONDS", "2"))
@@ -66,5 +67,5 @@ def test_clients_see_one_copy_while_servers_fail(cluster: LiveCluster, tmp_path:
     recorded = cluster.recording.operations.groupby("client", observed=True).size()
     assert recorded[list(executed)].to_dict() == executed
     cluster.recording.to_edn(tmp_path / "history.edn")
-    assert check(read_edn(tmp_path / "history.edn"), KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(read_edn(tmp_path / "history.edn")).verdict is Verdict.LINEARIZABLE
     assert cluster.violations == ()

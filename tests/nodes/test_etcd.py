@@ -7,9 +7,9 @@ import subprocess
 
 import pytest
 from helpers.plain_raft import PlainRaft
+from helpers.random_runs import random_runs
 
 from raftcore import Cluster, Config, RuleError
-from raftcore.fuzz import swarm
 from raftcore.nodes import Etcd, Role, etcd
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import UnknownRulesError
@@ -157,7 +157,7 @@ def test_a_run_repeats_and_another_seed_gives_another_one():
 @pytest.mark.slow
 @pytest.mark.parametrize("node", [Etcd, {"S1": Etcd, "S2": Etcd, "S3": PlainRaft}])
 def test_random_runs_raise_no_alarm(node):
-    assert not swarm(node=node, seeds=3, cores=1).failed
+    assert not random_runs(3, node=node).failed
 
 
 @needs_etcd

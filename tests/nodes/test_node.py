@@ -5,6 +5,7 @@ import threading
 
 import pytest
 from helpers.plain_raft import PlainRaft
+from helpers.random_runs import random_runs
 
 from raftcore import (
     Cluster,
@@ -19,7 +20,6 @@ from raftcore import (
     Scenario,
     ServerNotFound,
 )
-from raftcore.fuzz import swarm
 from raftcore.nodes import AppendEntriesReply, InstallSnapshotReply, Snapshot
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import UnknownRulesError
@@ -324,7 +324,7 @@ def test_a_broken_rule_of_raft_is_a_violation_and_the_run_goes_on(node, sentence
 @pytest.mark.slow
 @pytest.mark.parametrize("node", [PlainRaft, Figure13, MIXED])
 def test_random_runs_raise_no_alarm_and_claim_no_state_invariant(node):
-    result = swarm(node=node, seeds=30, cores=1, on_progress=lambda _: None)
-    assert result.failed == ()
+    result = random_runs(30, node=node)
+    assert not result.failed
     assert result.properties["Linearizability"]
     assert not result.properties["Deadlines In Bounds"]

@@ -12,16 +12,15 @@ import pandas as pd
 import polars as pl
 import pyarrow.parquet as pq
 import pytest
+from helpers.histories import parsed, read_edn
 from helpers.recorded_runs import run_of
 from helpers.strategies import values
 from hypothesis import given
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.checks.linearizability import KEY_VALUE, Operation, Verdict, check, history
-from raftcore.checks.linearizability.edn_parser import to_edn
-from raftcore.checks.linearizability.history_files import read_edn
-from raftcore.recording.exports import SHIVIZ_PARSER
+from raftcore.checks.linearizability import Operation, Verdict, check, history
+from raftcore.recording.exports import SHIVIZ_PARSER, edn_text
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Append, Cas, Get, ReadMode, Set
@@ -34,28 +33,6 @@ every_run = pytest.mark.parametrize("seed", [0, 1, 2, 3, 4, 5, 6, 8])
 
 
 # ---- Jepsen's EDN
-
-TOKEN = re.compile(r'\s*(?:([{}\[\]])|("(?:[^"\\]|\\.)*")|([^\s,{}\[\]"]+)),?')
-
-
-def parsed(text: str):
-    """One EDN value: maps, vectors, strings, keywords, whole numbers and nil."""
-    tokens = iter(TOKEN.findall(text))
-
-    def value(token):
-        bracket, string, atom = token
-        if string:
-            return json.loads(string)
-        if atom:
-            return None if atom == "nil" else atom if atom.startswith(":") else int(atom)
-        inner = []
-        for following in tokens:
-            if following[0] in ("}", "]"):
-                break
-            inner.append(value(following))
-        return dict(zip(inner[::2], inner[1::2], strict=True)) if bracket == "{" else inner
-
-    return value(next(tokens))
 
 
 def edn_of(cluster: Cluster, folder) -> list[dict]:
@@ -154,11 +131,7 @@ def test_an_exported_history_can_be_read(seed, tmp_path):
     assert evidence(read, lambda process: int(process) % len(clients)) == evidence(
         history(cluster), clients.index
     )
-    assert (
-        check(read, KEY_VALUE).verdict
-        is check(history(cluster), KEY_VALUE).verdict
-        is Verdict.LINEARIZABLE
-    )
+    assert check(read).verdict is check(history(cluster)).verdict is Verdict.LINEARIZABLE
 
 
 def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
@@ -196,7 +169,7 @@ def test_stale_reads_are_left_out(reads, command, tmp_path):
 
 @given(values)
 def test_any_text_survives_edn(text):
-    assert parsed(to_edn(text)) == text
+    assert parsed(edn_text(text)) == text
 
 
 # ---- ShiViz

@@ -11,7 +11,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, ReadMode, Scenario
-from raftcore.checks.linearizability import KEY_VALUE, check
+from raftcore.checks.linearizability import check
 from raftcore.checks.linearizability.client_history import history
 from raftcore.fuzz import FaultMix
 from raftcore.modelcheck import Bounds, ModelPath, explore
@@ -265,7 +265,7 @@ def test_numpy_and_pandas_integers_are_accepted(one: Any) -> None:
     ModelPath(Bounds(size=3)).choose(one)
     cluster = Cluster(size=3)
     cluster.client("C1").set("x", "1")
-    check(history(cluster), KEY_VALUE, budget=one)
+    check(history(cluster), budget=one)
     cluster.set_disk("S1", capacity_bytes=one)
     assert Scenario.from_json(cluster.scenario.to_json()) == cluster.scenario
 

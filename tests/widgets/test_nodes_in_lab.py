@@ -7,13 +7,14 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 from helpers.plain_raft import PlainRaft
+from helpers.random_runs import random_runs
 from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.checks.liveness.overdue import overdue
 from raftcore.checks.state_invariants import STATE_INVARIANTS
-from raftcore.fuzz import hunt, swarm
+from raftcore.fuzz import hunt
 from raftcore.nodes import Role
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
@@ -276,12 +277,11 @@ def test_a_check_without_its_input_is_not_checked():
 
 
 @pytest.mark.slow
-def test_hunt_and_swarm_name_what_was_not_checked():
+def test_a_hunt_names_what_was_not_checked():
     said: list[str] = []
     assert hunt(node=Silent, seeds=1, cores=1, on_progress=said.append) is None
     assert f"\nnot checked: Monotonic Match, {STATE_INVARIANTS[0].name}" in said[-1]
-    table = swarm(node=PlainRaft, seeds=1, cores=1, on_progress=said.append).table()
-    assert re.findall("(.*?) +not checked", table) == [it.name for it in STATE_INVARIANTS]
+    assert random_runs(1, node=PlainRaft).not_checked == tuple(it.name for it in STATE_INVARIANTS)
 
 
 def test_old_entries_that_wait_for_a_command_are_not_overdue():

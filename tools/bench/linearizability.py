@@ -7,7 +7,8 @@ import csv
 import os
 from pathlib import Path
 
-from raftcore.checks.linearizability import KEY_VALUE, REGISTER, check, read_jepsen, read_kv
+from raftcore.checks.linearizability import check
+from tests.helpers.histories import read_porcupine
 from tools.bench.measurement import Measurement, processor_s
 
 FOLDER = (
@@ -20,12 +21,8 @@ TOTAL_S = 5.0
 
 def check_s(path: Path) -> float:
     """Seconds to check one history, without reading the file."""
-    history, model = (
-        (read_jepsen(path, failed_cas_is_evidence=True), REGISTER)
-        if path.suffix == ".log"
-        else (read_kv(path), KEY_VALUE)
-    )
-    return min(processor_s(lambda: check(history, model)) for _ in range(ROUNDS))
+    history = read_porcupine(path)
+    return min(processor_s(lambda: check(history)) for _ in range(ROUNDS))
 
 
 def measurements() -> list[Measurement]:

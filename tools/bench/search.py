@@ -2,7 +2,7 @@
 It runs for about an hour.
 
 Each bug is hunted from five seeds. Every third bug of the catalogue was held out while the search
-was tuned. Plain random search is that of `swarm`; it ends sooner, or it would take hours.
+was tuned. Plain random search has long runs without a focus; it ends sooner, or it would take hours.
 """
 
 import time
@@ -15,7 +15,8 @@ from typing import NamedTuple
 
 from raftcore import RuleError
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
-from raftcore.fuzz import hunt, swarm
+from raftcore.fuzz import hunt
+from raftcore.fuzz.runner import run_seed, with_long_timeout
 from tools.bench.measurement import Measurement, timed
 
 FIRST_SEEDS = range(1_000_000, 6_000_000, 1_000_000)
@@ -55,10 +56,6 @@ class Watch:
         if "shrinking" in message:
             self.noticed_s = min(self.noticed_s, self.seconds)
 
-    def on_failure(self, *_: object) -> None:
-        self.on_progress("shrinking")
-        raise SearchEndedError
-
 
 def trial(bug: PlantedBug, first: int) -> Trial:
     guided, shrunk_s, actions = Watch(LIMIT_S), inf, inf
@@ -67,12 +64,12 @@ def trial(bug: PlantedBug, first: int) -> Trial:
         assert found
         shrunk_s, actions = guided.seconds, len(found.scenario.actions)
     plain = Watch(SOON_S)
-    with suppress(SearchEndedError):
-        try:
-            swarm(bug.rules, count(first), 1, None, plain.on_failure, plain.on_progress)
-        except RuleError:  # it ends a swarm, and a hunt counts it as a failure too
-            plain.on_failure()
-    return Trial(guided.noticed_s, shrunk_s, actions, plain.noticed_s)
+    seeds, rules = count(first), with_long_timeout(bug.rules)
+    with suppress(RuleError):  # a hunt counts it as a failure too
+        while plain.seconds <= SOON_S and not run_seed(next(seeds), rules).failure:
+            pass
+    plain_s = plain.seconds
+    return Trial(guided.noticed_s, shrunk_s, actions, plain_s if plain_s <= SOON_S else inf)
 
 
 def shown(seconds: float, limit_s: float = LIMIT_S) -> str:

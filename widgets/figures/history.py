@@ -15,9 +15,7 @@ import plotly.graph_objects as go
 
 from raftcore.checks.linearizability import (
     BUDGET,
-    KEY_VALUE,
     LinearizabilityResult,
-    Model,
     Operation,
     Verdict,
     check,
@@ -70,9 +68,7 @@ WORDS = {
 }
 
 
-def history_figure(
-    source: Run | Iterable[Operation], model: Model = KEY_VALUE, budget: int = BUDGET
-) -> Figure:
+def history_figure(source: Run | Iterable[Operation], budget: int = BUDGET) -> Figure:
     """Check the history of a run, or one that was read from a file, and draw it.
 
     The axis is simulated time in milliseconds, with leaders and faults; for a file it is the line
@@ -83,7 +79,7 @@ def history_figure(
         operations, background = _operations(source), Background()
     else:
         operations, background = history(source), background_of(source)
-    return _HistoryPlot(operations, check(operations, model, budget), background).figure()
+    return _HistoryPlot(operations, check(operations, budget), background).figure()
 
 
 def _operations(source: Iterable[Operation]) -> tuple[Operation, ...]:

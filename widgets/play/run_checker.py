@@ -9,7 +9,7 @@ from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
-from raftcore.checks.linearizability import KEY_VALUE, LinearizabilityResult, Verdict, check
+from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
 from raftcore.checks.vacuity import lacking_reports
@@ -120,12 +120,12 @@ class HistoryChecker:
 
     def __init__(self) -> None:
         self._operations: tuple[Operation, ...] = ()
-        self._result = check((), KEY_VALUE)
+        self._result = check(())
 
     def check(self, operations: tuple[Operation, ...]) -> LinearizabilityResult:
         """Whether this history is linearizable, as far as BUDGET allows."""
         if operations != self._operations:
-            self._operations, self._result = operations, check(operations, KEY_VALUE, BUDGET)
+            self._operations, self._result = operations, check(operations, BUDGET)
         return self._result
 
 

@@ -13,8 +13,8 @@ from itertools import accumulate, chain
 from msgspec import Struct
 
 from raftcore.checks.linearizability.client_history import Operation
-from raftcore.checks.linearizability.models import Model
 from raftcore.checks.linearizability.search import Search
+from raftcore.checks.reference_kv import KeyCommand
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
@@ -87,38 +87,26 @@ class LinearizabilityResult(Struct, frozen=True):
         return _earliest_moments(self.longest_prefix)
 
 
-def check(
-    history: Iterable[Operation], model: Model, budget: int = BUDGET, *, initial: str | None = None
-) -> LinearizabilityResult:
-    """Check a history against a model, in at most `budget` steps. Stale reads are ignored.
+def check(history: Iterable[Operation], budget: int = BUDGET) -> LinearizabilityResult:
+    """Check whether a history is linearizable, in at most `budget` steps.
 
-    initial: the value of every key before the first operation; None: all keys are absent.
+    All keys are absent at first. Stale reads are ignored.
 
-    Raises ConfigError for an invalid argument, and for operations that the model does not have or
-    that end before they begin.
+    Raises ConfigError for an invalid argument, and for operations that end before they begin.
     """
-    if not isinstance(model, Model):
-        raise ConfigError(f"there is no model {short_repr(model)}; give REGISTER or KEY_VALUE")
     steps = as_int(budget)
     if steps is None or steps < 1:
         raise ConfigError(
             f"budget={short_repr(budget)} is not a number of steps; give a whole number, at least 1"
-        )
-    if not isinstance(initial, str | None):
-        raise ConfigError(
-            f"initial={short_repr(initial)} is not a value; give a text, "
-            "or None if all keys are absent"
         )
     try:
         operations = iter(history)
     except TypeError:
         raise ConfigError(
             f"a {type(history).__name__} is not a history; give the operations: "
-            "check(history(cluster), KEY_VALUE)"
+            "check(history(cluster))"
         ) from None
-    return _search(
-        [Search(of_key, model, initial) for of_key in _by_key(operations, model).values()], steps
-    )
+    return _search([Search(of_key) for of_key in _by_key(operations).values()], steps)
 
 
 def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
@@ -155,20 +143,19 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
     )
 
 
-def _by_key(history: Iterable[Operation], model: Model) -> dict[str, list[Operation]]:
+def _by_key(history: Iterable[Operation]) -> dict[str, list[Operation]]:
     """The operations of each key, without stale reads, in the order of their calls."""
     by_key: dict[str, list[Operation]] = {}
     for number, operation in enumerate(history, 1):
         if not isinstance(operation, Operation):
             raise ConfigError(
                 f"item {number} of the history is {short_repr(operation)}; give Operations, "
-                "as `history(run)` and the readers do"
+                "as `history(run)` does"
             )
-        if type(operation.command) not in model.commands:
-            known = ", ".join(command.__name__ for command in model.commands)
+        if not isinstance(operation.command, KeyCommand):
             raise ConfigError(
-                f"operation {number}, {operation}, does not exist in a {model.name}, "
-                f"which has {known}"
+                f"operation {number} has the command {short_repr(operation.command)}; "
+                "give Get, Set, Cas, Delete or Append"
             )
         if not operation.began <= operation.ended:
             raise ConfigError(

@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from random import Random
 
 from raftcore.checks.linearizability.client_history import Operation
-from raftcore.checks.linearizability.models import Impossible, Model
+from raftcore.checks.linearizability.model import Impossible, value_after
 from raftcore.checks.reference_kv import KeyState
 from raftcore.vocabulary.commands import Command, Get
 
@@ -109,15 +109,12 @@ class Search:
     found: there is a legal order. refuted: there is none.
     """
 
-    def __init__(
-        self, operations: Sequence[Operation], model: Model, initial: KeyState = None
-    ) -> None:
-        self._model = model
+    def __init__(self, operations: Sequence[Operation]) -> None:
         self._list = _EntryList(
             [it for it in operations if it.ok is not None or not isinstance(it.command, Get)]
         )
-        self._states: list[KeyState] = [initial]
-        self._number_of: dict[KeyState, int] = {initial: 0}
+        self._states: list[KeyState] = [None]
+        self._number_of: dict[KeyState, int] = {None: 0}
         # by entry: the state after it, by the state before it
         self._next_state: list[dict[int, int]] = [{} for _ in self._list.after]
         # Of each linearized operation: its call, the state before it, and the first answer then
@@ -212,7 +209,7 @@ class Search:
         it is open and changes nothing.
         """
         held, answer = self._states[state], self._list.answer[call]
-        following = self._model.step(held, self._list.operation[call])
+        following = value_after(held, self._list.operation[call])
         if isinstance(following, Impossible) or (answer == OPEN and following == held):
             number = NO_STATE
         else:

@@ -7,7 +7,7 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, ReadMode
-from raftcore.checks.linearizability import KEY_VALUE, Verdict, check
+from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation, history
 from raftcore.recording import Recording
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
@@ -50,7 +50,7 @@ def test_every_command_becomes_an_operation_with_its_answer() -> None:
     for operation in operations:
         assert isinstance(cluster.trace[int(operation.began)], Invoked)
         assert isinstance(cluster.trace[int(operation.ended)], Completed)
-    assert check(operations, KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(operations).verdict is Verdict.LINEARIZABLE
 
 
 def test_an_operation_without_an_answer_never_ends() -> None:
@@ -111,7 +111,7 @@ def test_a_recording_has_the_same_history(tmp_path: Path) -> None:
     cluster.recording.save(tmp_path / "run.parquet")
     loaded = Recording.load(tmp_path / "run.parquet")
     assert history(loaded) == history(cluster)
-    assert check(history(loaded), KEY_VALUE) == check(history(cluster), KEY_VALUE)
+    assert check(history(loaded)) == check(history(cluster))
 
 
 def test_only_a_stale_read_violates_linearizability_in_a_partition() -> None:
@@ -127,11 +127,11 @@ def test_only_a_stale_read_violates_linearizability_in_a_partition() -> None:
     assert stale.answer is not None
     assert stale.answer.value == "old"
     operations = history(cluster)
-    assert check(operations, KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(operations).verdict is Verdict.LINEARIZABLE
     believed = [
         Operation(it.client, it.command, it.began, it.ended, it.ok, it.value) for it in operations
     ]
-    assert check(believed, KEY_VALUE).cannot_follow == believed[-1]
+    assert check(believed).cannot_follow == believed[-1]
 
 
 # ---- lost answers
@@ -159,7 +159,7 @@ def checked_operations(cluster: Cluster) -> list[str]:
     """
     cluster.client("C2").run("GET x")
     operations = history(cluster)
-    assert check(operations, KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(operations).verdict is Verdict.LINEARIZABLE
     assert not cluster.violations
     return [str(it) for it in operations if it.command.key == "x"]
 
@@ -174,10 +174,7 @@ def test_an_append_with_a_lost_answer_happens_once() -> None:
     ]
     *before, read = history(cluster)
     for impossible in ("abb", "b", None):
-        assert (
-            check([*before, replace(read, value=impossible)], KEY_VALUE).verdict
-            is Verdict.NOT_LINEARIZABLE
-        )
+        assert check([*before, replace(read, value=impossible)]).verdict is Verdict.NOT_LINEARIZABLE
 
 
 def test_a_retried_compare_and_set_gets_its_first_answer() -> None:
@@ -249,11 +246,8 @@ def test_a_lease_read_with_a_wrong_clock_is_marked_as_stale() -> None:
         True,
         [False, False],
     )
-    assert check(history(cluster), KEY_VALUE).verdict is Verdict.LINEARIZABLE
-    assert (
-        str(check((*others, replace(read, stale=False)), KEY_VALUE).cannot_follow)
-        == "C1 GET x → old"
-    )
+    assert check(history(cluster)).verdict is Verdict.LINEARIZABLE
+    assert str(check((*others, replace(read, stale=False))).cannot_follow) == "C1 GET x → old"
     assert not cluster.violations  # Raft guarantees leases only within max_clock_drift
 
 

@@ -9,6 +9,7 @@ from itertools import permutations
 from math import inf
 
 import pytest
+from helpers.histories import read_porcupine
 from helpers.paths import SHARED
 from hypothesis import event, find, given, settings
 from hypothesis import strategies as st
@@ -17,18 +18,13 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.checks.linearizability import (
-    KEY_VALUE,
-    REGISTER,
     LinearizabilityResult,
-    Model,
     Operation,
     Verdict,
     check,
     checker,
-    read_jepsen,
-    read_kv,
 )
-from raftcore.checks.linearizability.models import Impossible
+from raftcore.checks.linearizability.model import Impossible, value_after
 from raftcore.checks.reference_kv import KeyCommand
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
 from raftcore.vocabulary.errors import ConfigError
@@ -44,8 +40,8 @@ def read(value: str | None, began: float, ended: float, key: str = "x") -> Opera
     return Operation("C2", Get(key), began, ended, True, value)
 
 
-def verdict(*history: Operation, model: Model = KEY_VALUE) -> Verdict:
-    return check(history, model).verdict
+def verdict(*history: Operation) -> Verdict:
+    return check(history).verdict
 
 
 # ---- small histories
@@ -64,18 +60,18 @@ def test_unanswered_reads_alone_are_linearizable() -> None:
 
 
 def test_an_operation_happens_after_its_call() -> None:
-    result = check([wrote("1", 0.25, 0.5), read(None, 0.75, 0.9)], REGISTER)
+    result = check([wrote("1", 0.25, 0.5), read(None, 0.75, 0.9)])
     assert result.points() == [0.25]
 
 
 def test_moments_never_decrease_along_the_order() -> None:
-    result = check([wrote("1", 1, 10), wrote("2", 2, 3), read("1", 4, 5)], REGISTER)
+    result = check([wrote("1", 1, 10), wrote("2", 2, 3), read("1", 4, 5)])
     assert result.points() == [2, 2, 4]
 
 
 def test_operations_on_several_keys_are_shown_in_order_of_time() -> None:
     history = [wrote("1", 1, 2, "x"), wrote("1", 3, 4, "y"), wrote("2", 5, 6, "x")]
-    assert check(history, KEY_VALUE).longest_prefix == tuple(history)
+    assert check(history).longest_prefix == tuple(history)
 
 
 def test_of_equal_commands_the_later_call_may_happen_first() -> None:
@@ -86,7 +82,7 @@ def test_of_equal_commands_the_later_call_may_happen_first() -> None:
 
 def test_a_value_that_was_read_stays_visible() -> None:
     new_then_old = [wrote("1", 1, 10), read("1", 2, 3), read(None, 4, 5)]
-    result = check(new_then_old, REGISTER)
+    result = check(new_then_old)
     assert result.verdict is Verdict.NOT_LINEARIZABLE
     assert result.cannot_follow == new_then_old[2]
     assert result.longest_prefix[:2] == (new_then_old[0], new_then_old[1])
@@ -163,7 +159,7 @@ def test_an_order_is_found_after_the_first_choices_were_wrong() -> None:
 
 def test_the_first_order_that_gets_furthest_is_shown() -> None:
     history = [wrote("1", 1, 10), wrote("2", 2, 10), read("3", 11, 12)]
-    assert check(history, KEY_VALUE).longest_prefix == tuple(history[:2])
+    assert check(history).longest_prefix == tuple(history[:2])
 
 
 def test_the_first_of_two_equal_unanswered_writes_may_happen_before_the_second_begins() -> None:
@@ -186,32 +182,32 @@ def test_an_easy_key_refutes_a_history_with_a_hard_one() -> None:
     ]
     impossible = read("never", 101, 102, "hard")
     easy = read("nobody wrote this", 200, 201, "easy")
-    alone = check([*hard, impossible], KEY_VALUE, budget=20_000)
+    alone = check([*hard, impossible], budget=20_000)
     assert alone.verdict is Verdict.UNKNOWN
     assert alone.steps == 20_000
     assert "20,000 steps" in alone.sentence
-    both = check([*hard, impossible, easy], KEY_VALUE, budget=20_000)
+    both = check([*hard, impossible, easy], budget=20_000)
     assert both.verdict is Verdict.NOT_LINEARIZABLE
     assert both.cannot_follow == easy
 
 
 def test_the_budget_is_exact() -> None:
     history = [wrote("1", 1, 2), wrote("2", 3, 4), read("2", 5, 6)]
-    steps = check(history, KEY_VALUE).steps
-    assert check(history, KEY_VALUE, budget=steps).verdict is Verdict.LINEARIZABLE
-    assert check(history, KEY_VALUE, budget=steps - 1).verdict is Verdict.UNKNOWN
-    assert check(history, KEY_VALUE, budget=1).steps == 1
+    steps = check(history).steps
+    assert check(history, budget=steps).verdict is Verdict.LINEARIZABLE
+    assert check(history, budget=steps - 1).verdict is Verdict.UNKNOWN
+    assert check(history, budget=1).steps == 1
 
 
 def test_a_sequential_history_takes_one_step_per_operation() -> None:
     history = [wrote(str(number), 2 * number, 2 * number + 1) for number in range(5_000)]
-    assert check(history, KEY_VALUE).steps == 5_000
+    assert check(history).steps == 5_000
 
 
 def test_states_that_were_visited_are_not_visited_again() -> None:
     """Without memory, eight concurrent writes would take 109,601 steps."""
     history = [wrote(str(number), number, 100) for number in range(8)]
-    assert check([*history, read("never", 101, 102)], KEY_VALUE).steps < 8 * 8 * 2**8
+    assert check([*history, read("never", 101, 102)]).steps < 8 * 8 * 2**8
 
 
 def test_a_check_is_deterministic() -> None:
@@ -220,7 +216,7 @@ def test_a_check_is_deterministic() -> None:
         read("2", 12, 13),
         read("5", 14, 15),
     ]
-    first, second = (check(history, KEY_VALUE) for _ in range(2))
+    first, second = (check(history) for _ in range(2))
     assert first == second
 
 
@@ -239,20 +235,20 @@ def nine_open_appends(key: str = "x") -> list[Operation]:
 
 def test_answered_operations_are_tried_first() -> None:
     """As in elasticsearch#101357."""
-    assert check([*nine_open_appends(), read(None, 20, 21)], KEY_VALUE).steps == 1
+    assert check([*nine_open_appends(), read(None, 20, 21)]).steps == 1
 
 
 def test_an_unanswered_operation_is_found_if_an_answer_needs_it() -> None:
     appends = nine_open_appends()[:5]
     needed = appends[3]
-    result = check([*appends, read(needed.command.value, 20, 21)], KEY_VALUE)
+    result = check([*appends, read(needed.command.value, 20, 21)])
     assert (result.verdict, result.longest_prefix[0]) == (Verdict.LINEARIZABLE, needed)
 
 
 @pytest.mark.slow
 def test_a_search_stops_at_the_memory_limit() -> None:
     tracemalloc.start()
-    result = check([*nine_open_appends(), read("never", 20, 21)], KEY_VALUE)
+    result = check([*nine_open_appends(), read("never", 20, 21)])
     _, peak_bytes = tracemalloc.get_traced_memory()
     tracemalloc.stop()
     assert (result.verdict, result.out_of_memory) == (Verdict.UNKNOWN, True)
@@ -266,7 +262,7 @@ def test_visited_states_count_towards_the_memory_limit(monkeypatch: pytest.Monke
         Operation(f"C{number}", Append("x", chr(97 + number)), number, 100, True)
         for number in range(14)
     ]
-    result = check([*hard, read("never", 101, 102)], KEY_VALUE)
+    result = check([*hard, read("never", 101, 102)])
     assert (result.verdict, result.out_of_memory) == (Verdict.UNKNOWN, True)
     assert result.steps < 10_000
 
@@ -277,7 +273,7 @@ def test_operations_that_are_impossible_in_many_states_count_towards_the_memory_
     monkeypatch.setattr(checker, "MEMORY_BYTES", 1_000_000)
     lost = [Operation(f"C{number}", Set("x", str(number)), number) for number in range(500)]
     result = check(
-        [*lost, *(read(f"never {number}", 500 + number, 2_000) for number in range(500))], KEY_VALUE
+        [*lost, *(read(f"never {number}", 500 + number, 2_000) for number in range(500))]
     )
     assert (result.verdict, result.out_of_memory) == (Verdict.UNKNOWN, True)
     assert result.steps < 30_000
@@ -291,7 +287,7 @@ def test_the_memory_for_a_visited_state_does_not_grow_with_the_history(
     """
     monkeypatch.setattr(checker, "MEMORY_BYTES", 2_500_000)
     history = [wrote(str(number), 2 * number, 2 * number + 1) for number in range(5_000)]
-    assert check(history, KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(history).verdict is Verdict.LINEARIZABLE
 
 
 def test_a_search_stops_when_the_other_keys_have_used_up_the_memory(
@@ -302,7 +298,7 @@ def test_a_search_stops_when_the_other_keys_have_used_up_the_memory(
     """
     monkeypatch.setattr(checker, "MEMORY_BYTES", 800_000)
     many = [wrote(str(number), 2 * number, 2 * number + 1, "y") for number in range(5_000)]
-    result = check([*many, *nine_open_appends("x"), read("never", 20, 21, "x")], KEY_VALUE)
+    result = check([*many, *nine_open_appends("x"), read("never", 20, 21, "x")])
     assert result.out_of_memory
     assert result.steps < 2 * checker.STEPS_PER_TURN
 
@@ -314,8 +310,8 @@ def test_a_stopped_search_frees_its_memory_for_the_other_keys(
     hard = [*nine_open_appends("x"), read("never", 20, 21, "x")]
     many = [wrote(str(number), 2 * number, 2 * number + 1, "y") for number in range(3_000)]
     alone, refuted = (
-        check([*hard, *many], KEY_VALUE),
-        check([*hard, *many, read("never", 9_000, 9_001, "y")], KEY_VALUE),
+        check([*hard, *many]),
+        check([*hard, *many, read("never", 9_000, 9_001, "y")]),
     )
     assert (alone.verdict, alone.out_of_memory) == (Verdict.UNKNOWN, True)
     assert sum(it.command.key == "y" for it in alone.longest_prefix) == 3_000
@@ -332,14 +328,14 @@ def test_a_finished_search_frees_its_memory(monkeypatch: pytest.MonkeyPatch) -> 
         for key in "abcdefgh"
         for number in range(500)
     ]
-    assert check(history, KEY_VALUE).verdict is Verdict.LINEARIZABLE
+    assert check(history).verdict is Verdict.LINEARIZABLE
 
 
 # ---- bad input
 
 
 def test_an_empty_history_is_linearizable() -> None:
-    assert check([], REGISTER) == LinearizabilityResult(Verdict.LINEARIZABLE, (), None, 0)
+    assert check([]) == LinearizabilityResult(Verdict.LINEARIZABLE, (), None, 0)
 
 
 @pytest.mark.parametrize("budget", [0, -1, 1.5, True, None])
@@ -347,37 +343,23 @@ def test_an_invalid_budget_is_refused(budget: object) -> None:
     with pytest.raises(
         ConfigError, match="is not a number of steps; give a whole number, at least 1"
     ):
-        check([], REGISTER, budget=budget)  # type: ignore[arg-type]
-
-
-def test_an_unknown_model_is_refused() -> None:
-    with pytest.raises(ConfigError, match="no model 'queue'; give REGISTER or KEY_VALUE"):
-        check([], "queue")  # type: ignore[arg-type]
+        check([], budget=budget)  # type: ignore[arg-type]
 
 
 def test_invalid_operations_are_refused_with_their_number() -> None:
-    with pytest.raises(
-        ConfigError,
-        match="operation 2, C1 DELETE x, does not exist in a register, which has Get, Set, Cas",
-    ):
-        check([wrote("1", 1, 2), Operation("C1", Delete("x"), 3, 4, True)], REGISTER)
+    with pytest.raises(ConfigError, match="operation 2 has the command 'DELETE x'"):
+        check([wrote("1", 1, 2), Operation("C1", "DELETE x", 3, 4, True)])  # type: ignore[arg-type]
     with pytest.raises(
         ConfigError, match="operation 1, C2 GET x → 1, ended at 1, before it began at 3"
     ):
-        check([read("1", 3, 1)], REGISTER)
+        check([read("1", 3, 1)])
     with pytest.raises(ConfigError, match="item 1 of the history is 'GET x'"):
-        check(["GET x"], REGISTER)  # type: ignore[list-item]
+        check(["GET x"])  # type: ignore[list-item]
 
 
 def test_a_run_instead_of_its_history_is_refused() -> None:
-    with pytest.raises(
-        ConfigError,
-        match=(
-            r"a Cluster is not a history; give the operations: check\(history\(cluster\), "
-            r"KEY_VALUE\)"
-        ),
-    ):
-        check(Cluster(3), KEY_VALUE)  # type: ignore[arg-type]
+    with pytest.raises(ConfigError, match=r"Cluster .* check\(history\(cluster\)\)"):
+        check(Cluster(3))  # type: ignore[arg-type]
 
 
 # ---- against brute force
@@ -440,7 +422,7 @@ def is_legal(order: Sequence[Operation]) -> bool:
     held: dict[str, str | None] = {}
     for operation in order:
         key = operation.command.key
-        following = KEY_VALUE.step(held.get(key), operation)
+        following = value_after(held.get(key), operation)
         if isinstance(following, Impossible):
             return False
         held[key] = following
@@ -451,7 +433,7 @@ def is_legal(order: Sequence[Operation]) -> bool:
 @settings(max_examples=250, deadline=None)
 @given(histories())
 def test_the_verdict_equals_that_of_brute_force(history: list[Operation]) -> None:
-    result = check(history, KEY_VALUE)
+    result = check(history)
     event(result.verdict.value)
     assert result.verdict is (
         Verdict.LINEARIZABLE if has_an_order(history) else Verdict.NOT_LINEARIZABLE
@@ -472,7 +454,7 @@ def test_the_verdict_equals_that_of_brute_force(history: list[Operation]) -> Non
 def test_the_random_histories_have_both_verdicts(verdict: Verdict) -> None:
     assert find(
         histories(),
-        lambda history: len(history) > 2 and check(history, KEY_VALUE).verdict is verdict,
+        lambda history: len(history) > 2 and check(history).verdict is verdict,
     )
 
 
@@ -486,13 +468,9 @@ def test_the_verdicts_equal_those_of_porcupine() -> None:
     assert len(rows) == 54
     for row in rows:
         path = FOLDER / row["file"]
-        operations = (
-            read_jepsen(path, failed_cas_is_evidence=True)
-            if path.suffix == ".log"
-            else read_kv(path)
-        )
+        operations = read_porcupine(path)
         assert len(operations) == int(row["operations"]), path
-        result = check(operations, REGISTER if path.suffix == ".log" else KEY_VALUE)
+        result = check(operations)
         assert result.verdict is (
             Verdict.LINEARIZABLE if row["verdict"] == "ok" else Verdict.NOT_LINEARIZABLE
         ), path

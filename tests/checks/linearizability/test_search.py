@@ -2,7 +2,7 @@
 
 from helpers.interrupt_at_line import lines_of
 
-from raftcore.checks.linearizability import KEY_VALUE, Operation, check
+from raftcore.checks.linearizability import Operation, check
 from raftcore.vocabulary.commands import Get, Set
 
 
@@ -22,12 +22,10 @@ def overtaken_writes(count: int) -> list[Operation]:
 
 def test_work_grows_in_proportion_to_the_history() -> None:
     short, long = overtaken_writes(100), overtaken_writes(400)
-    assert lines_of(lambda: check(long, KEY_VALUE)) < 4.5 * lines_of(
-        lambda: check(short, KEY_VALUE)
-    )
+    assert lines_of(lambda: check(long)) < 4.5 * lines_of(lambda: check(short))
 
 
 def test_prefix_of_a_refuted_history_is_a_legal_order_after_much_backtracking() -> None:
     history = overtaken_writes(3)
-    result = check([*history, Operation("C1", Get("x"), 40, 41, True, "never written")], KEY_VALUE)
+    result = check([*history, Operation("C1", Get("x"), 40, 41, True, "never written")])
     assert result.longest_prefix == tuple(history[place] for place in (1, 0, 2, 4, 3, 5, 7, 6, 8))

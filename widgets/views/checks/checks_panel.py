@@ -127,7 +127,7 @@ def linearizability_row(checked: CheckReport) -> InvariantState:
         name = f"{LINEARIZABLE}: {checked.operation_count:,} operations are too many for a pause"
         return {
             "name": name,
-            "about": f"{LINEARIZABILITY} In code, check(history(run), KEY_VALUE) checks them.",
+            "about": f"{LINEARIZABILITY} In code, check(history(run)) checks them.",
             "state": "unknown",
         }
     return {"name": f"{LINEARIZABLE}: on pause", "about": LINEARIZABILITY, "state": "waits"}

@@ -5,7 +5,7 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore.checks.format import counted
-from raftcore.checks.linearizability import KEY_VALUE, Operation, Verdict, check
+from raftcore.checks.linearizability import Operation, Verdict, check
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
@@ -247,7 +247,7 @@ def linearizable(run: Cluster) -> Answer:
     """Operations take effect in the order in which they were called."""
     random = Random(run.scenario.seed)
     wanted = random.choice([Verdict.LINEARIZABLE, Verdict.NOT_LINEARIZABLE])
-    while (result := check(operations := random_history(random), KEY_VALUE)).verdict is not wanted:
+    while (result := check(operations := random_history(random))).verdict is not wanted:
         pass
     order = ", then ".join(map(str, result.longest_prefix))
     return yes_or_no(

@@ -1,0 +1,15 @@
+"""Long random runs with all kinds of faults. Those of a hunt are short and focused."""
+
+from raftcore.cluster.cluster import AnyRules
+from raftcore.custom_rules.rulebook import AnyNode, Rulebook
+from raftcore.fuzz.run_statistics import RunStatistics
+from raftcore.fuzz.runner import run_seed, with_long_timeout
+
+
+def random_runs(seeds: int, rules: AnyRules = None, node: AnyNode = None) -> RunStatistics:
+    """The totals of the runs with the first `seeds` seeds."""
+    book = with_long_timeout(Rulebook.of(rules, node))
+    counts = RunStatistics(bool(book.nodes))
+    for seed in range(seeds):
+        counts.add(seed, run_seed(seed, book))
+    return counts

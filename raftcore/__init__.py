@@ -85,9 +85,10 @@ if TYPE_CHECKING:
     from raftcore.cluster.cluster import Cluster
     from raftcore.consensus.rule_table import Rules
     from raftcore.custom_rules.rulebook import Rulebook
-    from raftcore.recipes import RECIPES, by_hand
+    from raftcore.recipes import RECIPES
     from raftcore.recording import Recording
     from raftcore.server import Server
+    from raftcore.staging import by_hand
     from raftcore.trace.diff import diff
 else:  # a live server needs no simulated cluster, and a cluster no pandas
     __getattr__ = lazy_names(
@@ -98,7 +99,7 @@ else:  # a live server needs no simulated cluster, and a cluster no pandas
             "Rulebook": "raftcore.custom_rules.rulebook",
             "Recording": "raftcore.recording",
             "RECIPES": "raftcore.recipes",
-            "by_hand": "raftcore.recipes",
+            "by_hand": "raftcore.staging",
             "Server": "raftcore.server",
             "diff": "raftcore.trace.diff",
         },

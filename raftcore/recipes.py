@@ -10,29 +10,20 @@ Each is a function that makes its cluster by ordinary actions. tests/test_recipe
 the sentence that it is described with.
 """
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable
 from typing import Literal, TypeAlias
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from raftcore.cluster.cluster import DEFAULTS, Cluster
-from raftcore.consensus.rule_table import Rules
+from raftcore.staging import RECIPE_SEED, led_by_s1
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import SetLink
-from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import AppendEntries
-from raftcore.vocabulary.validation import as_list
-
-SEED = 22
-"""With this seed S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8
-S5 is elected.
-"""
 
 LEAD_MS = 20.0
 """Simulated time before an election timeout: enough to see that it comes."""
@@ -71,13 +62,6 @@ def recipe(
     return add
 
 
-def led_by_s1(size: int = 5, config: Config = DEFAULTS) -> Cluster:
-    """A cluster in which S1 leads term 1."""
-    cluster = Cluster(size, SEED, config)
-    cluster.run_for(350)
-    return cluster
-
-
 def run_to_next_election(cluster: Cluster) -> None:
     """Run until shortly before a follower's election timer runs out.
 
@@ -90,49 +74,6 @@ def run_to_next_election(cluster: Cluster) -> None:
         if server.timer_ms and server.role is Role.FOLLOWER
     ]
     cluster.run_to(min(timers) - LEAD_MS)
-
-
-BY_HAND = Config(
-    election_timeout_ms=(500_000, 900_000),
-    heartbeat_ms=400_000,
-    pre_vote=False,
-    check_quorum=False,
-    leader_guard=False,
-)
-"""Figure 2 of the paper, in which no timer runs out and no heartbeat is sent for several minutes of
-simulated time.
-"""
-
-WAIT_MS = (100_000.0, 100_000.0)
-
-
-def by_hand(
-    logs: Mapping[ServerId, str],
-    senders: Iterable[ServerId] = (),
-    rules: Rules | None = None,
-    entries_per_message: int = 64,
-) -> Cluster:
-    """A cluster in which an election starts only when you let a server time out, and what `senders`
-    send waits until you deliver it.
-
-    logs: as for Cluster, with a log for each server. rules: by default Raft's own.
-    entries_per_message: the most that an AppendEntries has. Raises ConfigError and ServerNotFound.
-    """
-    given: object = logs
-    size, names = len(logs) if isinstance(given, Mapping) else 1, as_list(senders)
-    if names is None:
-        raise ConfigError(
-            f"senders={short_repr(senders)} must be a list of servers, for example ['S1']"
-        )
-    cluster = Cluster(
-        size, 1, replace(BY_HAND, max_entries_per_message=entries_per_message), rules, logs=logs
-    )
-    for sender in names:
-        for target in cluster.server_ids:
-            if target != sender:
-                cluster.set_link(sender, target, delay_ms=WAIT_MS)
-    cluster.run_for(1)  # since a lab lets the time of a new cluster pass up to the first timeout
-    return cluster
 
 
 # ---- elections
@@ -334,7 +275,7 @@ def figure_7() -> Cluster:
     ),
 )
 def figure_8() -> Cluster:
-    cluster = Cluster(5, SEED, logs=FIGURE_8_C)
+    cluster = Cluster(5, RECIPE_SEED, logs=FIGURE_8_C)
     cluster.crash("S1")
     run_to_next_election(cluster)
     return cluster

@@ -14,8 +14,8 @@ from raftcore.checks.linearizability import check
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt
 from raftcore.modelcheck import Bounds, ModelPath
-from raftcore.recipes import by_hand
 from raftcore.recording import Recording
+from raftcore.staging import by_hand
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Append, Set
 from raftcore.vocabulary.errors import (

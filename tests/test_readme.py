@@ -8,9 +8,10 @@ from helpers.paths import ROOT
 from helpers.plain_raft import PlainRaft
 
 from raftcore import Cluster
-from raftcore.course.challenges import CHALLENGES, cluster_with_leader, verify
+from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.course.copy_labs import LABS
 from raftcore.recording.exports import SHIVIZ_PARSER
+from raftcore.staging import cluster_with_leader
 from raftcore.study import LocalProcesses
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")

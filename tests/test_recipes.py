@@ -6,7 +6,8 @@ import pytest
 from helpers.raft_network import terms_of
 
 from raftcore import Cluster, Reason, Role
-from raftcore.recipes import RECIPES, by_hand
+from raftcore.recipes import RECIPES
+from raftcore.staging import by_hand
 from raftcore.vocabulary.events import (
     AppendRefused,
     Applied,

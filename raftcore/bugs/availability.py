@@ -4,13 +4,14 @@
 
 from msgspec.structs import replace
 
-from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
+from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.bugs.sessions import lose_reply
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.extensions.reads import has_lost_majority
 from raftcore.consensus.replication import answer_client_request
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.staging import MANUAL_ELECTIONS, elect, settle
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Get, ReadMode, Result
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry

@@ -4,12 +4,13 @@ from collections.abc import Set as AbstractSet
 
 from msgspec.structs import replace
 
-from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
+from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import pre_vote
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.staging import MANUAL_ELECTIONS, elect, settle
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
 from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.membership import Configuration

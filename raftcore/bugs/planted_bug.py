@@ -15,24 +15,8 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, hunt
-from raftcore.vocabulary.basic_types import LEADER, ServerId
+from raftcore.staging import MANUAL_ELECTIONS
 from raftcore.vocabulary.config import Config
-
-MANUAL_ELECTIONS = Config(
-    election_timeout_ms=(10_000.0, 20_000.0),
-    heartbeat_ms=100.0,
-    delay_ms=(10.0, 10.0),
-    pre_vote=False,
-    check_quorum=False,
-    leader_guard=False,
-    snapshot_every=0,
-    client_sessions=False,
-    client_retry_ms=60_000.0,
-)
-"""Figure 2 without extensions, on links with equal delays.
-
-The timeouts are so long that only explicit ones start elections.
-"""
 
 
 class PlantedBug(Struct, frozen=True, kw_only=True):
@@ -106,26 +90,3 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     def fixed(self) -> "PlantedBug":
         """This bug's trigger with correct rules. It exposes nothing."""
         return replace(self, rules=Rules())
-
-
-# ---- steps of triggers
-
-
-ROUND_TRIP_MS = 25
-"""Time for a message, a sync and the reply, with MANUAL_ELECTIONS."""
-
-
-def elect(cluster: Cluster, name: ServerId) -> None:
-    """Let a server campaign until it leads, at most twice, since others may already be in its first
-    new term.
-    """
-    for _ in range(2):
-        server = cluster.view.servers[name]
-        if server.alive and server.role is not LEADER:
-            cluster.time_out(name)
-            cluster.run_for(ROUND_TRIP_MS)
-
-
-def settle(cluster: Cluster) -> None:
-    """Run until all messages are delivered, and a heartbeat has spread the commit index."""
-    cluster.run_for(250)

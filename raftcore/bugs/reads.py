@@ -7,7 +7,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
+from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import reads, stickiness, transfer
@@ -16,6 +16,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
+from raftcore.staging import MANUAL_ELECTIONS, elect, settle
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
 from raftcore.vocabulary.messages import (

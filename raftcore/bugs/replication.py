@@ -2,11 +2,12 @@
 
 from msgspec.structs import replace
 
-from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, ROUND_TRIP_MS, PlantedBug, elect, settle
+from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus import replication
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.staging import MANUAL_ELECTIONS, ROUND_TRIP_MS, elect, settle
 from raftcore.vocabulary.basic_types import SNAPSHOT
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.quorum import quorum_index

@@ -2,11 +2,12 @@
 
 from msgspec.structs import replace
 
-from raftcore.bugs.planted_bug import MANUAL_ELECTIONS, PlantedBug, elect, settle
+from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.extensions import snapshots
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.staging import MANUAL_ELECTIONS, elect, settle
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 

@@ -3,11 +3,12 @@
 from collections.abc import Callable
 from typing import ClassVar
 
-from raftcore.bugs.planted_bug import ROUND_TRIP_MS, PlantedBug, elect, settle
+from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.node_io import Ready
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
+from raftcore.staging import ROUND_TRIP_MS, elect, settle
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog, describe_damage
 from raftcore.storage.wal_format import Recovered, read_records

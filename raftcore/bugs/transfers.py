@@ -2,11 +2,12 @@
 
 from typing import Any
 
-from raftcore.bugs.planted_bug import PlantedBug, elect, settle
+from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.node_io import Ready, Stimulus
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
+from raftcore.staging import elect, settle
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.events import TransferEnded, TransferStarted
 from raftcore.vocabulary.messages import ClientReply, ClientRequest

@@ -5,23 +5,18 @@ CHALLENGES, QUESTIONS and EXERCISES list what there is. `grade` gives points for
 `load_raft` reads from a file. The other names serve to write new ones.
 """
 
-from raftcore.course.challenges import (
-    CHALLENGES,
-    ChallengeSpec,
-    cluster_with_leader,
-    verify,
-    with_logs,
-)
+from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report, grade, student_seed
 from raftcore.course.grading.exercise import PLAIN
 from raftcore.course.predictions import QUESTIONS, Prediction, score
 from raftcore.course.predictions.answers import Answer, Number
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import crash_some, leader_of, led_cluster
+from raftcore.course.predictions.situations import crash_some, leader_of
 from raftcore.course.project import grade_part as grade_project
 from raftcore.course.project import load_raft
 from raftcore.course.tutorial_raft import Tutorial
+from raftcore.staging import cluster_with_leader, led_cluster, with_logs
 
 __all__ = [
     "CHALLENGES",

@@ -34,6 +34,7 @@ FIGURE_7: Mapping[ServerId, str] = {
 }
 """The paper's Figure 7: S1 is the leader of term 8, and S2 to S7 are its followers (a) to (f)."""
 
+FIGURE_8_A: Mapping[ServerId, str] = {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1"}
 FIGURE_8_B: Mapping[ServerId, str] = {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1 3"}
 FIGURE_8_C: Mapping[ServerId, str] = {
     "S1": "1 2 4",
@@ -42,7 +43,7 @@ FIGURE_8_C: Mapping[ServerId, str] = {
     "S4": "1",
     "S5": "1 3",
 }
-"""Figure 8, at the times (b) and (c)."""
+"""Figure 8, at the times (a), (b) and (c)."""
 
 
 def log_of(terms: str) -> tuple[Entry, ...]:

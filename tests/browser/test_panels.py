@@ -21,7 +21,7 @@ lab = Lab(cluster)
 cluster.submit("C1", Get("x", ReadMode.READ_INDEX))
 lab"""
 LONG_LOG = """
-from raftcore.recipes import by_hand
+from raftcore.staging import by_hand
 from widgets import Lab
 Lab(by_hand({"S1": "1 " * 30, "S2": "", "S3": ""}), playing=False)
 """

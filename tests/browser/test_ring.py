@@ -6,7 +6,7 @@ from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, server
 
-BY_HAND = """from raftcore.recipes import by_hand
+BY_HAND = """from raftcore.staging import by_hand
 from widgets import Lab
 cluster = by_hand({f"S{number}": "1" for number in range(1, 6)}, senders=["S1"])
 for _ in range(2):

@@ -7,10 +7,10 @@ from helpers.paths import ROOT
 
 from raftcore import Cluster, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
-from raftcore.bugs.planted_bug import MANUAL_ELECTIONS
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.runner import run_seed
+from raftcore.staging import MANUAL_ELECTIONS
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConditionNotReached
 

@@ -1,9 +1,6 @@
-"""Faults of links and disks in a few words, and the groups that cut links leave."""
-
-from collections.abc import Container, Sequence
+"""Faults of links and disks in a few words."""
 
 from raftcore.checks.format import counted
-from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
 from widgets.text.format import span
@@ -42,27 +39,3 @@ def disk_fault_texts(disk: DiskState | None, healthy_sync_ms: float) -> list[str
             f"holds {counted(disk.capacity_bytes, 'byte')}" if disk.capacity_bytes else "full"
         )
     return faults + ["loses writes"] * disk.loses_writes + ["can't be read"] * disk.reads_fail
-
-
-def connected_groups(
-    servers: Sequence[ServerId], cuts: Container[tuple[Address, Address]]
-) -> list[list[ServerId]]:
-    """The servers in groups between which every link is cut in both directions.
-
-    >>> connected_groups(
-    ...     ["S1", "S2", "S3"], {("S1", "S2"), ("S2", "S1"), ("S3", "S2"), ("S2", "S3")}
-    ... )
-    [['S1', 'S3'], ['S2']]
-    """
-    groups: list[list[ServerId]] = []
-    for server in servers:
-        linked = [
-            group
-            for group in groups
-            if any((server, other) not in cuts or (other, server) not in cuts for other in group)
-        ]
-        groups = [
-            *(group for group in groups if group not in linked),
-            [*(other for group in linked for other in group), server],
-        ]
-    return sorted(sorted(group, key=servers.index) for group in groups)

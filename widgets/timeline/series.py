@@ -15,6 +15,7 @@ from typing import Any, TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.checks.explain.connectivity import connected_groups
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, Role, ServerId, Term
 from raftcore.vocabulary.commands import Command
@@ -45,7 +46,7 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.link_state import Link
 from widgets.text.commands import command_text, outcome_text
-from widgets.text.faults import CUT, connected_groups, disk_fault_texts, link_fault_texts
+from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
 from widgets.timeline.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
 
 Direction: TypeAlias = tuple[Address, Address]

@@ -1,11 +1,11 @@
 """Which servers run and reach each other, and clauses that say so of several servers."""
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Container, Iterable, Sequence
 from itertools import groupby
 
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import groups_without_majority, is_quorum, majority
 
@@ -137,3 +137,27 @@ def majority_needed(configuration: Configuration) -> str:
     return " and ".join(
         f"{count} ({' '.join(voters)})" for count, voters in zip(counts, groups, strict=True)
     )
+
+
+def connected_groups(
+    servers: Sequence[ServerId], cuts: Container[tuple[Address, Address]]
+) -> list[list[ServerId]]:
+    """The servers in groups between which every link is cut in both directions.
+
+    >>> connected_groups(
+    ...     ["S1", "S2", "S3"], {("S1", "S2"), ("S2", "S1"), ("S3", "S2"), ("S2", "S3")}
+    ... )
+    [['S1', 'S3'], ['S2']]
+    """
+    groups: list[list[ServerId]] = []
+    for server in servers:
+        linked = [
+            group
+            for group in groups
+            if any((server, other) not in cuts or (other, server) not in cuts for other in group)
+        ]
+        groups = [
+            *(group for group in groups if group not in linked),
+            [*(other for group in linked for other in group), server],
+        ]
+    return sorted(sorted(group, key=servers.index) for group in groups)

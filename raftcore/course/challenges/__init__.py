@@ -11,7 +11,6 @@ verify(cluster, challenge.name).points
 from raftcore.course.challenges.attempt import Judgement
 from raftcore.course.challenges.catalogue import CHALLENGES, find_challenge
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed
-from raftcore.course.challenges.starts import cluster_with_leader, with_logs
 from raftcore.course.challenges.verify import verify
 
 __all__ = [
@@ -19,8 +18,6 @@ __all__ = [
     "ChallengeSpec",
     "GoalMissed",
     "Judgement",
-    "cluster_with_leader",
     "find_challenge",
     "verify",
-    "with_logs",
 ]

@@ -2,7 +2,7 @@
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
-from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     ChangeMembership,

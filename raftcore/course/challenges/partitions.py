@@ -4,7 +4,7 @@ from itertools import combinations
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
-from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Heal, Isolate, Partition, SetLink, Submit
 from raftcore.vocabulary.basic_types import LEADER, ServerId

@@ -5,7 +5,7 @@ server answers).
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.judges import judge_lost_write
-from raftcore.course.challenges.starts import cluster_with_leader
+from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, FlipBit, Restart, SetDisk, Submit
 from raftcore.vocabulary.config import Config

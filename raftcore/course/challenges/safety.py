@@ -8,8 +8,8 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import judge_lost_write, removed_entries
-from raftcore.course.challenges.starts import NO_TIMEOUTS, cluster_with_leader, with_logs
 from raftcore.course.challenges.wrong_rules import vote_for_all, vote_for_any_log
+from raftcore.staging import NO_TIMEOUTS, cluster_with_leader, with_logs
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     Crash,
@@ -23,7 +23,7 @@ from raftcore.vocabulary.actions import (
 )
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.events import Committed, EntriesAppended, LogTruncated, RoleChanged
-from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B, FIGURE_8_C
+from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_A, FIGURE_8_B, FIGURE_8_C
 from raftcore.vocabulary.quorum import is_quorum
 
 ONE_BY_ONE = replace(NO_TIMEOUTS, max_entries_per_message=1, delay_ms=(10.0, 10.0))
@@ -197,9 +197,7 @@ SAFETY = (
             "S1 and S2 have an entry of term 2. Bring it to a third server, "
             "and then have it replaced, as in Figure 8."
         ),
-        start=lambda seed: with_logs(
-            seed, {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1"}, ONE_BY_ONE
-        ),
+        start=lambda seed: with_logs(seed, FIGURE_8_A, ONE_BY_ONE),
         allowed=(TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=14,
         par=6,

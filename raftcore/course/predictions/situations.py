@@ -1,6 +1,6 @@
 """Situations that questions start from, made from a seed, and what questions do in their runs."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 from random import Random
 
 from raftcore.checks.explain import why_no_leader
@@ -9,7 +9,6 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, Term
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import Committed
 from raftcore.vocabulary.quorum import groups_without_majority, majority
@@ -20,18 +19,6 @@ SETTLED_MS = 1_500.0
 
 class UnsuitableRun(ControlError):
     """A question needs another situation; the sentence says which."""
-
-
-def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGURE_2) -> Cluster:
-    """A cluster of one of these sizes in which a leader has committed a few commands."""
-    # not the numbers that a caller draws from its own Random(seed)
-    random = Random(f"led cluster {seed}")
-    cluster = Cluster(random.choice(tuple(sizes)), seed, config)
-    cluster.run_until(lambda view: view.leader is not None)
-    for number in range(random.randint(1, 3)):
-        cluster.client("C1").set("xyz"[number], str(random.randint(1, 9)))
-    cluster.run_for(2 * config.heartbeat_ms)
-    return cluster
 
 
 def leader_of(run: Cluster) -> ServerView:

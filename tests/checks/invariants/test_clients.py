@@ -7,7 +7,7 @@ from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.bugs.planted_bug import elect, settle
+from raftcore.staging import elect, settle
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import TimeOut

@@ -8,7 +8,7 @@ import pytest
 from helpers.prediction_seeds import SEEDS
 
 from raftcore.course.predictions import Prediction
-from raftcore.course.predictions.bank.partitions import connected_groups
+from raftcore.course.predictions.bank.partitions import running_groups
 from raftcore.course.predictions.bank.persistence import SLOW_MS
 from raftcore.course.predictions.bank.safety import holders, majority_index
 from raftcore.trace.view import ClusterView, ServerView
@@ -128,7 +128,7 @@ RIGHT: dict[str, Callable[[ClusterView], object]] = {
         1
         + any(
             is_majority(view, len(group)) and view.leader not in group
-            for group in connected_groups(view)
+            for group in running_groups(view)
         )
     ),
     "How many entries will the log have after three more reads?": lambda view: (

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.checks.explain import why_no_leader
-from raftcore.course.challenges.starts import NO_TIMEOUTS, with_logs
+from raftcore.staging import NO_TIMEOUTS, with_logs
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import TransferStarted

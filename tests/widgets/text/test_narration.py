@@ -9,7 +9,7 @@ from helpers.narration_claims import CLAIMS, claims_of, is_true
 from helpers.recorded_runs import every_run, run_of
 
 from raftcore import Cluster, Config
-from raftcore.recipes import by_hand
+from raftcore.staging import by_hand
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
 from widgets.text.narration import BEGINNING, SENTENCES, Narration, narrate

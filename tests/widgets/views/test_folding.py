@@ -5,7 +5,7 @@ from helpers.drawn_views import sent
 from helpers.view_builders import cluster_view, server
 
 from raftcore import Cluster
-from raftcore.recipes import by_hand
+from raftcore.staging import by_hand
 from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.messages import RequestVoteReply
 from widgets.play.frame import Frame

@@ -7,7 +7,7 @@ from raftcore import Cluster
 from raftcore._support.persistent_map import Map
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
-from raftcore.recipes import by_hand
+from raftcore.staging import by_hand
 from raftcore.trace.view import ClusterView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import FollowerState, Role
 from raftcore.vocabulary.commands import OpenSession, Set

@@ -6,7 +6,7 @@ import pytest
 
 from raftcore import FIGURE_2, Cluster
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.recipes import by_hand
+from raftcore.staging import by_hand
 from widgets import Lab
 from widgets.play.branch import Branch
 from widgets.play.frame import LabState

@@ -3,7 +3,7 @@
 from helpers.drawn_views import draw_ring
 
 from raftcore import Cluster
-from raftcore.recipes import by_hand
+from raftcore.staging import by_hand
 from widgets.views.ring.ring_svg import ring_svg
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from raftcore.recipes import WAIT_MS
+from raftcore.staging import WAIT_MS
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Role
 from widgets.text.commands import action_text, command_text, timing_text

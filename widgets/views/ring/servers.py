@@ -1,12 +1,13 @@
 """The states of the ring's servers, and the membership."""
 
+from raftcore.checks.explain.connectivity import connected_groups
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import RequestVoteReply
 from widgets.text.cluster_status import can_commit
-from widgets.text.faults import connected_groups, disk_fault_texts
+from widgets.text.faults import disk_fault_texts
 from widgets.text.quorums import Quorum, current_quorums, quorums, tally
 from widgets.views.ring.state import (
     DiskState,

@@ -14,8 +14,8 @@ from raftcore.course.predictions.situations import (
     free_client,
     latest_leader,
     leader_of,
-    led_cluster,
 )
+from raftcore.staging import led_cluster
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import FIGURE_2, Config

@@ -12,12 +12,12 @@ from raftcore.course.predictions.situations import (
     campaigning,
     crash_some,
     elect_next,
-    led_cluster,
     require_no_leader,
     running,
     set_order,
     timers_text,
 )
+from raftcore.staging import led_cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.config import FIGURE_2

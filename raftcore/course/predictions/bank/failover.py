@@ -16,13 +16,13 @@ from raftcore.course.predictions.situations import (
     free_client,
     latest_leader,
     leader_of,
-    led_cluster,
     random_logs,
     require_no_leader,
     running,
     set_order,
     timers_text,
 )
+from raftcore.staging import led_cluster
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import FIGURE_2

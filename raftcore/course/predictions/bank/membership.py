@@ -11,9 +11,9 @@ from raftcore.course.predictions.situations import (
     UnsuitableRun,
     commit_command,
     leader_of,
-    led_cluster,
     running,
 )
+from raftcore.staging import led_cluster
 from raftcore.vocabulary.actions import ChangeMembership
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.events import (

@@ -4,6 +4,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from raftcore.checks.explain.connectivity import connected_groups
 from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
@@ -15,9 +16,9 @@ from raftcore.course.predictions.situations import (
     free_client,
     latest_leader,
     leader_of,
-    led_cluster,
     running,
 )
+from raftcore.staging import led_cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.commands import Set
@@ -38,26 +39,16 @@ def partitioned(seed: int) -> Cluster:
     return cluster
 
 
-def connected_groups(view: ClusterView) -> list[list[ServerId]]:
-    """The running servers, in groups that can communicate."""
-    groups: list[list[ServerId]] = []
-    for name in running(view):
-        linked = [
-            group
-            for group in groups
-            if any(
-                (one, name) not in view.cut_ms and (name, one) not in view.cut_ms for one in group
-            )
-        ]
-        groups = [group for group in groups if group not in linked]
-        groups.append(sorted([name, *(one for group in linked for one in group)]))
-    return sorted(groups)
+def running_groups(view: ClusterView) -> list[list[ServerId]]:
+    """The running servers, in groups that can communicate in both directions."""
+    cuts = {*view.cut_ms, *((target, source) for source, target in view.cut_ms)}
+    return connected_groups(sorted(running(view)), cuts)
 
 
 @question("Which group of servers can still commit commands?", lab=4, start=partitioned)
 def working_group(run: Cluster) -> Answer:
     """The group with the leader does, or every group does."""
-    groups = connected_groups(run.view)
+    groups = running_groups(run.view)
     if len(groups) < 2:
         raise UnsuitableRun(
             "all running servers can communicate; split them first: cluster.partition(…)"
@@ -146,7 +137,7 @@ def command_for_old_leader(run: Cluster) -> Answer:
     )
     if first is None or not view.servers[first].alive:
         raise UnsuitableRun("this question needs a cluster whose first leader still runs")
-    group = next(group for group in connected_groups(view) if first in group)
+    group = next(group for group in running_groups(view) if first in group)
     begin = len(run.trace)
     run.submit(free_client(view), command, through=first)
     run.run_for(200)
@@ -295,7 +286,7 @@ def late_commitment(run: Cluster) -> Answer:
     old, new = leaders[0], leaders[-1]
     reached = join_with_and(
         name
-        for group in connected_groups(run.view)
+        for group in running_groups(run.view)
         if old.id in group
         for name in group
         if name != old.id

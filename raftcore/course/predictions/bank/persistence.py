@@ -12,10 +12,10 @@ from raftcore.course.predictions.situations import (
     commit_command,
     latest_leader,
     leader_of,
-    led_cluster,
     running,
     set_order,
 )
+from raftcore.staging import led_cluster
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import Applied, MessageDelivered, MessageSent, Synced

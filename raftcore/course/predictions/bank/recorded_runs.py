@@ -14,11 +14,11 @@ from raftcore.course.predictions.situations import (
     crash_some,
     free_client,
     leader_of,
-    led_cluster,
     require_no_leader,
     running,
     timers_text,
 )
+from raftcore.staging import led_cluster
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply

@@ -14,12 +14,12 @@ from raftcore.course.predictions.situations import (
     electable,
     latest_leader,
     leader_of,
-    led_cluster,
     random_logs,
     require_no_leader,
     running,
     set_order,
 )
+from raftcore.staging import led_cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import FIGURE_2

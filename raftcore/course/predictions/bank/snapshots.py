@@ -6,13 +6,8 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.bank.safety import can_win
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import (
-    UnsuitableRun,
-    leader_of,
-    led_cluster,
-    running,
-    set_order,
-)
+from raftcore.course.predictions.situations import UnsuitableRun, leader_of, running, set_order
+from raftcore.staging import led_cluster
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 

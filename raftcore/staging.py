@@ -1,0 +1,157 @@
+"""Sets up the clusters from which recipes, challenges, questions and planted bugs start.
+
+The labs describe these runs down to the millisecond and the winner of an election, so a change of
+one step here can make their texts false.
+"""
+
+from collections.abc import Collection, Iterable, Mapping
+from random import Random
+
+from msgspec.structs import replace
+
+from raftcore.cluster.cluster import DEFAULTS, Cluster
+from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.vocabulary.basic_types import LEADER, ServerId
+from raftcore.vocabulary.config import FIGURE_2, Config
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.validation import as_list
+
+RECIPE_SEED = 22
+"""With this seed S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8
+S5 is elected.
+"""
+
+NO_TIMEOUTS = replace(FIGURE_2, election_timeout_ms=(600_000.0, 600_000.0))
+"""Figure 2, and no election timer runs out within a challenge: only a person starts elections."""
+
+BY_HAND = Config(
+    election_timeout_ms=(500_000, 900_000),
+    heartbeat_ms=400_000,
+    pre_vote=False,
+    check_quorum=False,
+    leader_guard=False,
+)
+"""Figure 2 of the paper, in which no timer runs out and no heartbeat is sent for several minutes of
+simulated time.
+"""
+
+WAIT_MS = (100_000.0, 100_000.0)
+
+MANUAL_ELECTIONS = Config(
+    election_timeout_ms=(10_000.0, 20_000.0),
+    heartbeat_ms=100.0,
+    delay_ms=(10.0, 10.0),
+    pre_vote=False,
+    check_quorum=False,
+    leader_guard=False,
+    snapshot_every=0,
+    client_sessions=False,
+    client_retry_ms=60_000.0,
+)
+"""Figure 2 without extensions, on links with equal delays.
+
+The timeouts are so long that only explicit ones start elections.
+"""
+
+ROUND_TRIP_MS = 25
+"""Time for a message, a sync and the reply, with MANUAL_ELECTIONS."""
+
+
+def cluster_with_leader(
+    seed: int,
+    size: int = 5,
+    config: Config = DEFAULTS,
+    rules: Rules | Rulebook | None = None,
+    clients: int = 0,
+) -> Cluster:
+    """A cluster with a leader.
+
+    The seed decides which one. Each of the `clients` has set x to 0, so it has a session.
+    """
+    cluster = Cluster(size, seed, config, rules)
+    chosen, (first_ms, last_ms) = f"S{cluster.scenario.seed % size + 1}", config.election_timeout_ms
+    cluster.set_timers(
+        {name: min(first_ms, 800.0) if name == chosen else last_ms for name in cluster.server_ids}
+    )
+    cluster.run_until(
+        lambda view: view.leader and len(view.followers_of(view.servers[view.leader])) == size
+    )
+    for number in range(1, clients + 1):
+        cluster.client(f"C{number}").set("x", "0")
+    cluster.run_for(2 * config.heartbeat_ms)  # all know what is committed
+    return cluster
+
+
+def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGURE_2) -> Cluster:
+    """A cluster of one of these sizes in which a leader has committed a few commands."""
+    # not the numbers that a caller draws from its own Random(seed)
+    random = Random(f"led cluster {seed}")
+    cluster = Cluster(random.choice(tuple(sizes)), seed, config)
+    cluster.run_until(lambda view: view.leader is not None)
+    for number in range(random.randint(1, 3)):
+        cluster.client("C1").set("xyz"[number], str(random.randint(1, 9)))
+    cluster.run_for(2 * config.heartbeat_ms)
+    return cluster
+
+
+def led_by_s1(size: int = 5, config: Config = DEFAULTS) -> Cluster:
+    """A cluster in which S1 leads term 1."""
+    cluster = Cluster(size, RECIPE_SEED, config)
+    cluster.run_for(350)
+    return cluster
+
+
+def with_logs(
+    seed: int, logs: Mapping[ServerId, str], config: Config, rules: Rules | None = None
+) -> Cluster:
+    """A cluster whose servers have just started with these logs."""
+    cluster = Cluster(len(logs), seed, config, rules, logs=logs)
+    cluster.run_for(1)
+    return cluster
+
+
+def by_hand(
+    logs: Mapping[ServerId, str],
+    senders: Iterable[ServerId] = (),
+    rules: Rules | None = None,
+    entries_per_message: int = 64,
+) -> Cluster:
+    """A cluster in which an election starts only when you let a server time out, and what `senders`
+    send waits until you deliver it.
+
+    logs: as for Cluster, with a log for each server. rules: by default Raft's own.
+    entries_per_message: the most that an AppendEntries has. Raises ConfigError and ServerNotFound.
+    """
+    given: object = logs
+    size, names = len(logs) if isinstance(given, Mapping) else 1, as_list(senders)
+    if names is None:
+        raise ConfigError(
+            f"senders={short_repr(senders)} must be a list of servers, for example ['S1']"
+        )
+    cluster = Cluster(
+        size, 1, replace(BY_HAND, max_entries_per_message=entries_per_message), rules, logs=logs
+    )
+    for sender in names:
+        for target in cluster.server_ids:
+            if target != sender:
+                cluster.set_link(sender, target, delay_ms=WAIT_MS)
+    cluster.run_for(1)  # since a lab lets the time of a new cluster pass up to the first timeout
+    return cluster
+
+
+def elect(cluster: Cluster, name: ServerId) -> None:
+    """Let a server campaign until it leads, at most twice, since others may already be in its first
+    new term.
+    """
+    for _ in range(2):
+        server = cluster.view.servers[name]
+        if server.alive and server.role is not LEADER:
+            cluster.time_out(name)
+            cluster.run_for(ROUND_TRIP_MS)
+
+
+def settle(cluster: Cluster) -> None:
+    """Run until all messages are delivered, and a heartbeat has spread the commit index."""
+    cluster.run_for(250)

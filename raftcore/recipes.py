@@ -152,8 +152,8 @@ def pre_vote() -> Cluster:
     "Partitions",
     "Minority leader",
     (
-        "S1 still leads term 1, and the majority has elected another leader. "
-        "Only that one can commit what a client sends (§5.3)."
+        "S1 still leads term 1, and the majority has elected another leader. Only the new leader "
+        "can commit what a client sends (§5.3)."
     ),
 )
 def minority_leader() -> Cluster:
@@ -188,8 +188,8 @@ def one_way_partition() -> Cluster:
     "Partitions",
     "Flapping link",
     (
-        "Only the link between S1 and S2 fails, again and again. "
-        "Without pre-vote that deposes one leader after another (thesis 9.6)."
+        "Only the link between S1 and S2 fails, repeatedly. Without pre-vote that deposes one "
+        "leader after another (thesis 9.6)."
     ),
 )
 def flapping_link() -> Cluster:
@@ -256,8 +256,8 @@ def slow_follower() -> Cluster:
     "Replication",
     "Figure 7",
     (
-        "S1 is about to lead. It makes all other logs, those of the followers (a) to (f), "
-        "equal to its own (§5.3)."
+        "S1 is about to lead. It makes all other logs, those of the followers (a) to (f), match "
+        "its own (§5.3)."
     ),
 )
 def figure_7() -> Cluster:
@@ -302,7 +302,7 @@ def snapshot_for_a_follower() -> Cluster:
     "Clients",
     "Lost answer",
     (
-        "The answer to “APPEND x b” was lost, so C1 sends it again. The servers know it, "
+        "The answer to “APPEND x b” was lost, so C1 sends it again. The servers recognise it, "
         "and apply it once (§8)."
     ),
 )
@@ -403,7 +403,7 @@ def power_failure() -> Cluster:
     "Disks",
     "Disk that loses writes",
     (
-        "S2 and S3 lost x = 1 at a power failure, though their disks had reported it as written. "
+        "S2 and S3 lost x = 1 in a power failure, though their disks had reported it as written. "
         "They elect a leader without it (Figure 2)."
     ),
 )

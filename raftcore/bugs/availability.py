@@ -162,8 +162,8 @@ AVAILABILITY = (
         number="43",
         name="Retry never answered",
         description=(
-            "A leader ignores a retry of a command that it has just appended, "
-            "also if its reply was lost."
+            "A leader ignores a retry of a command that it has just appended, even if its reply "
+            "was lost."
         ),
         property="Answered",
         seen_in="tests of this project",
@@ -175,7 +175,8 @@ AVAILABILITY = (
         number="44",
         name="Reads wait for a write",
         description=(
-            "A new leader appends no no-op, so it answers reads only after some client has written."
+            "A new leader does not append a no-op, so it answers reads only after some client "
+            "has written."
         ),
         property="Answered",
         seen_in="tests of this project",

@@ -226,7 +226,7 @@ ELECTIONS = (
     PlantedBug(
         number="23",
         name="No leader guard",
-        description="A server votes for candidates although it hears from a leader.",
+        description="A server votes for candidates even while it is hearing from a leader.",
         property="Convergence",
         seen_in="logcabin#56",
         rules=Rules(hears_leader=never_hear_leader),

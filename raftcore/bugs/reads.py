@@ -397,8 +397,8 @@ READS = (
         number="27c",
         name="Leader guard ends with the term",
         description=(
-            "A server that has entered a later term votes in it, "
-            "although it has just heard the leader of the earlier term."
+            "A server that has entered a later term votes in it, although it has just heard from "
+            "the leader of the earlier term."
         ),
         property="Linearizability",
         seen_in="this project",
@@ -423,7 +423,7 @@ READS = (
         number="28",
         name="Stale TimeoutNow obeyed",
         description=(
-            "A server obeys a TimeoutNow of an earlier term, or of a transfer that was given up."
+            "A server obeys a TimeoutNow of an earlier term, or of a transfer that was abandoned."
         ),
         property="Linearizability",
         seen_in="openraft#2088",

@@ -247,8 +247,8 @@ REPLICATION = (
         number="5",
         name="Every AppendEntries truncates",
         description=(
-            "A follower truncates its log after the last entry of every AppendEntries, "
-            "also of heartbeats."
+            "A follower truncates its log after the last entry of every AppendEntries, including "
+            "heartbeats."
         ),
         property="Leader Completeness",
         seen_in="willemt/raft#37",

@@ -334,7 +334,7 @@ STORAGE = (
     PlantedBug(
         number="2",
         name="Vote sent before it is durable",
-        description="A server grants its vote before its term and vote are on the disk.",
+        description="A server grants its vote before its term and vote are on disk.",
         property="Vote Once",
         seen_in="PySyncObj#84",
         rules=Rulebook(server=VotesBeforeSync),
@@ -343,7 +343,7 @@ STORAGE = (
     PlantedBug(
         number="13",
         name="Entries acknowledged before they are durable",
-        description="A follower acknowledges entries before they are on the disk.",
+        description="A follower acknowledges entries before they are on disk.",
         property="Committed Is Durable",
         seen_in="etcd#8144",
         rules=Rulebook(server=AcknowledgesBeforeSync),
@@ -404,8 +404,7 @@ STORAGE = (
         number="40",
         name="Recovered log not synced",
         description=(
-            "A restarted server acknowledges the entries that it has read before it "
-            "has synced them."
+            "A restarted server acknowledges the entries it has read without syncing them first."
         ),
         property="Committed Is Durable",
         seen_in="PostgreSQL's start-up",

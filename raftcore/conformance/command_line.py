@@ -26,15 +26,22 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
     command = commands.add_parser("test", help="test your own Raft, a Python class or a program")
     command.set_defaults(run=run)
     node, add = command.add_mutually_exclusive_group(required=True), command.add_argument
-    node.add_argument("--node", metavar="MODULE:CLASS", help="a Node; also FILE.py:CLASS")
+    node.add_argument(
+        "--node", metavar="MODULE:CLASS", help="a Node subclass; FILE.py:CLASS works too"
+    )
     node.add_argument("--program", metavar="COMMAND", help="a program, such as ./raft")
-    add("--pre-vote", action="store_true", help="the program knows PreVote")
+    add("--pre-vote", action="store_true", help="the program supports PreVote")
     parts = f"parts or scenarios (all: {', '.join(PARTS)})"
     add("--only", nargs="+", default=PARTS, metavar="NAME", help=parts)
-    add("--seed", type=int, default=1, help="of each scenario and of the first random run (1)")
+    add(
+        "--seed",
+        type=int,
+        default=1,
+        help="seed for each scenario and for the first random run (1)",
+    )
     add("--runs", type=int, default=RUNS, metavar="N", help=f"number of random runs ({RUNS})")
     add("--cores", type=int, metavar="N", help="worker processes (all cores)")
-    pages = "where the pages that replay failures go (raft-failures)"
+    pages = "folder for the pages that replay failures (raft-failures)"
     add("--pages", type=Path, default="raft-failures", metavar="FOLDER", help=pages)
     add("--junit", type=Path, metavar="FILE", help="write the results as JUnit XML")
 
@@ -78,7 +85,9 @@ def load_node(name: str) -> NodeType:
             raise ConfigError(f"--node {name}: there is no file {file}")
         module = file.stem
         if "." in module:
-            raise ConfigError(f"--node {name}: rename the file, since a module's name has no dot")
+            raise ConfigError(
+                f"--node {name}: rename the file, since a module name can't contain a dot"
+            )
         sys.path.insert(0, str(file.parent))  # as for a script, which may import its neighbours
     try:
         node: NodeType = getattr(import_module(module), attribute)
@@ -103,7 +112,7 @@ def _table(results: Sequence[ScenarioResult]) -> Iterator[str]:
         rest = f"; {len(not_run)} {not_run[0].sentence}" if not_run else ""
         yield f"{part}: {sum(it.passed for it in own)} of {len(own)} passed{rest}"
         if part == RANDOM and (failed := [it for it in own if it.was_run and not it.passed]):
-            yield f"  FAILED with the seeds {', '.join(str(it.seed) for it in failed)}"
+            yield f"  FAILED with seeds {', '.join(str(it.seed) for it in failed)}"
         for it in own:
             if it.was_run and part != RANDOM:
                 like = f" (like {it.like})" if it.like else ""

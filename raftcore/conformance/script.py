@@ -123,7 +123,7 @@ class Script:
 
     def expect_any_leader(self, among: Group) -> None:
         """Expect one of these servers to win an election, even if it does not stay."""
-        sentence = f"none of {', '.join(among)} has become leader, although they are a majority"
+        sentence = f"none of {', '.join(among)} has become leader, although they form a majority"
         self._wait(NO_LEADER, lambda view: "" if _latest_leader(among, view) else sentence)
 
     def expect_leader_stays(self, duration_ms: float) -> None:
@@ -162,8 +162,8 @@ class Script:
                 return ""
             leader = view.latest_leader
             return "a client still has no answer, although a majority is connected: " + (
-                f"the log of the leader {leader.id} ends at index {leader.log.last_index}, and it "
-                f"has committed up to {leader.commit_index} and applied up to {leader.last_applied}"
+                f"the log of leader {leader.id} ends at index {leader.log.last_index}, and it has "
+                f"committed up to {leader.commit_index} and applied up to {leader.last_applied}"
                 if leader
                 else "no server leads"
             )
@@ -182,7 +182,7 @@ class Script:
         """Expect at most so many messages between servers, apart from the first `before`."""
         if (sent := self.cluster.totals.messages - before) > limit:
             raise node_error(
-                f"the servers sent {sent:,} messages {when}, and the limit is {limit:,.0f}",
+                f"the servers sent {sent:,} messages {when}, but the limit is {limit:,.0f}",
                 TOO_MANY_MESSAGES,
             )
 
@@ -195,7 +195,7 @@ class Script:
         )
         if sent > limit:
             raise node_error(
-                f"the servers sent {sent:,} bytes {when}, and the limit is {limit:,}; a follower "
+                f"the servers sent {sent:,} bytes {when}, but the limit is {limit:,}; a follower "
                 "needs only the entries from its nextIndex on (§5.3)",
                 TOO_MANY_BYTES,
             )

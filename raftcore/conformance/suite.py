@@ -145,8 +145,8 @@ def _jobs(only: object, seed: object, runs: object) -> list[_Job]:
     for name in names:
         if not isinstance(name, str) or name not in (*PARTS, *SCENARIOS):
             raise ConfigError(
-                f"{short_repr(name)} is no part and no scenario; the parts are {', '.join(PARTS)}, "
-                f"and the scenarios {', '.join(SCENARIOS)}"
+                f"{short_repr(name)} is neither a part nor a scenario; the parts are "
+                f"{', '.join(PARTS)}, and the scenarios are {', '.join(SCENARIOS)}"
             )
     first, count = as_int(seed), as_int(runs)
     if first is None:
@@ -227,7 +227,7 @@ def _results(
         results[place] = replace(result, like=first.get(kind, ""))
         first.setdefault(kind, result.title)
     ran, not_run = results[: len(outcomes)], results[len(outcomes) :]
-    sentence = f"not run, since {ran[-1].title} ended only at a limit"
+    sentence = f"not run, because {ran[-1].title} ran into a limit"
     return ran + [replace(it, sentence=sentence, was_run=False) for it in not_run]
 
 

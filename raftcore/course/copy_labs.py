@@ -21,10 +21,10 @@ COPIED = "**/*.ipynb", "project/*.py", "project/*.go"
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     """Describe the command."""
     command = commands.add_parser(
-        "labs", help="copy the notebooks into a folder, except those that it has already"
+        "labs", help="copy the notebooks into a folder, except those that are already there"
     )
     command.set_defaults(run=run)
-    command.add_argument("folder", type=Path, metavar="FOLDER", help="it is made if it is missing")
+    command.add_argument("folder", type=Path, metavar="FOLDER", help="created if it does not exist")
 
 
 def run(wanted: argparse.Namespace) -> int:

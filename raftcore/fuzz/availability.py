@@ -227,7 +227,7 @@ class ProbeClients:
         state = missing.sentence if missing else f"{view.leader} leads"
         leader = view.servers[view.leader] if view.leader else None
         if leader and leader.log.term_at(leader.log.last_index) < leader.current_term:
-            state += ", and has appended no no-op in its term (§8)"
+            state += ", and has not appended a no-op in its term (§8)"
         waited_ms = self._cluster.now_ms - since_ms
         sentence = (
             f"{client} has had no answer to {format_command(command)} for {waited_ms:,.0f} ms, "

@@ -84,8 +84,8 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             weight = as_int(getattr(self, kind))
             if weight is None or weight < 0:
                 raise ConfigError(
-                    f"{kind}={short_repr(getattr(self, kind))} must be a whole number: 0 never, "
-                    "1 as usual, 3 three times as often"
+                    f"{kind}={short_repr(getattr(self, kind))} must be a whole number: 0 for "
+                    "never, 1 for the usual rate, 3 for three times as often"
                 )
             force_setattr(self, kind, weight)
         if not any(getattr(self, kind) for kind in self.__struct_fields__):

@@ -24,7 +24,7 @@ class HuntProgress:
 
     def __init__(self, counts: RunStatistics) -> None:
         self._counts, self._watch = counts, Stopwatch()
-        self.message = "the first run is not finished yet"
+        self.message = "the first run has not finished yet"
 
     def __repr__(self) -> str:
         return self.message

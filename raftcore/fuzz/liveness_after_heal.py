@@ -154,7 +154,7 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
     return LivenessResult(
         (CONVERGENCE,),
         NotConverged(
-            "no stable leader", f"{leaderships} leaders were elected, and none of them stayed"
+            "no stable leader", f"{leaderships} leaders were elected, and none of them lasted"
         ),
     )
 

@@ -70,7 +70,7 @@ class LostWrites:
         self._read()
         names = sorted({self._tolerated[at] for at, lost in self._lost.items() if lost})
         return (
-            f"; {join_with_and(names)} lost synced entries before, which Figure 2 assumes never "
+            f"; {join_with_and(names)} lost synced entries earlier, which Figure 2 assumes never "
             "happens: to repair that, a leader must go below matchIndex"
             if names
             else ""

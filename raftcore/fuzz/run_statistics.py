@@ -71,7 +71,10 @@ class RunStatistics:
         if self.failed:
             return "\n".join([f"{runs}{unknown}: {len(self.failed):,} failed", *self._violated()])
         if wanted in skipped:
-            return f"{runs}: {wanted} was not checked, since the nodes do not report its input"
+            return (
+                f"{runs}: {wanted} was not checked, because the nodes do not report the data it "
+                "needs"
+            )
         if wanted:
             return (
                 f"{runs}{unknown}: no violation of {wanted}; exercised in "

@@ -71,7 +71,7 @@ class TlsAddress(Struct, frozen=True):
             if not (self.folder / name).exists():
                 raise ConfigError(
                     f"{self.folder} has no {name}; copy it from the directory that python -m "
-                    "raftcore create has made"
+                    "raftcore create made"
                 )
 
     async def connect(self, protocol: Protocol) -> None:
@@ -120,7 +120,7 @@ def parse_address(text: str, server: ServerId, own: str, folder: Path) -> Server
     if not colon:
         return UnixAddress(folder / text)
     if not host or not port.isdecimal() or not 0 < int(port) < 1 << 16:
-        raise ConfigError(f"{short_repr(text)} is no address; write it as HOST:PORT")
+        raise ConfigError(f"{short_repr(text)} is not an address; write it as HOST:PORT")
     return TlsAddress(host.removeprefix("[").removesuffix("]"), int(port), server, own, folder)
 
 

@@ -38,10 +38,9 @@ class Measurement(Struct, frozen=True):
     def __str__(self) -> str:
         lost = f"; {self.unanswered} had no answer" if self.unanswered else ""
         return (
-            f"{self.commands:,} commands in {self.seconds:.1f} s: {self.per_second:,.0f} a second; "
-            f"median {self.median_ms:.2f} ms, 99 % within {self.p99_ms:.2f} ms, "
-            f"slowest {self.slowest_ms:.2f} ms; "
-            f"{self.commands_per_sync:.1f} commands for each sync{lost}"
+            f"{self.commands:,} commands in {self.seconds:.1f} s: {self.per_second:,.0f} a "
+            f"second; median {self.median_ms:.2f} ms, 99 % within {self.p99_ms:.2f} ms, slowest "
+            f"{self.slowest_ms:.2f} ms; {self.commands_per_sync:.1f} commands per sync{lost}"
         )
 
 

@@ -66,7 +66,7 @@ CHECK_S = 0.5
 They also wake the event loop: in a notebook, an interrupt has no effect before that.
 """
 
-CLOSED = "this client was closed; make a new one"
+CLOSED = "this client is closed; create a new one"
 
 
 class _Watch(Struct, eq=False):
@@ -119,7 +119,7 @@ class Client:
     ) -> None:
         if name and not is_client_name(name):
             raise ConfigError(
-                f"no client can be called {short_repr(name)}; clients are named C1, C2 …"
+                f"{short_repr(name)} is not a valid client name; clients are named C1, C2 …"
             )
         self._loop = asyncio.get_running_loop()
         directory = open_cluster(data)
@@ -288,8 +288,8 @@ class Client:
                 self._refuse_if_closed()
                 on_gap(
                     f"values of {short_repr(key)} may be missing from here on, since "
-                    f"{watch.reporter} may not report them all; the watch goes on with the current "
-                    "value as soon as a majority answers"
+                    f"{watch.reporter} may not report them all; the watch resumes with the "
+                    "current value as soon as a majority answers"
                 )
         finally:
             checks.cancel()
@@ -355,7 +355,7 @@ class Client:
         status = await self._ask(server, action)
         if status is None:
             raise UnknownOutcomeError(
-                f"{server} does not answer, so it is unknown whether it did, or will do, this"
+                f"{server} is not answering, so it is unknown whether it did this or still will"
             )
         if status.objection and status.role is not Role.LEADER:  # it has just lost its leadership
             return await self.act(action, force)
@@ -383,12 +383,13 @@ class Client:
                 leader = await self._after_change(asked)
         except ControlError as error:
             raise UnknownOutcomeError(
-                f"the change has begun, and it is unknown how it ends: {error}"
+                f"the change has begun, but its outcome is unknown: {error}"
             ) from None
         if leader.term == asked.term and leader.given_up == asked.changes:
             raise ControlError(
-                f"the change was given up; the voters are {', '.join(leader.configuration.voters)}"
-                ". A new server did not catch up in time; the new servers stay learners"
+                "the change was abandoned; the voters are "
+                f"{', '.join(leader.configuration.voters)}. A new server did not catch up in "
+                "time; the new servers remain learners"
             )
 
     async def _after_change(self, asked: Status) -> Status:
@@ -416,7 +417,7 @@ class Client:
                 raise ControlError(
                     f"{silent} can't be reached, so the voters {', '.join(wanted.voters)} would "
                     "have no majority, and the cluster would stop. Nothing was changed; name "
-                    "servers that run, or force the change (--force, force=True)"
+                    "servers that are running, or force the change (--force, force=True)"
                 )
             await asyncio.sleep(POLL_S)
             asked = (self._ask(server, StatusRequest()) for server in others)
@@ -475,7 +476,7 @@ class Client:
 
     def _check_names(self, server: ServerId, sender: ServerId, leader: ServerId | None) -> None:
         if sender != server:
-            raise FrameError(f"its message is in the name of {short_repr(sender)}")
+            raise FrameError(f"its message claims to be from {short_repr(sender)}")
         if leader is not None and leader not in self._links:
             raise FrameError(f"its leader {short_repr(leader)} is not in this cluster.json")
 

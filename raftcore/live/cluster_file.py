@@ -153,13 +153,17 @@ class DataDirectory(Struct, frozen=True):
             if found == self.cluster.trace_header:
                 continue
             is_same_run = found.startswith(self.cluster.cluster_id.encode())
-            fault = "has the format of another version" if is_same_run else "has lost its beginning"
+            fault = (
+                ("was written by a different version")
+                if is_same_run
+                else ("is missing its beginning")
+            )
             return f"{file.name} {fault}, {ONLY_WHOLE_RUNS}"
         for server in self.cluster.servers:
             if _may_lack_its_end(self.path / f"{server}.trace"):
                 return (
-                    f"this computer was switched off while {server} ran, "
-                    f"so {server}.trace may lack its end, {ONLY_WHOLE_RUNS}"
+                    f"this computer was switched off while {server} was running, so "
+                    f"{server}.trace may be missing its end, {ONLY_WHOLE_RUNS}"
                 )
         return ""
 
@@ -282,7 +286,7 @@ def _check_addresses(addresses: Sequence[str]) -> None:
     """Raise ConfigError unless these are different ones of the form HOST:PORT."""
     for address in addresses:
         if isinstance(parse_address(address, "", CLIENT, Path()), UnixAddress):
-            raise ConfigError(f"{short_repr(address)} is no address; write it as HOST:PORT")
+            raise ConfigError(f"{short_repr(address)} is not an address; write it as HOST:PORT")
     if len({*addresses}) < len(addresses):
         raise ConfigError("two servers can't have the same address")
 
@@ -303,7 +307,8 @@ def _refuse_earlier_cluster(folder: Path, names: Sequence[ServerId]) -> None:
     for old in (*(folder / name for name in names), *trace_files(folder, names)):
         if old.exists():
             raise ConfigError(
-                f"{old} has the log of an earlier cluster; choose another directory, or remove it"
+                f"{old} contains the log of an earlier cluster; choose another directory, or "
+                "remove it"
             )
 
 
@@ -370,26 +375,26 @@ def open_or_create(
     data = open_cluster(path)
     if size not in (None, len(data.cluster.servers)):
         raise ConfigError(
-            f"{path} has a cluster of {len(data.cluster.servers)} servers, not {size}; "
-            "choose another directory for a new one"
+            f"{path} holds a cluster of {len(data.cluster.servers)} servers, not {size}; choose "
+            "another directory for a new one"
         )
     if voters not in (None, data.cluster.voters):
         raise ConfigError(
-            f"{path} has a cluster that began with {data.cluster.voters} voters; "
-            "use change_membership"
+            f"{path} holds a cluster that began with {data.cluster.voters} voters; use "
+            "change_membership"
         )
     if with_real_links(fitted(config or data.cluster.config)) != with_real_links(
         data.cluster.config
     ):
         raise ConfigError(
-            f"{path} has a cluster with another configuration; "
-            f"stop all servers before you change it in {path / FILE_NAME}"
+            f"{path} holds a cluster with a different configuration; stop all servers before you "
+            f"change it in {path / FILE_NAME}"
         )
     is_traced = not data.why_untraced
     if traced not in (None, is_traced):
         raise ConfigError(
-            f"{path} has a cluster that is {'' if is_traced else 'not '}traced, "
-            "and this can't change"
+            f"{path} holds a cluster that is {'' if is_traced else 'not '}traced, and this can't "
+            "change"
         )
     return data
 
@@ -400,25 +405,25 @@ def _parse(text: bytes, name: Path) -> ClusterFile:
         version = contents.get("version") if isinstance(contents, dict) else None
         if version != VERSION:
             raise FileError(
-                f"{name} has version {short_repr(version)}, and this program reads "
-                f"version {VERSION}"
+                f"{name} has version {short_repr(version)}, but this program reads version "
+                f"{VERSION}"
             )
         cluster = msgspec.convert(contents, ClusterFile)
     except UNREADABLE as error:
-        raise FileError(f"{name} is no cluster file: {shortened(error)}") from None
+        raise FileError(f"{name} is not a cluster file: {shortened(error)}") from None
     wrong = [server for server in cluster.servers if not is_server_name(server)]
     if wrong or not cluster.servers:
-        raise FileError(f"{name} must name the servers S1, S2 …, and has {short_repr(wrong)}")
+        raise FileError(f"{name} must name the servers S1, S2 …, but has {short_repr(wrong)}")
     if not 1 <= cluster.voters <= len(cluster.servers):
         raise FileError(
-            f"{name} must have a number of voters from 1 to {len(cluster.servers)}, "
-            f"and has {cluster.voters}"
+            f"{name} must have a number of voters from 1 to {len(cluster.servers)}, but has "
+            f"{cluster.voters}"
         )
     _, voters, timeout_ms = (*cluster.cluster_id.split("-"), "", "")[:3]
     if voters != str(cluster.voters):
         raise FileError(
-            f"{name} must keep voters={voters}; once servers run, "
-            "python -m raftcore members changes the membership"
+            f"{name} must keep voters={voters}; once the servers have started, use python -m "
+            "raftcore members to change the membership"
         )
     if timeout_ms != str(cluster.config.session_timeout_ms):
         raise FileError(
@@ -436,15 +441,15 @@ def _check_message_size(config: Config) -> None:
     longest_bytes = max(entries_bytes, config.snapshot_chunk_bytes) + LONGEST_HEAD_BYTES
     if longest_bytes > MAX_FRAME_BYTES:
         raise ConfigError(
-            f"messages could have {longest_bytes:,} bytes, and live servers accept "
-            f"{MAX_FRAME_BYTES:,}; "
-            "lower max_entries_per_message, max_bytes_per_message or snapshot_chunk_bytes"
+            f"messages could be up to {longest_bytes:,} bytes, but live servers accept at most "
+            f"{MAX_FRAME_BYTES:,}; lower max_entries_per_message, max_bytes_per_message or "
+            "snapshot_chunk_bytes"
         )
 
 
 def _check_access(folder: Path) -> None:
     if folder.stat().st_mode & 0o077:
-        advice = f"choose another directory, or close this one: chmod 700 {folder}"
+        advice = f"choose another directory, or make this one private: chmod 700 {folder}"
         raise ConfigError(
-            f"other users may enter {folder}, and could then use the cluster; {advice}"
+            f"other users have access to {folder}, so they could use the cluster; {advice}"
         )

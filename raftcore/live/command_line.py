@@ -72,7 +72,7 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
         type=int,
         default=None,
         metavar="N",
-        help="how many of them are members at first (all)",
+        help="how many of them are members initially (all)",
     )
     command.add_argument(
         "--trace",
@@ -92,7 +92,7 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
         type=int,
         default=None,
         metavar="N",
-        help="how many of them are members at first (all)",
+        help="how many of them are members initially (all)",
     )
     _add_settings(command)
     command = _add(commands, "server", "start one server of a cluster", _server)
@@ -100,7 +100,7 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
     command.add_argument(
         "--until-eof",
         action="store_true",
-        help="stop when standard input ends, as it does when the parent process ends",
+        help="stop when standard input closes, as it does when the parent process exits",
     )
     # the open file in which a LiveCluster passes its rules and nodes
     command.add_argument("--rules-from", type=int, help=argparse.SUPPRESS)
@@ -110,7 +110,9 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
             if field != "mode":
                 command.add_argument(field)
         command.set_defaults(kind=kind)
-    command = _add_client(commands, "watch", "print the value of a key, and each new one", _watch)
+    command = _add_client(
+        commands, "watch", "print the value of a key, and again whenever it changes", _watch
+    )
     command.add_argument("key")
     command = _add_client(
         commands, "bench", "measure how many commands the cluster executes", _bench
@@ -120,26 +122,29 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
         type=int,
         default=8,
         metavar="N",
-        help="clients that each send one command after another (8)",
+        help="number of clients, each sending one command at a time (8)",
     )
     command.add_argument("--seconds", type=_seconds, default=5.0, metavar="S", help="duration (5)")
     command = _add_client(
         commands, "members", "change which servers have a vote", _change_membership
     )
     command.add_argument(
-        "voters", nargs="+", metavar="S1", help="each server that shall have a vote"
+        "voters", nargs="+", metavar="S1", help="all the servers that should have a vote"
     )
     command.add_argument(
         "--learners",
         nargs="+",
         default=[],
         metavar="S4",
-        help="servers that shall receive the log without a vote",
+        help="servers that should receive the log without a vote",
     )
     command.add_argument(
         "--force",
         action="store_true",
-        help="also if no majority of these voters can be reached; the cluster stops until one can",
+        help=(
+            "even if no majority of these voters can be reached; the cluster stops until a "
+            "majority can"
+        ),
     )
     _add_client(commands, "status", "print the state of each server", _status)
 
@@ -179,8 +184,8 @@ def _add_client(
 
 def _add_settings(command: argparse.ArgumentParser) -> None:
     what = (
-        "a setting of a new cluster, such as heartbeat_ms=20 or election_timeout_ms=150,300; "
-        "help(raftcore.Config) explains all"
+        "a setting for a new cluster, such as heartbeat_ms=20 or election_timeout_ms=150,300; "
+        "help(raftcore.Config) explains them all"
     )
     command.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help=what)
 
@@ -190,9 +195,9 @@ def _data_directory(text: str) -> Path:
     host, _, port = text.rpartition(":")
     if host and "/" not in host and port.isdecimal() and not path.exists():
         raise argparse.ArgumentTypeError(
-            f"{text} is an address, and its servers accept only who has a certificate; "
-            "name the directory that has "
-            "cluster.json, authority.pem and client.pem from python -m raftcore create"
+            f"{text} is an address, and its servers accept only clients with a certificate; name "
+            "the directory that contains cluster.json, authority.pem and client.pem from python "
+            "-m raftcore create"
         )
     return path.parent if path.suffix == ".sock" else path
 
@@ -205,7 +210,7 @@ def _config(settings: Sequence[str]) -> Config | None:
     for setting in settings:
         name, equals, text = setting.partition("=")
         if not equals:
-            raise ConfigError(f"{setting} is no setting; write it as NAME=VALUE")
+            raise ConfigError(f"{setting} is not a setting; write it as NAME=VALUE")
         values[name] = text.split(",") if "," in text else text
         with suppress(msgspec.ValidationError):  # Config says what is wrong
             values[name] = msgspec.convert(values[name], kinds.get(name, Any), strict=False)
@@ -216,7 +221,7 @@ def _seconds(text: str) -> float:
     seconds = float(text)
     if not SHORTEST_S <= seconds <= LONGEST_S:
         raise argparse.ArgumentTypeError(
-            f"{text} is not from {SHORTEST_S:g} to {LONGEST_S:g} seconds"
+            f"{text} is not between {SHORTEST_S:g} and {LONGEST_S:g} seconds"
         )
     return seconds
 
@@ -254,7 +259,7 @@ def _serve(wanted: argparse.Namespace) -> int:
             _report_ends(cluster)
         except KeyboardInterrupt:
             return DONE
-    _print_error("all servers have ended")
+    _print_error("all servers have exited")
     return FAILED
 
 
@@ -265,12 +270,12 @@ def _report_ends(cluster: "LiveCluster") -> None:
         time.sleep(POLL_S)
         for server in [server for server in running if not cluster.is_running(server)]:
             running.remove(server)
-            _print_error(f"{server} has ended; {cluster.data / server}.log may say why")
+            _print_error(f"{server} has exited; {cluster.data / server}.log may say why")
 
 
 def _create(wanted: argparse.Namespace) -> int:
     if (wanted.data / FILE_NAME).exists():
-        raise ConfigError(f"{wanted.data} has a cluster already; choose another directory")
+        raise ConfigError(f"{wanted.data} already holds a cluster; choose another directory")
     create_cluster(
         wanted.data,
         len(wanted.addresses),
@@ -400,7 +405,7 @@ async def _print_values(wanted: argparse.Namespace) -> int:
 
 def _bench(wanted: argparse.Namespace) -> int:
     if wanted.clients < 1:
-        raise ConfigError(f"a measurement needs clients, not {wanted.clients}")
+        raise ConfigError(f"a measurement needs at least one client, not {wanted.clients}")
     from raftcore.live.benchmark import measure  # noqa: PLC0415  statistics take long to import
 
     measured = asyncio.run(
@@ -442,8 +447,8 @@ async def _members(wanted: argparse.Namespace) -> str:
         except TimeoutError:
             servers = await client.status()
             return (
-                f"it is unknown whether the change was, or will be, made: {_why_no_answer(servers)}"
-                "; python -m raftcore status shows how it goes on"
+                "it is unknown whether the change was, or will be, made: "
+                f"{_why_no_answer(servers)}; python -m raftcore status shows its progress"
             )
     return ""
 

@@ -64,7 +64,7 @@ class GuardedServer(Server):
 def why_impossible(me: NodeState, message: Rpc) -> str:
     """Why no server can have sent this message; "" if one can."""
     if any(type(field) is int and not 0 <= field <= MAX_NUMBER for field in astuple(message)):
-        return "it has a number that is negative or too large"
+        return "it contains a number that is negative or too large"
     term = getattr(message, "term", 0)
     if term > me.current_term + MAX_TERMS_AHEAD:
         return "its term is too far ahead"
@@ -97,7 +97,7 @@ def _why_no_entries(me: NodeState, request: AppendEntries) -> str:
 
 def _why_no_snapshot(me: NodeState, chunk: InstallSnapshot) -> str:
     if chunk.last_included_term > chunk.term:
-        return "its snapshot is of a later term than its leader"
+        return "its snapshot has a later term than its leader"
     if not chunk.configuration.voters:
         return "it has a configuration without voters"
     transfer = me.incoming_snapshot

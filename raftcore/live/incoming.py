@@ -59,7 +59,7 @@ MAX_CONNECTIONS = 500
 FOR_SERVERS = 20
 """Further connections, so that clients can't keep the servers from each other."""
 
-TOO_MANY = f"this server has {MAX_CONNECTIONS} connections already"
+TOO_MANY = f"this server already has {MAX_CONNECTIONS} connections"
 
 HELLO_LIMIT_S = 5.0
 """How long the other side may take to introduce itself."""
@@ -150,7 +150,7 @@ class Incoming(asyncio.Protocol):
         for connection in sorted(self._host.connections, key=Incoming._unread_bytes):
             total_bytes += Incoming._unread_bytes(connection)
             if total_bytes > MAX_UNREAD_BYTES:
-                LOG.warning("a client does not read its replies; its connection ends")
+                LOG.warning("a client is not reading its replies; closing its connection")
                 connection.close()
 
     # ---- called by asyncio
@@ -184,7 +184,7 @@ class Incoming(asyncio.Protocol):
         self._hello_limit.cancel()
         self._host.connections.discard(self)
         if self._reader.is_within_frame and self._handle != self._ignore:
-            LOG.warning("%s ended within a frame", self._source)
+            LOG.warning("%s ended in the middle of a frame", self._source)
         for client in self._clients:
             if self._host.clients.get(client) is self:
                 del self._host.clients[client]
@@ -216,13 +216,13 @@ class Incoming(asyncio.Protocol):
         hello: Hello = decode(HELLO, body)
         if hello.version != VERSION:
             raise FrameError(
-                f"this server speaks version {VERSION} of the protocol, "
-                f"and the other side version {hello.version}"
+                f"this server speaks version {VERSION} of the protocol, but the other side speaks "
+                f"version {hello.version}"
             )
         _check_server_names(hello.target, hello.source or hello.target)
         assert self._transport
         if not is_of(self._transport.get_extra_info("peercert"), hello.source or CLIENT):
-            raise FrameError(f"its certificate is not that of {hello.source or 'a client'}")
+            raise FrameError(f"its certificate does not belong to {hello.source or 'a client'}")
         why_refused = self._host.why_refused(hello)
         if why_refused:
             raise FrameError(why_refused)
@@ -239,7 +239,7 @@ class Incoming(asyncio.Protocol):
         parcel: Parcel[Rpc] = decode(RPC, body)
         sender = getattr(parcel.message, _SENDER_FIELD[type(parcel.message)])
         if sender != self._source:
-            raise FrameError(f"its message is in the name of {short_repr(sender)}")
+            raise FrameError(f"its message claims to be from {short_repr(sender)}")
         self._host.receive(self._source, parcel)
 
     def _receive_from_client(self, body: bytes) -> None:
@@ -274,13 +274,17 @@ class Incoming(asyncio.Protocol):
     def _add_client(self, name: ClientId) -> None:
         """Send the replies to this client over this connection from now on."""
         if not (name.startswith("C") and len(name) <= LONGEST_CLIENT_ID):
-            raise FrameError(f"no client can have the name {short_repr(name)}; it begins with C")
+            raise FrameError(
+                f"{short_repr(name)} is not a valid client name; client names begin with C"
+            )
         self._remember(self._clients, name)
         self._host.clients[name] = self
 
     def _remember(self, names: set[str], name: str) -> None:
         if name not in names and len(self._clients) + len(self._watched) >= MAX_NAMES:
-            raise FrameError(f"a connection may have {MAX_NAMES:,} clients and watched keys")
+            raise FrameError(
+                f"a connection may have at most {MAX_NAMES:,} clients and watched keys"
+            )
         names.add(name)
 
 
@@ -288,4 +292,6 @@ def _check_server_names(*names: object) -> None:
     """Raise FrameError unless servers can have these names: replies and the log repeat them."""
     for name in names:
         if not is_server_name(name):
-            raise FrameError(f"no server can be called {short_repr(name)}; they are named S1, S2 …")
+            raise FrameError(
+                f"{short_repr(name)} is not a valid server name; servers are named S1, S2 …"
+            )

@@ -172,7 +172,9 @@ class LiveCluster(LiveRun):
         except ControlError as error:
             if not any(map(self.is_running, self.server_ids)):
                 raise
-            warnings.warn(f"the other servers run, but {error}", RuntimeWarning, stacklevel=3)
+            warnings.warn(
+                f"the other servers are running, but {error}", RuntimeWarning, stacklevel=3
+            )
 
     def crash(self, server: ServerId, power_loss: bool = True) -> None:
         """Kill the server's process. Its machine keeps running, so `power_loss` has no effect."""
@@ -221,7 +223,7 @@ class LiveCluster(LiveRun):
         with self._starting:  # a server that is paused while it starts would never be ready
             process = self._running(server)
             if server in self._paused:
-                raise ControlError(f"{server} is paused already; resume it first")
+                raise ControlError(f"{server} is already paused; resume it first")
             self._paused.add(server)
             process.send_signal(signal.SIGSTOP)
             os.waitpid(process.pid, os.WUNTRACED)  # it may run on for a moment
@@ -308,8 +310,8 @@ class LiveCluster(LiveRun):
     def _refuse_if_closed(self) -> None:
         if self._closed:
             raise ControlError(
-                "this cluster was closed; make a new LiveCluster, "
-                "with data=… if its servers are to keep their logs"
+                "this cluster is closed; create a new LiveCluster, with data=… if its servers "
+                "should keep their logs"
             )
 
     # ---- links between servers
@@ -334,7 +336,9 @@ class LiveCluster(LiveRun):
         if unknown := without_none(duplication=duplication, reordering=reordering):
             raise ConfigError(f"a live link takes up, loss and delay_ms, not {', '.join(unknown)}")
         if source == target:
-            raise ConfigError(f"a link has two different servers, not {short_repr(source)} twice")
+            raise ConfigError(
+                f"a link connects two different servers, not {short_repr(source)} twice"
+            )
         self._check_servers(source, target)
         self._change_links({(source, target): without_none(up=up, delay_ms=delay_ms, loss=loss)})
 
@@ -412,7 +416,7 @@ class LiveCluster(LiveRun):
         except OSError:
             if self.is_running(source):
                 raise ControlError(
-                    f"{source} does not answer, so its links are as before"
+                    f"{source} is not answering, so its links are unchanged"
                 ) from None
 
     # ---- processes
@@ -451,7 +455,7 @@ class LiveCluster(LiveRun):
 
     def _running(self, server: ServerId) -> "subprocess.Popen[bytes]":
         if not self.is_running(server):
-            raise ControlError(f"{server} does not run; start it first")
+            raise ControlError(f"{server} is not running; start it first")
         return self._processes[server]
 
     def _spawn(self, server: ServerId) -> "subprocess.Popen[bytes]":
@@ -489,7 +493,7 @@ class LiveCluster(LiveRun):
             said = last_error(
                 (self.data / f"{server}.log").read_text(encoding="utf-8", errors="replace")
             )
-            why = said.removeprefix(f"{server} does not start: ") or "its process has ended"
+            why = said.removeprefix(f"{server} does not start: ") or "its process has exited"
             raise ControlError(f"{server} did not start: {why}")
 
     def _release(self, server: ServerId) -> None:
@@ -508,8 +512,8 @@ def _packed(book: Rulebook) -> bytes:
     packed = pack(book) if book.names() else b""
     if packed is None:
         raise ConfigError(
-            "the rules or nodes hold an object that can't be pickled, such as an open file, "
-            "so no server process can get them"
+            "the rules or nodes hold an object that can't be pickled, such as an open file, so "
+            "they can't be sent to the server processes"
         )
     return packed
 

@@ -46,7 +46,8 @@ class LiveRun:
     def __reduce__(self) -> str:
         """A live cluster can't leave its process. Raises NotSendableError."""
         raise NotSendableError(
-            "a live cluster can't be pickled or copied; send cluster.recording, which is its data"
+            "a live cluster can't be pickled or copied; send cluster.recording, which holds its "
+            "data"
         )
 
     @property

@@ -37,9 +37,10 @@ class OsDisk:
         self._directory = os.open(folder, os.O_RDONLY)
         if not self._lock():
             os.close(self._directory)
-            advice = f"python -m raftcore status --data {folder.parent} shows its number"
+            advice = f"python -m raftcore status --data {folder.parent} shows its process id"
             raise ControlError(
-                f"another process uses {folder}; end it first, or close its LiveCluster ({advice})"
+                f"another process is using {folder}; stop it first, or close its LiveCluster "
+                f"({advice})"
             )
         # others are not the server's
         self._names = {entry.name for entry in os.scandir(folder) if entry.name.startswith("wal.")}

@@ -142,11 +142,11 @@ class ServerProcess:
         self._server.reports_applied = self._trace is not None
         # which this server had saved
         if self._has_log and not self._is_new and not self._server.node.state.current_term:
-            raise self._refusal(f"{self.id} finds its log empty")
+            raise self._refusal(f"{self.id} found its log empty")
 
     def _refusal(self, fault: str) -> ControlError:
         """The error for a log that is not the one that this server has synced."""
-        advice = "take it out of the cluster, and add one with another name"
+        advice = "take it out of the cluster, and add one with a different name"
         return ControlError(
             f"{fault}, and a server that forgot its vote must not vote again (thesis 3.8); {advice}"
         )
@@ -327,14 +327,14 @@ class ServerProcess:
         if hello.cluster_id != self._cluster_id:
             return f"{self.id} belongs to another cluster"
         if hello.target != self.id:
-            return f"this is {self.id}, and not {hello.target}"
+            return f"this is {self.id}, not {hello.target}"
         if hello.source and hello.source not in self._links:
             return f"this cluster has no other server {hello.source}"
         if hello.source and hello.lease_settings != self._lease_settings:
             return (  # names no other server: it is logged once for all
-                f"{self.id} runs with {self._lease_settings}, and another server "
-                "with other values; "
-                "stop all servers before you change cluster.json, and give them the same"
+                f"{self.id} runs with {self._lease_settings}, but another server has different "
+                "values; stop all servers before you change cluster.json, and give them all the "
+                "same file"
             )
         return ""
 

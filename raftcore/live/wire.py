@@ -160,7 +160,7 @@ def encode_frame(message: Struct) -> bytes:
     body = ENCODER.encode(message)
     if len(body) > MAX_FRAME_BYTES:
         raise FrameError(
-            f"a message has {len(body):,} bytes, and the longest frame has {MAX_FRAME_BYTES:,}"
+            f"a message has {len(body):,} bytes, but a frame holds at most {MAX_FRAME_BYTES:,}"
         )
     return _LENGTH.pack(len(body)) + body
 
@@ -171,7 +171,7 @@ def decode(decoder: "msgspec.msgpack.Decoder[Any]", body: bytes) -> Any:
         return decoder.decode(body)
     except UNREADABLE as error:
         raise FrameError(
-            f"a frame of {len(body):,} bytes is no message that belongs here ({shortened(error)})"
+            f"a frame of {len(body):,} bytes is not a valid message here ({shortened(error)})"
         ) from None
 
 
@@ -203,8 +203,8 @@ class FrameReader:
             [length] = _LENGTH.unpack_from(buffer, begin)
             if length > MAX_FRAME_BYTES:
                 raise FrameError(
-                    f"a frame of {length:,} bytes was announced, "
-                    f"and the longest has {MAX_FRAME_BYTES:,}"
+                    f"a frame of {length:,} bytes was announced, but the limit is "
+                    f"{MAX_FRAME_BYTES:,}"
                 )
             end = begin + _LENGTH.size + length
             if size < end:

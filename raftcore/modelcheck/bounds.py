@@ -78,8 +78,8 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         force_setattr(self, "slow_disks", slow_disks)
         if not isinstance(self.rules, Rules | Rulebook):
             raise ConfigError(
-                "rules must be one table for all servers, Rules(…) or Rulebook(server=…), "
-                f"not a {type(self.rules).__name__}"
+                "rules must be the same for all servers, Rules(…) or Rulebook(server=…), not a "
+                f"{type(self.rules).__name__}"
             )
         if not isinstance(self.config, Config):
             raise ConfigError(

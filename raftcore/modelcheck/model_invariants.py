@@ -102,8 +102,8 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
         yield BrokenInvariant(
             "Leader Append-Only",
             (
-                f"{after.server} leads in term {after.current_term}, "
-                f"and has changed or removed entry {changed} of its log"
+                f"{after.server} leads term {after.current_term}, and has changed or removed "
+                f"entry {changed} of its log"
             ),
             me,
         )
@@ -244,8 +244,8 @@ def _record_commit(
         return ghost_state, BrokenInvariant("Commit Only Own Term", why, (me.server,))
     if me.is_leader and log[-1].term != term:
         why = (
-            f"{me.server} leads in term {term} and commits entry {event.index}, "
-            f"which is of term {log[-1].term} (§5.4.2)"
+            f"{me.server} leads term {term} and commits entry {event.index}, which is from term "
+            f"{log[-1].term} (§5.4.2)"
         )
         return ghost_state, BrokenInvariant("Commit Only Own Term", why, (me.server,))
     return ghost_state._replace(
@@ -293,8 +293,8 @@ def check_committed_is_durable(
     if is_quorum(voters, kept):
         return None
     why = (
-        f"{me.server} has committed up to {me.commit_index}, "
-        f"but only the disks of {', '.join(sorted(kept))} have that"
+        f"{me.server} has committed up to {me.commit_index}, but only the disks of "
+        f"{', '.join(sorted(kept))} have those entries"
     )
     return BrokenInvariant("Committed Is Durable", why, (me.server,))
 

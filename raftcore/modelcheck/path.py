@@ -84,8 +84,8 @@ class ModelPath:
         place = as_int(index)
         if place is None or not 0 <= place < len(choices):
             raise ConfigError(
-                f"there is no step {short_repr(index)} after {list(self.path)}; "
-                f"choose one of {len(choices)}, counted from 0"
+                f"there is no step {short_repr(index)} after {list(self.path)}; choose one of "
+                f"{len(choices)}, counting from 0"
             )
         self._take(place, choices[place])
 
@@ -113,7 +113,7 @@ class ModelPath:
     def back(self) -> None:
         """Take the latest step back. ControlError if there is none."""
         if not self.path:
-            raise ControlError("this path has no step that could be taken back")
+            raise ControlError("this path has no step to take back")
         self._begin(self.path[:-1])
 
     def _describe_choice(self, choice: Choice) -> str:

@@ -106,7 +106,7 @@ def check_numbers(seeds: int | Iterable[int]) -> Collection[int]:
     )
     ends = (numbers[0], numbers[-1]) if isinstance(numbers, range) else numbers
     if max(ends) >= 1 << 63 or min(ends) < -1 << 63:
-        raise ConfigError("a table holds no seeds of more than 64 bits; give smaller ones")
+        raise ConfigError("a table can't hold seeds of more than 64 bits; use smaller ones")
     return numbers
 
 
@@ -119,7 +119,7 @@ def pack_trial(
             raise ConfigError(f"{name}={short_repr(function)} must be a function")
     limit = as_float(limit_s)
     if limit is None or not limit > 0:
-        raise ConfigError(f"limit_s={short_repr(limit_s)} must be a number of seconds, more than 0")
+        raise ConfigError(f"limit_s={short_repr(limit_s)} must be a number of seconds above 0")
     packed = pack(Trial(run, measure, tuple(parameters), limit, tables))
     if packed is None:
         raise ConfigError(
@@ -134,7 +134,7 @@ def given_or_local(executor: Executor | None) -> Iterator[Executor]:
     """The given executor, or processes on all cores that end with the block. Raises ConfigError."""
     if not isinstance(executor, Executor | None):
         raise ConfigError(
-            f"executor={short_repr(executor)} must be an Executor; for so many processes, "
+            f"executor={short_repr(executor)} must be an Executor; to use 4 processes, pass "
             "raftcore.study.LocalProcesses(4)"
         )
     if executor is not None:
@@ -171,7 +171,8 @@ def check_points(parameters: object) -> list[dict[str, Value]]:
         )
     if len({tuple(point.values()) for point in cells}) < len(cells):
         raise ConfigError(
-            "parameters has the same point twice; more seeds repeat a run with other random numbers"
+            "parameters has the same point twice; to repeat a run with different random numbers, "
+            "use more seeds"
         )
     return cells
 
@@ -193,8 +194,8 @@ def check_tables(names: object, parameters: Iterable[str], has_path: bool) -> tu
     for name in given:
         if taken := TABLES[name].keys() & set(parameters):
             raise ConfigError(
-                f"the table {name} has a column {min(taken)} of its own; "
-                "give that parameter another name"
+                f"the table {name} already has a column {min(taken)}; give that parameter another "
+                "name"
             )
     return tuple(sorted(set(given)))
 

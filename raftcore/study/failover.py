@@ -64,8 +64,8 @@ def crash_leader(
         raise ConfigError(f"config={short_repr(config)} must be a Config")
     if len(as_list(logs) or ()) < 3:
         raise ConfigError(
-            f"logs={short_repr(logs)} must have 3 servers or more: without the leader, "
-            "no majority is left"
+            f"logs={short_repr(logs)} must have at least 3 servers: without the leader, no "
+            "majority is left"
         )
     config = replace(config, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
     cluster = Cluster(len(logs), seed, config, rules, trace=False, logs=logs, node=node)
@@ -102,5 +102,5 @@ def downtime(run: Run) -> dict[str, Value]:
     require_run(run)
     crashes_ms = [action.at_ms for action in run.scenario.actions if isinstance(action, Crash)]
     if not crashes_ms:
-        raise ControlError("no server of this run has crashed, so there is no downtime")
+        raise ControlError("no server crashed in this run, so there is no downtime")
     return {"downtime_ms": run.now_ms - crashes_ms[-1]}

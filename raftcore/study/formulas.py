@@ -39,7 +39,8 @@ def split_vote_rate(size: int, alive: int, latency: float) -> float:
     )
     if one_way is None or not 0 <= one_way <= 1:
         raise ConfigError(
-            f"latency={short_repr(latency)} must be a share of the range of timeouts, from 0 to 1"
+            f"latency={short_repr(latency)} must be a fraction of the range of timeouts, from 0 "
+            "to 1"
         )
     if not servers // 2 < running <= servers:
         raise ConfigError(f"alive={running} must be a majority of the {servers} servers, or all")

@@ -183,16 +183,16 @@ def spread_over_regions(
     regions = list(dict.fromkeys(region for pair in known for region in pair))
     if len(regions) < len(cluster.server_ids):
         raise ConfigError(
-            f"{len(cluster.server_ids)} servers need as many regions, "
-            f"and there are {len(regions)}: {', '.join(regions)}"
+            f"{len(cluster.server_ids)} servers need one region each, but there are only "
+            f"{len(regions)}: {', '.join(regions)}"
         )
     at = dict(zip(regions, cluster.server_ids, strict=False))
     pairs = list(permutations(at, 2))
     for one, other in pairs:
         if (one, other) not in known:
             raise ConfigError(
-                "round_trips_ms must have a time for each pair of regions, "
-                f"and has none for {one} and {other}"
+                "round_trips_ms must have a time for each pair of regions, but has none for "
+                f"{one} and {other}"
             )
     for one, other in pairs:
         half_ms = known[one, other] / 2
@@ -205,8 +205,8 @@ def _both_ways(round_trips_ms: object) -> dict[tuple[str, str], float]:
     given = dict(round_trips_ms) if isinstance(round_trips_ms, Mapping) else {}
     if not given or not all(isinstance(pair, tuple) and len(pair) == 2 for pair in given):
         raise ConfigError(
-            f"round_trips_ms={short_repr(round_trips_ms)} must be times by pairs of regions: "
-            f"{{('Oslo', 'Rome'): 40}}"
+            f"round_trips_ms={short_repr(round_trips_ms)} must map pairs of regions to times: "
+            "{('Oslo', 'Rome'): 40}"
         )
     for pair, trip_ms in given.items():
         check_positive(**{f"round_trips_ms[{pair}]": trip_ms})

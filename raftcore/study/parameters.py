@@ -141,6 +141,6 @@ def check_value(what: str, value: object, advice: str) -> Value:
         if scalar is not None and (isinstance(scalar, float) or abs(scalar) < 1 << 63):
             return scalar
     raise ConfigError(
-        f"{what} is {short_repr(value)}, and a table holds numbers, text, True, False and None; "
-        f"{advice}"
+        f"{what} is {short_repr(value)}, but a table can only hold numbers, text, True, False and "
+        f"None; {advice}"
     )

@@ -85,9 +85,7 @@ REFLOATED = _lines(
 def check_columns(table: "pd.DataFrame", *names: object) -> None:
     """Raise ConfigError if this is no table, or if it has no such columns."""
     if not hasattr(table, "groupby") or not hasattr(table, "columns"):
-        raise ConfigError(
-            f"{short_repr(table)} is not a table; give one that a campaign has returned"
-        )
+        raise ConfigError(f"{short_repr(table)} is not a table; give one returned by a campaign")
     for name in names:
         if not isinstance(name, str) or name not in table:
             raise ConfigError(

@@ -78,16 +78,16 @@ class ResultTable:
             text != self._sources.get(name, text) for name, text in sources.items()
         ):
             raise FileError(
-                f"{file} has runs of other functions, parameters or tables; "
-                "give this campaign a new path, or delete the folder"
+                f"{file} contains runs with different functions, parameters or tables; give this "
+                "campaign a new path, or delete the folder"
             )
         others = {*OWN_COLUMNS, *self._parameters}
         if self._measures is None:
             self._measures = [name for name in part.column_names if name not in others]
         if missing := {*others, *self._measures} - {*part.column_names}:
             raise FileError(
-                f"{file} is damaged: it has no column {min(missing)}; delete it, "
-                "and its runs are repeated"
+                f"{file} is damaged: it has no column {min(missing)}; delete it, and its runs "
+                "will be repeated"
             )
         for name in self._measures:
             for value in part.column(name).drop_null()[:1].to_pylist():
@@ -117,7 +117,7 @@ class ResultTable:
                 if kind is not before:
                     kinds = " and ".join(sorted(_KINDS[one] for one in (kind, before)))
                     raise ConfigError(
-                        f"the {what} {name} must have the same type in each run, and it has {kinds}"
+                        f"the {what} {name} must have the same type in each run, but it has {kinds}"
                     )
 
     @property
@@ -186,8 +186,8 @@ class ResultTable:
                     ", ".join(self._measures) or "none",
                 )
                 raise ConfigError(
-                    "measure must return the same names for each run; "
-                    f"seed {row.job.seed} has {theirs}, and others {others}"
+                    f"measure must return the same names for each run; seed {row.job.seed} has "
+                    f"{theirs}, but other seeds have {others}"
                 )
             self._check_kinds("measure", row.measures)
         self._rows.append(row)
@@ -246,8 +246,8 @@ def _make_folder(path: Path) -> None:
     tables = tables_folder(path)
     if tables.exists() and not path.exists():
         raise FileError(
-            f"{tables} has the tables of an earlier campaign; "
-            "give this campaign a new path, or delete that folder too"
+            f"{tables} contains the tables of an earlier campaign; give this campaign a new path, "
+            "or delete that folder too"
         )
     path.mkdir(parents=True, exist_ok=True)
 

@@ -62,7 +62,7 @@ def read_parquet(file: Path) -> pa.Table:
         return pq.read_table(file, partitioning=None)
     except (pa.ArrowException, ValueError) as error:
         raise FileError(
-            f"{file} is no Parquet file, or it is damaged: {shortened(error)}"
+            f"{file} is not a Parquet file, or it is damaged: {shortened(error)}"
         ) from None
 
 

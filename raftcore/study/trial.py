@@ -85,8 +85,8 @@ class Trial(Struct, frozen=True):
                 cluster.close()
         if not isinstance(cluster, Cluster):
             raise ConfigError(
-                f"run({job.seed}) must return the cluster that has run, "
-                f"and it returned {short_repr(cluster)}"
+                f"run({job.seed}) must return the cluster it ran, but it returned "
+                f"{short_repr(cluster)}"
             )
         return Row(
             job,
@@ -103,8 +103,8 @@ def _check_measures(measured: object, others: Collection[str]) -> dict[str, Valu
         isinstance(name, str) and name not in others for name in measured
     ):
         names = ", ".join(others)
-        right = f'a dictionary such as {{"downtime_ms": 170.5}}, with other names than {names}'
-        raise ConfigError(f"measure must return {right}, and it returned {short_repr(measured)}")
+        right = f'a dictionary such as {{"downtime_ms": 170.5}}, with names other than {names}'
+        raise ConfigError(f"measure must return {right}, but it returned {short_repr(measured)}")
     return {
         name: check_value(f"the measure {name}", value, "return several columns instead")
         for name, value in measured.items()

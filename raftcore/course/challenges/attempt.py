@@ -81,7 +81,7 @@ class Attempt:
         if event.at_ms > self._start.at_ms + LIMIT_MS:
             return replace(
                 judged,
-                text=f"{LIMIT_MS / 1000:g} simulated seconds are over. Start again.",
+                text=f"{LIMIT_MS / 1000:g} simulated seconds have passed. Start again.",
                 over=True,
             )
         if isinstance(event, Acted):
@@ -109,8 +109,8 @@ class Attempt:
         used = judged.actions + (not is_same)
         if used > challenge.budget:
             text = (
-                f"That was action {used}, and {challenge.budget} are allowed. Undo it, "
-                "or start again."
+                f"That was action {used}, but the limit is {challenge.budget}. Undo it, or start "
+                "again."
             )
             return replace(judged, text=text, actions=used, over=True)
         return replace(judged, actions=used)
@@ -139,7 +139,7 @@ def why_other_start(start: Start, scenario: Scenario) -> str:
     begun = start.scenario
     for field in ("size", "seed", "config", "rules", "logs", "term"):
         if getattr(begun, field) != getattr(scenario, field):
-            return f"This run began with another {field} than the challenge. Start again."
+            return f"This run began with a different {field} than the challenge. Start again."
     count = len(begun.actions)
     later = scenario.actions[count : count + 1]
     if scenario.actions[:count] != begun.actions or any(

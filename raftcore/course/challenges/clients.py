@@ -41,8 +41,8 @@ def judge_old_value(start: ClusterView) -> Judge:
                 event.client, 0
             ):
                 return (
-                    f"{event.client} read {event.command.key} = {event.value}, "
-                    "although a later write was complete before"
+                    f"{event.client} read {event.command.key} = {event.value}, although a later "
+                    "write had already completed"
                 )
 
 
@@ -102,8 +102,8 @@ def judge_applied_twice(start: ClusterView) -> Judge:
             first = applied.setdefault((entry.client_id, entry.sequence_num), event.index)
             if first != event.index:
                 return (
-                    f"{event.server} has appended {entry.command.value} to {entry.command.key} "
-                    f"twice, for entries {first} and {event.index}"
+                    f"{event.server} appended {entry.command.value} to {entry.command.key} twice, "
+                    f"for entries {first} and {event.index}"
                 )
 
 
@@ -142,8 +142,8 @@ CLIENTS = (
     ChallengeSpec(
         name="Old value",
         goal=(
-            "These leaders answer reads under a lease. Let C1 read an old value of x, "
-            "after C2's write was complete."
+            "These leaders answer reads under a lease. Make C1 read an old value of x after C2's "
+            "write has completed."
         ),
         start=lambda seed: cluster_with_leader(seed, size=3, config=LEASES, clients=2),
         allowed=(SetClockRate, Submit, Partition, Isolate, SetLink, Heal),
@@ -152,12 +152,12 @@ CLIENTS = (
         judge=judge_old_value,
         hints=(
             (
-                "A lease is safe as long as clocks run equally fast. "
-                "Slow down the clock of {leader}: click it, More … and ½×."
+                "A lease is safe as long as clocks run at the same speed. Slow down the clock of "
+                "{leader}: click it, More … and ½×."
             ),
             (
-                "Isolate {leader}. When the others have a new leader, pause, "
-                "and let C2 set x to 1 via that one. Then go on."
+                "Isolate {leader}. When the others have a new leader, pause, and let C2 set x to "
+                "1 via the new leader. Then continue."
             ),
             (
                 "As soon as C2 has its answer, pause again, and let C1 get x via {leader}, "
@@ -166,13 +166,14 @@ CLIENTS = (
         ),
         solution=solve_old_value,
         section="thesis 6.4.1",
-        teaches=(
-            "Leases trade a promise about clocks for faster reads. ReadIndex needs no such promise."
-        ),
+        teaches=("Leases make reads faster, but rely on clocks. ReadIndex does not."),
     ),
     ChallengeSpec(
         name="Sent twice, applied once",
-        goal="Bring one command of C1 into the log twice. The state machine must notice it.",
+        goal=(
+            "Get one of C1's commands into the log twice. The state machine must notice the "
+            "duplicate."
+        ),
         start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
         allowed=(Submit, DropMessage, DuplicateMessage, SetLink, Heal),
         budget=4,
@@ -188,13 +189,13 @@ CLIENTS = (
         ),
         solution=solve_repeated,
         section="§8",
-        teaches="Each command has a number, so that servers recognise it when it comes again.",
+        teaches="Each command has a number, so that servers recognise it when it is sent again.",
     ),
     ChallengeSpec(
         name="Applied twice",
         goal=(
-            "These servers keep no client sessions. Let C1 append 1 to x once, "
-            "and have it appended twice."
+            "These servers keep no client sessions. Have C1 send “append 1 to x” once, and get "
+            "it applied twice."
         ),
         start=lambda seed: cluster_with_leader(
             seed, size=3, config=Config(client_sessions=False, client_retry_ms=100.0), clients=1
@@ -204,19 +205,19 @@ CLIENTS = (
         par=2,
         judge=judge_applied_twice,
         hints=(
-            "Without sessions, nobody can tell a command that comes twice from two commands.",
+            "Without sessions, a server can't tell a repeated command from a new one.",
             "Let C1 send: append 1 to x.",
             "Click this message, then Duplicate. Or drop the answer, so that C1 sends it again.",
         ),
         solution=solve_applied_twice,
         section="§8",
-        teaches="Without sessions, a command can take effect as often as it arrives.",
+        teaches="Without sessions, a command can take effect every time it arrives.",
     ),
     ChallengeSpec(
         name="Done, but nobody knows",
         goal=(
-            "Let C1 give up on a command that has taken effect. Here clients ask once, "
-            "and give up after a second."
+            "Make C1 give up on a command that has taken effect. Here clients ask once, and give "
+            "up after a second."
         ),
         start=lambda seed: cluster_with_leader(
             seed, size=3, config=Config(client_retry_ms=2_000.0, client_limit_ms=1_000.0), clients=1
@@ -235,6 +236,9 @@ CLIENTS = (
         ),
         solution=solve_unknown,
         section="§8",
-        teaches="A timeout says nothing about the outcome: a command may have failed, or be done.",
+        teaches=(
+            "A timeout says nothing about the outcome: the command may or may not have taken "
+            "effect."
+        ),
     ),
 )

@@ -24,7 +24,7 @@ from raftcore.vocabulary.quorum import is_quorum
 
 def judge_chosen_leader(start: ClusterView) -> Judge:
     _, wanted, *_ = in_ring_order(start)
-    status = f"{wanted} does not lead yet"
+    status = f"{wanted} is not the leader yet"
     while True:
         _, view = yield status
         if view.leader == wanted:
@@ -136,7 +136,7 @@ ELECTIONS = (
         par=2,
         judge=judge_chosen_leader,
         hints=(
-            "As long as servers hear from a leader, they vote for nobody else (§6).",
+            "As long as servers hear from a leader, they do not vote for anyone else (§6).",
             "Crash {leader}. For 150 ms after the last heartbeat, nobody votes.",
             (
                 "Pause about 140 ms after the crash. Click {other}, then Time out: it asks first, "
@@ -145,7 +145,7 @@ ELECTIONS = (
         ),
         solution=solve_chosen_leader,
         section="§5.2",
-        teaches="The first server that misses the leader usually replaces it.",
+        teaches="The first server to notice that the leader is gone usually replaces it.",
     ),
     ChallengeSpec(
         name="Three split votes",
@@ -157,9 +157,9 @@ ELECTIONS = (
         judge=judge_split_votes,
         hints=(
             "The leader has crashed. A candidate needs three votes, and four servers are left.",
-            "Each server has one vote in a term, and a candidate votes for itself.",
+            "Each server has one vote per term, and a candidate votes for itself.",
             (
-                "Click a running server, More … and Align: all four timers now end together. "
+                "Click a running server, More … and Align: all four timers now run out together. "
                 "Pause after each split vote, and repeat it."
             ),
         ),
@@ -169,15 +169,18 @@ ELECTIONS = (
     ),
     ChallengeSpec(
         name="Two leaders",
-        goal="Let two servers lead at the same time.",
+        goal="Get two servers to lead at the same time.",
         start=lambda seed: cluster_with_leader(seed, config=FIGURE_2),
         allowed=(Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=4,
         par=1,
         judge=judge_two_leaders,
         hints=(
-            "There is one leader in each term, but servers can be in different terms.",
-            "{leader} leads until it hears of a later term. Nobody has to tell it.",
+            "Each term has at most one leader, but servers can be in different terms.",
+            (
+                "{leader} leads until it hears of a later term. It may not hear of one for a long "
+                "time."
+            ),
             "Isolate {leader}, and wait until the others have elected a new leader.",
         ),
         solution=solve_two_leaders,

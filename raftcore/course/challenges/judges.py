@@ -45,8 +45,8 @@ def judge_lost_write(start: ClusterView) -> Judge:
                     and entry not in log.window(index, index)
                 ):
                     return (
-                        f"{event.server} leads term {event.term} without entry {index}, "
-                        f"which {entry.client_id} was told is committed"
+                        f"{event.server} leads term {event.term} without entry {index}, which "
+                        f"{entry.client_id} was told was committed"
                     )
 
 

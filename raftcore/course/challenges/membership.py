@@ -65,7 +65,7 @@ def judge_all_replaced(start: ClusterView) -> Judge:
         if isinstance(event, Invoked) and not any(view.servers[name].alive for name in OLD):
             waiting.add(event.client)
         if isinstance(event, Completed) and event.ok and event.client in waiting:
-            return "None of the first servers runs any more, and clients are served"
+            return "All the original servers are down, and clients are still served"
 
 
 def solve_all_replaced(cluster: Cluster) -> None:
@@ -119,8 +119,8 @@ MEMBERSHIP = (
     ChallengeSpec(
         name="Halfway",
         goal=(
-            "Begin to make S4, S5 and S6 voters, and stop the change halfway for a second, "
-            "while both configurations must agree."
+            "Start making S4, S5 and S6 voters, and stall the change halfway for a second, while "
+            "both configurations must agree."
         ),
         start=with_new_servers,
         allowed=(ChangeMembership, Partition, Isolate, SetLink, Heal, Crash),
@@ -128,7 +128,10 @@ MEMBERSHIP = (
         par=2,
         judge=judge_halfway,
         hints=(
-            "During a change, a decision needs a majority of the old voters and one of the new.",
+            (
+                "During a change, a decision needs a majority of the old voters and a majority of "
+                "the new ones."
+            ),
             "Select S4, S5 and S6 with Shift + click. Then click More … and Voter.",
             (
                 "When the joint configuration is in the leader's log, cut S4, "
@@ -137,12 +140,13 @@ MEMBERSHIP = (
         ),
         solution=solve_halfway,
         section="§6",
-        teaches="At no time can the old and the new majority decide without each other.",
+        teaches="During a change, neither the old majority nor the new one can decide alone.",
     ),
     ChallengeSpec(
         name="All servers replaced",
         goal=(
-            "Replace S1, S2 and S3 by S4, S5 and S6, crash the old ones, and have a client served."
+            "Replace S1, S2 and S3 with S4, S5 and S6, crash the old ones, and get a client's "
+            "command answered."
         ),
         start=with_new_servers,
         allowed=(ChangeMembership, Crash, Submit),
@@ -167,8 +171,8 @@ MEMBERSHIP = (
     ChallengeSpec(
         name="Removed server",
         goal=(
-            "Let a server that was removed depose {leader}. These servers have neither pre-vote "
-            "nor leader stickiness."
+            "Make a removed server depose {leader}. These servers have neither pre-vote nor "
+            "leader stickiness."
         ),
         start=lambda seed: cluster_with_leader(
             seed, size=4, config=Config(pre_vote=False, leader_guard=False)
@@ -179,20 +183,17 @@ MEMBERSHIP = (
         judge=judge_removed_server,
         hints=(
             (
-                "A server that learns of its removal keeps quiet. "
-                "One that does not still wants to be elected."
+                "A server that learns of its removal keeps quiet. One that does not keeps trying "
+                "to get elected."
             ),
             "Isolate {other}. Then click More … and Remove.",
-            (
-                "Click Heal. {other} gets no heartbeats, and starts elections in later "
-                "and later terms."
-            ),
+            ("Click Heal. {other} gets no heartbeats, and starts elections in ever higher terms."),
         ),
         solution=solve_removed_server,
         section="thesis 4.2.3",
         teaches=(
-            "Servers must ignore requests for votes while they hear from a leader, "
-            "or removed servers disturb them."
+            "Servers must ignore requests for votes while they hear from a leader, or removed "
+            "servers will disrupt the cluster."
         ),
     ),
 )

@@ -26,14 +26,16 @@ def judge_no_majority(start: ClusterView) -> Judge:
     since_ms = None
     while True:
         _, view = (
-            yield "A server leads" if since_ms is None else "No server leads. Let two seconds pass"
+            yield "A server leads"
+            if since_ms is None
+            else ("There is no leader. Let two seconds pass")
         )
         if view.leaders:
             since_ms = None
         elif since_ms is None:
             since_ms = view.at_ms
         elif view.at_ms >= since_ms + 2_000:
-            return "All servers run, and for two seconds none of them could lead"
+            return "All servers are running, and for two seconds none of them could lead"
 
 
 def solve_no_majority(cluster: Cluster) -> None:
@@ -49,7 +51,7 @@ def solve_no_majority(cluster: Cluster) -> None:
 def judge_one_cut_link(start: ClusterView) -> Judge:
     leader, changes = start.leader, 0
     while changes < 2:
-        event, _ = yield f"{changes} of 2 changes of the leader"
+        event, _ = yield f"{changes} of 2 leader changes"
         if isinstance(event, RoleChanged) and event.role is LEADER and event.server != leader:
             leader, changes = event.server, changes + 1
     return "One cut link has changed the leader twice"
@@ -67,11 +69,11 @@ def solve_one_cut_link(cluster: Cluster) -> None:
 def judge_deaf_leader(start: ClusterView) -> Judge:
     leader = start.leader
     while True:
-        event, view = yield f"{leader} leads, and can send to all"
+        event, view = yield f"{leader} leads, and can send to every server"
         if isinstance(event, LinkChanged) and event.source == leader:
-            raise GoalMissed(f"Nothing may change on the links on which {leader} sends.")
+            raise GoalMissed(f"The links from {leader} to the others must not change.")
         if leader not in [server.id for server in view.leaders]:
-            return f"{leader} could send to all servers, but heard too few, and stepped down"
+            return f"{leader} could send to all servers, but heard from too few and stepped down"
 
 
 def solve_deaf_leader(cluster: Cluster) -> None:
@@ -109,7 +111,7 @@ def solve_two_links(cluster: Cluster) -> None:
 PARTITIONS = (
     ChallengeSpec(
         name="No majority",
-        goal="Keep the cluster without any leader for two seconds, while all servers run.",
+        goal="Keep the cluster without a leader for two seconds while all servers are running.",
         start=cluster_with_leader,
         allowed=(Partition, Isolate, SetLink, Heal),
         budget=4,
@@ -125,7 +127,7 @@ PARTITIONS = (
         ),
         solution=solve_no_majority,
         section="§5.2",
-        teaches="If no group has a majority, the cluster waits. It never guesses.",
+        teaches="If no group has a majority, the cluster waits. Safety comes before availability.",
     ),
     ChallengeSpec(
         name="One cut link",
@@ -160,14 +162,14 @@ PARTITIONS = (
     ),
     ChallengeSpec(
         name="Deaf leader",
-        goal="Let {leader} step down, though every message that it sends arrives.",
+        goal="Make {leader} step down even though every message that it sends arrives.",
         start=cluster_with_leader,
         allowed=(SetLink,),
         budget=5,
         par=3,
         judge=judge_deaf_leader,
         hints=(
-            "Each direction of a link can be cut alone.",
+            "Each direction of a link can be cut separately.",
             "A leader steps down if no majority has answered it for an election timeout.",
             (
                 "Click the line between {leader} and a follower, "
@@ -177,15 +179,14 @@ PARTITIONS = (
         solution=solve_deaf_leader,
         section="thesis 6.2",
         teaches=(
-            "With CheckQuorum, a leader that hears no majority gives up, "
-            "so that another one can serve clients."
+            "With CheckQuorum, a leader that does not hear from a majority steps down, so that "
+            "another one can serve clients."
         ),
     ),
     ChallengeSpec(
         name="Two links are enough",
         goal=(
-            "Cut eight of the ten links between servers, and then let a client's "
-            "command be committed."
+            "Cut eight of the ten links between servers, and then get a client's command committed."
         ),
         start=lambda seed: cluster_with_leader(seed, clients=1),
         allowed=(Partition, Isolate, SetLink, Heal, Submit),
@@ -197,14 +198,14 @@ PARTITIONS = (
                 "To commit, the leader needs answers from two followers. "
                 "Followers need no links to each other."
             ),
-            "One isolated server takes four links with it, and a second one three more.",
+            "Isolating one server cuts four links, and isolating a second cuts three more.",
             (
-                "Isolate two followers. Click the line between the two others, "
-                "then Cut both directions. Then let C1 send a command."
+                "Isolate two followers. Click the line between the other two, then Cut both "
+                "directions. Then let C1 send a command."
             ),
         ),
         solution=solve_two_links,
         section="§5.3",
-        teaches="A leader needs a majority that it can reach, and nothing else.",
+        teaches="A leader only needs to reach a majority.",
     ),
 )

@@ -23,7 +23,7 @@ def judge_slow_disk(start: ClusterView) -> Judge:
         if not all(server.alive for server in view.servers.values()):
             raise GoalMissed("All servers must keep running.")
         if view.leader not in (first, None):
-            return f"{view.leader} has replaced {first}, which still runs"
+            return f"{view.leader} has replaced {first}, which is still running"
 
 
 def solve_slow_disk(cluster: Cluster) -> None:
@@ -62,7 +62,9 @@ def judge_full_disk(start: ClusterView) -> Judge:
     halted = False
     while True:
         event, _ = (
-            yield f"{leader} has halted, and the client still waits" if halted else f"{leader} runs"
+            yield (f"{leader} has halted, and the client is still waiting")
+            if halted
+            else f"{leader} runs"
         )
         if isinstance(event, Halted) and event.server == leader:
             halted = True
@@ -84,7 +86,7 @@ def judge_damaged_disk(start: ClusterView) -> Judge:
     while True:
         event, _ = yield "No server has refused to start"
         if isinstance(event, Halted):
-            return f"{event.server} does not start: {event.reason}"
+            return f"{event.server} refuses to start: {event.reason}"
 
 
 def solve_damaged_disk(cluster: Cluster) -> None:
@@ -99,8 +101,8 @@ PERSISTENCE = (
     ChallengeSpec(
         name="Slow disk",
         goal=(
-            "Have {leader} replaced, although all servers run and no link is slow. "
-            "Election timeouts are only 40 to 80 ms here."
+            "Get {leader} replaced while all servers are running and no link is slow. Election "
+            "timeouts are only 40 to 80 ms here."
         ),
         start=lambda seed: cluster_with_leader(seed, size=3, config=SHORT_TIMEOUTS, clients=1),
         allowed=(SetDisk, Submit),
@@ -108,7 +110,7 @@ PERSISTENCE = (
         par=2,
         judge=judge_slow_disk,
         hints=(
-            "A server sends nothing that its disk does not have yet.",
+            "A server sends nothing until its changes are on disk.",
             "Click {leader}, More … and Slow: each sync of its disk then takes 80 ms.",
             "Let C1 send a command. While {leader} writes it, its heartbeats have to wait.",
         ),
@@ -119,8 +121,8 @@ PERSISTENCE = (
     ChallengeSpec(
         name="Disks that lose writes",
         goal=(
-            "These disks report writes as done that a power failure takes away. "
-            "Lose a write that a client was told is done."
+            "These disks report writes as done, but lose them in a power failure. Lose a write "
+            "that a client was told had succeeded."
         ),
         start=start_false_disks,
         allowed=(Submit, Crash, Restart),
@@ -144,7 +146,7 @@ PERSISTENCE = (
     ),
     ChallengeSpec(
         name="Full disk",
-        goal="Let {leader} halt because of its disk, and yet C1 gets its answer.",
+        goal="Make {leader} halt because of its disk, and still get C1 its answer.",
         start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
         allowed=(SetDisk, Submit),
         budget=4,
@@ -157,11 +159,13 @@ PERSISTENCE = (
         ),
         solution=solve_full_disk,
         section="Figure 2",
-        teaches="A server with a broken disk is a crashed server, and the cluster survives that.",
+        teaches=(
+            "A server with a broken disk counts as a crashed server, and the cluster survives that."
+        ),
     ),
     ChallengeSpec(
         name="Damaged disk",
-        goal="Let a server refuse to start because of a single wrong bit.",
+        goal="Make a server refuse to start because of a single flipped bit.",
         start=lambda seed: cluster_with_leader(seed, size=3, clients=2),
         allowed=(FlipBit, Crash, Restart),
         budget=5,
@@ -175,8 +179,8 @@ PERSISTENCE = (
         solution=solve_damaged_disk,
         section="thesis 3.8",
         teaches=(
-            "A server that has lost part of its log must not vote, "
-            "since it may have acknowledged what is lost."
+            "A server that has lost part of its log must not vote, since it may have "
+            "acknowledged the lost entries."
         ),
     ),
 )

@@ -75,7 +75,7 @@ def _has_entries(message: object) -> bool:
 REPLICATION = (
     ChallengeSpec(
         name="Removed entries",
-        goal="Let a server remove three commands of clients from its log at once.",
+        goal="Make a server remove three client commands from its log at once.",
         start=lambda seed: cluster_with_leader(seed, clients=3),
         allowed=(Submit, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=9,
@@ -94,11 +94,13 @@ REPLICATION = (
         ),
         solution=solve_removed_entries,
         section="§5.3",
-        teaches="An entry in a leader's log is no promise. Only a committed one stays.",
+        teaches=(
+            "An entry in a leader's log can still be lost. Only committed entries are permanent."
+        ),
     ),
     ChallengeSpec(
         name="Missing entry",
-        goal="Let a follower refuse entries because it lacks the one before them.",
+        goal="Make a follower refuse entries because it lacks the one before them.",
         start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
         allowed=(Submit, DropMessage, HoldMessage, ReleaseMessage, DelayMessage),
         budget=4,
@@ -106,8 +108,8 @@ REPLICATION = (
         judge=judge_missing_entry,
         hints=(
             (
-                "Each AppendEntries names the entry before those that it brings. "
-                "A follower that lacks it refuses."
+                "Each AppendEntries names the entry just before the ones it carries. A follower "
+                "that lacks it refuses."
             ),
             (
                 "Set 1 s here = to 10 ms. Let C1 send a command, click Play, "

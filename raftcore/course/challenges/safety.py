@@ -72,8 +72,8 @@ def judge_figure_8(start: ClusterView) -> Judge:
             for index, entry in removed_entries(before, event):
                 if (index, entry.term) in majority:
                     return (
-                        f"{event.server} has replaced entry {index} of term {entry.term}, "
-                        "which was on a majority but not committed"
+                        f"{event.server} has replaced entry {index} of term {entry.term}, which "
+                        "was on a majority of servers but not committed"
                     )
         before = view
 
@@ -179,23 +179,23 @@ SAFETY = (
         hints=(
             "A server votes only for a candidate whose log is at least as up-to-date as its own.",
             (
-                "The last term decides, and only if it is equal, the length. "
-                "A candidate needs four of seven votes."
+                "The last term decides; the length counts only if the terms are equal. A "
+                "candidate needs four of seven votes."
             ),
             "S2 has nine entries, and the last one is of term 6. S3, S6 and S7 vote for it.",
         ),
         solution=solve_figure_7,
         section="§5.4.1",
         teaches=(
-            "Up-to-date does not mean longest: an entry of a later term counts more "
-            "than many old ones."
+            "Up-to-date does not mean longest: an entry of a later term counts for more than "
+            "many old ones."
         ),
     ),
     ChallengeSpec(
         name="Figure 8",
         goal=(
-            "S1 and S2 have an entry of term 2. Bring it to a third server, "
-            "and then have it replaced, as in Figure 8."
+            "S1 and S2 have an entry of term 2. Copy it to a third server, and then get it "
+            "replaced, as in Figure 8."
         ),
         start=lambda seed: with_logs(seed, FIGURE_8_A, ONE_BY_ONE),
         allowed=(TimeOut, Crash, Restart, Isolate, Partition, SetLink, Heal),
@@ -218,13 +218,12 @@ SAFETY = (
         ),
         solution=solve_figure_8,
         section="§5.4.2",
-        teaches="An entry of an earlier term is not committed because a majority has it.",
+        teaches="An entry of an earlier term is not committed just because a majority has it.",
     ),
     ChallengeSpec(
         name="Figure 8 (e)",
         goal=(
-            "Three servers have entry 2 of term 2, and S5 could still replace it. "
-            "Have it committed."
+            "Three servers have entry 2 of term 2, and S5 could still replace it. Get it committed."
         ),
         start=lambda seed: with_logs(seed, FIGURE_8_C, NO_TIMEOUTS),
         allowed=(TimeOut, Crash, Isolate),
@@ -233,7 +232,7 @@ SAFETY = (
         judge=judge_figure_8_e,
         hints=(
             "No server can commit it directly: its term is over.",
-            "A leader commits an entry of its own term, and with it all entries before.",
+            "A leader commits an entry of its own term, and with it all earlier entries.",
             "Click S1, then Time out. It wins, and adds an entry of its new term.",
         ),
         solution=solve_figure_8_e,
@@ -246,8 +245,8 @@ SAFETY = (
     ChallengeSpec(
         name="Commit by counting",
         goal=(
-            "These leaders commit whatever a majority has, also entries of earlier terms. "
-            "Have two entries committed at one index."
+            "These leaders commit whatever a majority has, even entries of earlier terms. Get "
+            "two different entries committed at the same index."
         ),
         start=lambda seed: with_logs(
             seed, FIGURE_8_B, ONE_BY_ONE, Rules(advance_commit_index=count_any_term)
@@ -258,8 +257,8 @@ SAFETY = (
         judge=judge_two_commits,
         hints=(
             (
-                "Let S1 time out. Once it leads, it sends its entry 2 to all, "
-                "and S5 would replace its own. Cut that one link."
+                "Let S1 time out. Once it leads, it sends its entry 2 to everyone, and S5 would "
+                "replace its own. Cut that one link."
             ),
             "When S3 and S4 have entry 2, S1 commits it by the wrong rule.",
             (
@@ -274,8 +273,8 @@ SAFETY = (
     ChallengeSpec(
         name="Lose a write",
         goal=(
-            "These servers vote without comparing logs. Lose a write that a client "
-            "was told is done."
+            "These servers vote without comparing logs. Lose a write that a client was told had "
+            "succeeded."
         ),
         start=lambda seed: cluster_with_leader(
             seed, config=NO_TIMEOUTS, rules=Rules(answer_request_vote=vote_for_any_log)
@@ -297,11 +296,11 @@ SAFETY = (
         ),
         solution=solve_vote_for_any_log,
         section="§5.4.1",
-        teaches="The comparison of logs in RequestVote is what keeps committed entries.",
+        teaches="The comparison of logs in RequestVote is what protects committed entries.",
     ),
     ChallengeSpec(
         name="Two leaders in one term",
-        goal="These servers forget for whom they have voted. Elect two leaders in the same term.",
+        goal="These servers forget who they voted for. Elect two leaders in the same term.",
         start=lambda seed: cluster_with_leader(
             seed,
             config=replace(NO_TIMEOUTS, delay_ms=(10.0, 10.0)),
@@ -318,6 +317,6 @@ SAFETY = (
         ),
         solution=solve_vote_for_all,
         section="§5.2",
-        teaches="One vote for each server and term is what makes the leader of a term unique.",
+        teaches="Each server votes only once per term, so a term has at most one leader.",
     ),
 )

@@ -53,7 +53,7 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
     interrupted: set[ServerId] = set()
     while True:
         event, _ = (
-            yield f"{min(interrupted)} has crashed during a transfer"
+            yield f"{min(interrupted)} crashed during a transfer"
             if interrupted
             else "No transfer was interrupted"
         )
@@ -98,8 +98,8 @@ SNAPSHOTS = (
     ChallengeSpec(
         name="Too far behind",
         goal=(
-            "Let a follower need a snapshot, because the leader no longer has the "
-            "entries that it lacks."
+            "Make a follower need a snapshot, because the leader no longer has the entries it is "
+            "missing."
         ),
         start=lambda seed: cluster_with_leader(seed, size=3, config=FEW_IN_FLIGHT, clients=1),
         allowed=(Submit, TakeSnapshot, Crash, Restart, Isolate, Partition, SetLink, Heal),
@@ -119,9 +119,7 @@ SNAPSHOTS = (
         ),
         solution=solve_needed_snapshot,
         section="§7",
-        teaches=(
-            "Snapshots keep logs short, and bring followers up to date that were away for long."
-        ),
+        teaches=("Snapshots keep logs short, and let followers catch up after a long absence."),
     ),
     ChallengeSpec(
         name="Interrupted snapshot",
@@ -137,7 +135,7 @@ SNAPSHOTS = (
         hints=(
             "Restart {other}. {leader} soon sends it the first part of the snapshot.",
             "Pause when {other} has received a part, and crash it.",
-            "Restart it again. It begins anew, and needs no part of the first attempt.",
+            "Restart it again. It starts over, and needs nothing from the first attempt.",
         ),
         solution=solve_interrupted_snapshot,
         section="§7, Figure 13",

@@ -55,7 +55,7 @@ def judge_endless_elections(start: ClusterView) -> Judge:
     while terms < 10:
         event, view = yield f"{terms} of 10 terms without a leader"
         if view.config.loss:
-            raise GoalMissed("No message may get lost.")
+            raise GoalMissed("No messages may be lost.")
         if isinstance(event, RoleChanged):
             terms += max(0, event.term - latest)
             latest = max(latest, event.term)
@@ -86,7 +86,7 @@ def judge_availability(start: ClusterView) -> Judge:
         status = (
             "Let ten seconds pass without an election"
             if is_served
-            else "No client has an answer since. Send a command"
+            else "No client has had an answer since then. Send a command"
         )
         if is_served and view.at_ms >= since_ms + 10_000 and view.leader:
             return (
@@ -120,7 +120,7 @@ def judge_slow_clock(start: ClusterView) -> Judge:
         _, view = (
             yield "No more than one leader"
             if since_ms is None
-            else "Two servers lead. That must last a little longer"
+            else "Two servers are leading. Keep it that way a little longer"
         )
         if len(view.leaders) < 2:
             since_ms = None
@@ -143,7 +143,7 @@ def solve_slow_clock(cluster: Cluster) -> None:
 TIMING = (
     ChallengeSpec(
         name="Fast failover",
-        goal="Have a new leader less than 150 ms after the old one crashed.",
+        goal="Get a new leader less than 150 ms after the old one crashes.",
         start=cluster_with_leader,
         allowed=(SetConfig, Crash),
         budget=7,
@@ -152,8 +152,8 @@ TIMING = (
         hints=(
             "Most of the time passes before anybody notices the crash: 150 to 300 ms.",
             (
-                "The tab Links has sliders for the election timeout, its spread, "
-                "and the latency of the network."
+                "The Links tab has sliders for the election timeout, its spread, and the latency "
+                "of the network."
             ),
             (
                 "Set the latency to 0, the election timeout to 70 ms and its spread to 50 ms. "
@@ -162,13 +162,13 @@ TIMING = (
         ),
         solution=solve_fast_failover,
         section="§9.3",
-        teaches="The election timeout decides how long clients notice a crash.",
+        teaches="The election timeout determines how long a crash affects clients.",
     ),
     ChallengeSpec(
         name="Endless elections",
         goal=(
-            "Let ten terms in a row begin without a leader, by a change of the timing only. "
-            "These servers have no pre-vote."
+            "Get ten terms in a row without a leader by changing only the timing. These servers "
+            "have no pre-vote."
         ),
         start=lambda seed: cluster_with_leader(seed, config=Config(pre_vote=False)),
         allowed=(SetConfig,),
@@ -179,8 +179,8 @@ TIMING = (
             "A candidate must get its votes before its next election timeout.",
             "Either the timeouts are too short, or the messages are too slow.",
             (
-                "Set the latency to 200 ms in the tab Links: a vote then comes back after 400 ms, "
-                "and election timeouts end after 300."
+                "Set the latency to 200 ms in the Links tab: a vote then comes back after 400 "
+                "ms, and election timeouts expire after 300."
             ),
         ),
         solution=solve_endless_elections,
@@ -204,12 +204,12 @@ TIMING = (
         hints=(
             "A follower starts an election when it has missed a few heartbeats in a row.",
             (
-                "The more heartbeats fit into an election timeout, "
-                "the less likely are all of them lost."
+                "The more heartbeats fit into an election timeout, the less likely it is that "
+                "all of them are lost."
             ),
             (
-                "Set the election timeout to 1000 ms, with the slider in the tab Links. "
-                "Then send a command."
+                "Set the election timeout to 1000 ms with the slider in the Links tab. Then send "
+                "a command."
             ),
         ),
         solution=solve_availability,
@@ -221,8 +221,8 @@ TIMING = (
     ChallengeSpec(
         name="Slow clock",
         goal=(
-            "A leader without a majority steps down after an election timeout. "
-            "Have two leaders for 100 ms all the same."
+            "A leader without a majority steps down after an election timeout. Even so, keep two "
+            "leaders for 100 ms."
         ),
         start=cluster_with_leader,
         allowed=(SetClockRate, Isolate, Partition, SetLink),
@@ -236,6 +236,6 @@ TIMING = (
         ),
         solution=solve_slow_clock,
         section="thesis 6.2",
-        teaches="Raft's safety needs no clocks, but how fast it reacts does.",
+        teaches="Raft's safety does not depend on clocks, but its reaction time does.",
     ),
 )

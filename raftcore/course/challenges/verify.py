@@ -26,8 +26,8 @@ def verify(run: Run, name: str, seed: int | None = None) -> Judgement:
     if seed is not None and scenario.seed != seed:
         return Judgement(
             (
-                f"This run has seed {scenario.seed}, and the challenge was to be solved "
-                f"with seed {seed}."
+                f"This run has seed {scenario.seed}, but the challenge had to be solved with seed "
+                f"{seed}."
             ),
             over=True,
         )

@@ -173,8 +173,8 @@ def _find_answer(notebook: dict[str, Any]) -> tuple[Exercise, int]:
                 return exercise, position
     rules = ", ".join(exercise.rule for exercise in EXERCISES.values())
     raise ConfigError(
-        "this is no notebook of the project or an exercise: no cell calls grade_project, "
-        f"and no cell defines a function named {rules}"
+        "this is not a project or exercise notebook: no cell calls grade_project, and no cell "
+        f"defines a function named {rules}"
     )
 
 

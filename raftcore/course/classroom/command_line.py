@@ -31,28 +31,30 @@ from raftcore.vocabulary.errors import ConfigError
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     """Describe the commands."""
-    _describe_handout(
-        commands.add_parser("handout", help="write what the students of a course get")
-    )
+    _describe_handout(commands.add_parser("handout", help="write the handout for a course"))
     _describe_grade(commands.add_parser("grade", help="grade the submissions of a class"))
-    about = "turn a notebook of an exercise or the project into one for nbgrader or Otter-Grader"
+    about = "convert an exercise or project notebook for nbgrader or Otter-Grader"
     _describe_assignment(commands.add_parser("assignment", help=about))
 
 
 def _describe_handout(command: argparse.ArgumentParser) -> None:
     command.set_defaults(run=handout)
     add = command.add_argument
-    add("course", type=Path, help="the course's file, such as course.toml")
+    add("course", type=Path, help="the course file, such as course.toml")
     add("--assignment", metavar="NAME", help="only this assignment")
     add(
-        "--output", type=Path, default=Path("handout"), metavar="FOLDER", help="a new one (handout)"
+        "--output",
+        type=Path,
+        default=Path("handout"),
+        metavar="FOLDER",
+        help=("a new folder (handout)"),
     )
 
 
 def _describe_grade(command: argparse.ArgumentParser) -> None:
     command.set_defaults(run=grade)
     add, what = command.add_argument, command.add_mutually_exclusive_group(required=True)
-    add("submissions", type=Path, help="a folder with a folder or a file for each student")
+    add("submissions", type=Path, help="a folder with one folder or file per student")
     what.add_argument("--course", type=Path, metavar="FILE", help="grade what this course assigns")
     what.add_argument("--exercise", choices=EXERCISES, help="grade one exercise, without a course")
     what.add_argument(
@@ -62,21 +64,28 @@ def _describe_grade(command: argparse.ArgumentParser) -> None:
         help=f"grade these parts of the project, without a course ({', '.join(PARTS)})",
     )
     add("--assignment", metavar="NAME", help="only this assignment of the course")
-    add("--output", type=Path, metavar="FOLDER", help="for the results (grades, or grades-NAME)")
     add(
-        "--seed", type=int, help="another one grades with other calls and runs (the course's, or 1)"
+        "--output",
+        type=Path,
+        metavar="FOLDER",
+        help="the folder for the results (grades, or grades-NAME)",
     )
-    add("--cores", type=int, metavar="N", help="submissions at the same time (all cores)")
-    add("--no-replays", action="store_true", help="make no replays of mistakes, which is faster")
+    add(
+        "--seed",
+        type=int,
+        help=("a different seed grades with different calls and runs (the course's, or 1)"),
+    )
+    add("--cores", type=int, metavar="N", help="how many submissions to grade at once (all cores)")
+    add("--no-replays", action="store_true", help="skip the replays of mistakes, which is faster")
     add(
         "--no-isolation",
         action="store_true",
-        help="go on if bubblewrap does not work here; submissions can then do all that you can",
+        help="continue if bubblewrap does not work here; submissions can then do anything you can",
     )
     add(
         "--one",
         choices=FORMATS,
-        help="the folder or file is the work of one student: print the result for this system",
+        help="grade the folder or file of a single student, and print the result for this system",
     )
 
 
@@ -117,7 +126,7 @@ def grade(wanted: argparse.Namespace) -> int:
     try:
         return _grade_one(wanted, course) if wanted.one else _grade_class(wanted, course)
     except KeyboardInterrupt:
-        sys.stderr.write("\ninterrupted; the same command grades the rest\n")
+        sys.stderr.write("\ninterrupted; run the same command to grade the rest\n")
         return 130
 
 
@@ -185,8 +194,8 @@ def _grade_class(wanted: argparse.Namespace, whole: Course) -> int:
     write_results(book, output)
     sys.stderr.writelines(f"{note}\n" for note in book.notes)
     sys.stdout.write(
-        f"Tasks handed in: {len(jobs)}, of which {grader.reused} were graded before. "
-        f"Results: {output / TEACHER_PAGE}\n"
+        f"Tasks handed in: {len(jobs)}, of which {grader.reused} were already graded. Results: "
+        f"{output / TEACHER_PAGE}\n"
     )
     return 1 if failed else 0
 
@@ -195,7 +204,7 @@ def _folders(submissions: Path, course: Course) -> dict[str, Path]:
     """The submissions for each assignment: in a folder with its name, or all in the same one."""
     if not submissions.is_dir() or not students_in(submissions):
         raise ConfigError(
-            f"{submissions} is no folder with submissions: a folder or a file for each student"
+            f"{submissions} is not a folder of submissions; it needs one folder or file per student"
         )
     if not course.students:
         raise ConfigError('the course has no students; add students = [{ id = "ada" }, …]')
@@ -219,7 +228,9 @@ def _find_jobs(book: Gradebook, folders: dict[str, Path]) -> list[Job]:
                 if student.id in found.files:
                     jobs.append(Job(*key, found.files[student.id]))
                 elif student.id in found.undecided:
-                    book.marks[key] = NotGraded("It is not known which files are this student's.")
+                    book.marks[key] = NotGraded(
+                        "It is not clear which files belong to this student."
+                    )
                 else:
                     book.missing.add((it.name, student.id))
                     book.marks[key] = Outcome(task.no_points("Nothing was handed in."))

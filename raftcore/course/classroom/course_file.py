@@ -117,19 +117,19 @@ def _example_for(place: str) -> str:
         return 'A student is written as { id = "1234", name = "Ada Lovelace" }, or without a name.'
     if place.startswith(".assignments"):
         return (
-            "Below its line [[assignments]], an assignment has a name, a weight of 0 or more, and "
-            'the lists exercises, project, questions and challenges, such as exercises = ["01"]. '
-            "All other settings stand above the first assignment."
+            "Below its [[assignments]] line, an assignment has a name, a weight of 0 or more, "
+            "and the lists exercises, project, questions and challenges, such as exercises = "
+            '["01"]. All other settings go above the first assignment.'
         )
     return (
-        'A course has title = "…", seed = 7, modules = ["ours.py"] and students = […], '
-        "and below them a table [[assignments]] for each assignment."
+        'A course has title = "…", seed = 7, modules = ["ours.py"] and students = […], and below '
+        "them an [[assignments]] table for each assignment."
     )
 
 
 def _check(course: Course) -> None:
     if not course.assignments:
-        raise ConfigError("nothing is assigned; add a table [[assignments]]")
+        raise ConfigError("nothing is assigned; add an [[assignments]] table")
     names = [*(it.id for it in course.students), *(it.name for it in course.assignments)]
     for name in names:
         if not FOLDER_NAME.fullmatch(name):
@@ -139,7 +139,8 @@ def _check(course: Course) -> None:
             )
     if twice := _repeated(name.casefold() for name in names):
         raise ConfigError(
-            f"{twice!r} occurs twice; each student needs an own id, and each assignment an own name"
+            f"{twice!r} occurs twice; each student needs a unique id, and each assignment a "
+            "unique name"
         )
     for assignment in course.assignments:
         check_assignment(assignment)
@@ -186,8 +187,8 @@ def load_modules(paths: tuple[Path, ...]) -> None:
         is_importable = path.stem.isidentifier() and path.stem not in sys.stdlib_module_names
         if not (spec and spec.loader and path.is_file() and is_importable):
             raise ConfigError(
-                f"{path} is no module; name a Python file beside the course's file, such as "
-                '"our_tasks.py", that is not called like a module of Python'
+                f"{path} is not a usable module; name a Python file next to the course file, such "
+                'as "our_tasks.py", whose name is not that of a Python module'
             )
         sys.modules[path.stem] = module = module_from_spec(spec)
         try:

@@ -32,17 +32,17 @@ its README.md says: `make lab`. Move each assignment's folder from here into the
 
 HOMEWORK_START = """# Homework
 
-Write your id in the next cell, in place of `your-id`, exactly as your teacher has it in the list \
+Write your id in the next cell, in place of `your-id`, exactly as your teacher has it on the list \
 of the class. Then run the cell with **Shift + Enter**.
 
-Your id decides the situations below. Work that was done with another id gives no points.
+Your id determines the situations below. Work done with another id gets no points.
 
 This notebook needs the installed lab, which saves the files that you hand in."""
 
 PREDICTIONS = """## Predictions
 
-Run each cell, and answer its question. Your first answer counts. After it, you read the reason, \
-and **Another one** asks the same about another situation, for practice."""
+Run each cell, and answer its question. Your first answer counts. After it, you see the reason, \
+and **Another one** asks the same question about a new situation, for practice."""
 
 CHALLENGE = """## Challenge: {name}
 
@@ -53,7 +53,9 @@ back a mistake."""
 def write_handout(course: Course, folder: Path) -> None:
     """Write it into a new folder. Raises ConfigError and OSError."""
     if folder.exists():
-        raise ConfigError(f"{folder} exists already; remove it, or name another with --output")
+        raise ConfigError(
+            f"{folder} already exists; remove it, or name another folder with --output"
+        )
     modules = [Path(module) for module in course.modules]
     for assignment in course.assignments:
         _write_assignment(assignment, modules, folder / assignment.name)
@@ -103,8 +105,8 @@ def _instructions(assignment: Assignment) -> str:
     if assignment.project:
         notebooks = ", ".join(f"`{PARTS[part].notebook}`" for part in assignment.project)
         lines.append(
-            f"Work through {notebooks}. Hand in `raft.py` or `raft.go`. If you have begun that "
-            "file in an earlier assignment, copy it over the one in this folder."
+            f"Work through {notebooks}. Hand in `raft.py` or `raft.go`. If you started that file "
+            "in an earlier assignment, copy it over the one in this folder."
         )
     if assignment.questions or assignment.challenges:
         lines.append(f"Work through `{HOMEWORK}`. Hand in {_homework_files(assignment)}.")

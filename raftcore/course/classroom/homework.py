@@ -24,7 +24,7 @@ def answer_grade(question: str, points: int, text: str) -> Grade:
 
 def challenge_grade(challenge: str, points: int, text: str) -> Grade:
     """The grade for a challenge."""
-    return _grade(challenge, Result("Goal reached by few actions", "", points, MAX_POINTS, text))
+    return _grade(challenge, Result("Goal reached in few actions", "", points, MAX_POINTS, text))
 
 
 def _grade(title: str, result: Result) -> Grade:
@@ -49,12 +49,12 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
         grade, file = min(own, key=lambda judged: judged[0].points)
         return Outcome(grade, counted=file.name)
     why = (
-        f"The answer is about another situation than that of the id {student!r}."
+        f"The answer is for a different situation than the one for the id {student!r}."
         if saved
         else f"No {FILE_NAME} has an answer to this question."
     )
     typed = sorted({short_repr(answer.student) for _, answer in saved if answer.student})
-    remarks = tuple(f"The answer is about another situation, and names {name}." for name in typed)
+    remarks = tuple(f"The answer is for a different situation, and names {name}." for name in typed)
     return Outcome(answer_grade(question, 0, why + _unread(unread)), remarks=remarks)
 
 
@@ -83,7 +83,7 @@ def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Ou
             judged = verify(run, challenge, seed)
             text = f"{judged.text.rstrip('.')}. Actions used: {judged.actions}."
             attempts.append(Outcome(challenge_grade(challenge, judged.points, text), file.name))
-    why = f"No saved run is of this challenge with the id {student!r}.{_unread(unread)}"
+    why = f"No saved run matches this challenge and the id {student!r}.{_unread(unread)}"
     nothing = Outcome(challenge_grade(challenge, 0, why))
     return max(attempts, key=lambda attempt: attempt.grade.points, default=nothing)
 

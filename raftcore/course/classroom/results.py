@@ -22,8 +22,8 @@ def make_cache(folder: Path) -> Path:
     """Make the folder and its cache, and return that. Raises ConfigError and OSError."""
     if folder.is_dir() and any(folder.iterdir()) and not (folder / CACHE).is_dir():
         raise ConfigError(
-            f"{folder} has other files, which the results could replace; "
-            "name a new folder with --output"
+            f"{folder} contains other files, which the results could replace; name a new folder "
+            "with --output"
         )
     (folder / CACHE).mkdir(parents=True, exist_ok=True)
     return folder / CACHE

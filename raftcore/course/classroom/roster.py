@@ -70,7 +70,7 @@ def students_in(folder: Path) -> tuple[Student, ...]:
 def collect(folder: Path, students: Sequence[Student]) -> Collected:
     """Give each submission to its student. Raises OSError."""
     submissions, others = _submissions(folder)
-    found = Collected({}, set(), [f"{name} is no submission that can be read." for name in others])
+    found = Collected({}, set(), [f"{name} is not a readable submission." for name in others])
     claims = defaultdict[str, list[Sender]](list)
     for sender in submissions:
         match _candidates(sender, students):
@@ -81,8 +81,8 @@ def collect(folder: Path, students: Sequence[Student]) -> Collected:
             case several:
                 found.undecided.update(several)
                 found.notes.append(
-                    f"{sender.label} may be {' or '.join(several)}. "
-                    "Move these files into a folder with the right id as its name."
+                    f"{sender.label} could be {' or '.join(several)}. Move these files into a "
+                    "folder named after the right id."
                 )
     for student, senders in claims.items():
         if len(senders) == 1:
@@ -90,7 +90,7 @@ def collect(folder: Path, students: Sequence[Student]) -> Collected:
         else:
             found.undecided.add(student)
             labels = " and ".join(sender.label for sender in senders)
-            found.notes.append(f"{labels} both fit {student}. Remove or rename one of them.")
+            found.notes.append(f"{labels} both match {student}. Remove or rename one of them.")
     found.undecided -= found.files.keys()
     found.notes += _gaps(found, students)
     return found
@@ -103,9 +103,9 @@ def _gaps(found: Collected, students: Sequence[Student]) -> Iterator[str]:
     for student, files in found.files.items():
         for name in files:
             if name.lower().endswith((".zip", ".tar", ".gz", ".tgz", ".7z", ".rar")):
-                yield f"{name} of {student} is an archive, and counts only if you unpack it."
+                yield f"{name} from {student} is an archive; unpack it for it to count."
             elif (meant := ENDING.search(name)) and meant[0] not in WORK:
-                yield f"{name} of {student} counts only if its name ends with {meant[1].lower()}."
+                yield f"{name} from {student} counts only if its name ends with {meant[1].lower()}."
 
 
 def _candidates(sender: Sender, students: Sequence[Student]) -> list[str]:

@@ -87,8 +87,8 @@ def first_wrong_play(exercise: Exercise, solution: Solution) -> str:
         for server, state in right.items():
             if wrong[server] != state:
                 return (
-                    f"{play.name} ({play.section}) ends with {server} as {wrong[server]}. "
-                    f"In Raft it ends as {state}."
+                    f"{play.name} ({play.section}) ends with {server} as {wrong[server]}. With "
+                    f"correct rules it ends as {state}."
                 )
     return ""
 

@@ -93,8 +93,8 @@ def find_exercise(solution: dict[str, Callable[..., Any]]) -> Exercise:
     if len(solution) != 1 or not solution.keys() <= names.keys():
         given = ", ".join(map(short_repr, solution)) or "nothing"
         raise ConfigError(
-            f"grade was given {given}; write grade({next(iter(names))}=mine), "
-            f"with one of {', '.join(names)}"
+            f"grade was given {given}; write grade({next(iter(names))}=mine), using one of "
+            f"{', '.join(names)}"
         )
     return names[next(iter(solution))]
 
@@ -185,14 +185,14 @@ class Comparison:
 
 
 ALWAYS_WRONG = {
-    DECREASED: "this index never decreases, also if a message arrives late: use max",
-    NEXT_ABOVE_MATCH: "the follower has those entries, also if a reply arrives late: use max",
+    DECREASED: "this index never decreases, even if a message arrives late: use max",
+    NEXT_ABOVE_MATCH: "the follower has those entries, even if a reply arrives late: use max",
 }
 """Why these effects are wrong in any call. The reason of a criterion would not name the mistake."""
 
 IDLE = "This counts as soon as your function also does something useful."
 CONSTANT = "This counts as soon as your function does not always give the same answer."
-UNTESTED = "Your function went wrong before this mattered."
+UNTESTED = "Your function failed before this could be tested."
 
 
 NAMES = ("voter_id", "follower_id", "client_id", "server_id")

@@ -154,7 +154,7 @@ class Report:
 
     def _example(self) -> Counterexample:
         if self.counterexample is None:
-            why = self.first_difference or "Grading has found no mistake."
+            why = self.first_difference or "Grading found no mistakes."
             raise ControlError(f"there is no run to show. {why}")
         return self.counterexample
 

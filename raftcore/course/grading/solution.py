@@ -52,7 +52,7 @@ def _endless(finding: str) -> str:
     """
     if finding.endswith(NEVER_RETURNS):
         return "does not return"
-    return {"RecursionError": "calls itself without end", "MemoryError": "runs out of memory"}.get(
+    return {"RecursionError": "recurses endlessly", "MemoryError": "runs out of memory"}.get(
         finding.partition(" ")[0], ""
     )
 
@@ -129,8 +129,8 @@ class Solution:
             end_s += BUDGET_PER_CALL_S
             if self.used_s() > end_s:
                 slow = (
-                    "Your function is too slow: it takes more than "
-                    f"{BUDGET_PER_CALL_S * 1_000:g} ms for a call"
+                    f"Your function is too slow: it takes more than {BUDGET_PER_CALL_S * 1_000:g} "
+                    "ms per call"
                 )
                 raise Ungradable(
                     f"{slow}. {self.own_words(effects['raised'])}" if "raised" in effects else slow

@@ -205,5 +205,5 @@ def _options(given: object, options: Iterable[str]) -> tuple[str, ...]:
         )
     chosen = tuple(_option(one, options) for one in given)
     if len(set(chosen)) != len(chosen):
-        raise ConfigError(f"{short_repr(given)} has an answer twice")
+        raise ConfigError(f"{short_repr(given)} contains the same answer twice")
     return chosen

@@ -49,8 +49,8 @@ class Prediction:
     ) -> None:
         if sum(given is not None for given in (cluster, seed, student)) > 1:
             raise ConfigError(
-                "give a cluster, a seed or a student, not both: with a seed or a student, "
-                "the question makes its own cluster"
+                "give only one of a cluster, a seed or a student: with a seed or a student, the "
+                "question makes its own cluster"
             )
         if cluster is not None and not isinstance(cluster, Cluster):
             raise ConfigError(
@@ -80,10 +80,10 @@ class Prediction:
         except UnsuitableRun:
             raise
         except (ConditionNotReached, ConfigError, ControlError, RuleError) as error:
-            raise ControlError(f"this question does not suit the run: {error}") from None
+            raise ControlError(f"this question does not fit the run: {error}") from None
         except StopIteration:  # of `next` without what it looks for
             raise ControlError(
-                "this question does not suit the run: what it asks about does not happen"
+                "this question does not fit the run: what it asks about does not happen"
             ) from None
         self.given: GivenAnswer | None = None
 
@@ -99,7 +99,7 @@ class Prediction:
         """
         if self.given is not None:
             raise ControlError(
-                "this question is answered already; another seed makes a new one: "
+                "this question has already been answered; another seed makes a new one: "
                 f"seed={(self.seed or 0) + 1}"
             )
         self.given = self.answer.parse(given)
@@ -114,7 +114,7 @@ class Prediction:
     def verdict(self) -> str:
         """What a student is told about the given answer. ControlError without one."""
         if self.given is None:
-            raise ControlError("commit to an answer first; then you learn whether it is right")
+            raise ControlError("commit to an answer first; then you will see whether it is right")
         if self.is_right:
             return f"Right. {self.answer.reason}"
         said = f"Not quite: the answer is {self.answer.solution}."

@@ -103,7 +103,7 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
         return ()
     except (*UNREADABLE, RaftLabError) as error:
         raise FileError(
-            f"{path} has no answers to predictions, or is damaged: {shortened(error)}"
+            f"{path} does not contain answers to predictions, or is damaged: {shortened(error)}"
         ) from None
     if file.format != FORMAT or file.version != 1:
         raise FileError(

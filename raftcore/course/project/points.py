@@ -19,7 +19,7 @@ from raftcore.vocabulary.messages import RequestVote
 RANDOM_RUNS = 5
 
 DESCRIPTIONS = {
-    ASKS_FOR_VOTES: "A server that hears from no leader sends RequestVote.",
+    ASKS_FOR_VOTES: "A server that does not hear from a leader sends RequestVote.",
     **{name: scenario.description for name, scenario in SCENARIOS.items()},
     RANDOM: f"All invariants hold in {RANDOM_RUNS} random runs with faults.",
 }
@@ -58,7 +58,7 @@ def no_points(part: str, why: str) -> Grade:
 def _find_part(name: object) -> Part:
     if not isinstance(name, str) or name not in PARTS:
         raise ConfigError(
-            f"{short_repr(name)} is no part of the project; the parts are {', '.join(PARTS)}"
+            f"{short_repr(name)} is not a part of the project; the parts are {', '.join(PARTS)}"
         )
     return PARTS[name]
 
@@ -80,7 +80,7 @@ def _mistake(criterion: str, results: list[conformance.ScenarioResult]) -> str |
         return None if asks else "no server has sent RequestVote"
     own = [it for it in results if it.name == criterion]
     if not own:
-        return "not run, since a scenario of this part has failed"
+        return "not run, because a scenario in this part failed"
     return next((it.sentence for it in own if not it.passed), None)
 
 

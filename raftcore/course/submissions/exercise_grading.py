@@ -36,7 +36,7 @@ def grade_exercise(
     """
     code = [file for file in files if file.suffix in (".py", ".ipynb")]
     if sum(file.stat().st_size for file in code) > MAX_BYTES:
-        why = f"The notebooks and Python files have more than {MAX_BYTES // 10**6} MB."
+        why = f"The notebooks and Python files are larger than {MAX_BYTES // 10**6} MB."
         return Outcome(no_points(exercise, why))
     try:
         cells, found, about = limited(_read, READ_S, "Reading the submission")(code, exercise)

@@ -122,7 +122,7 @@ def _plain(value: object) -> object:
         return list(value)
     if isinstance(value, SnapshotTransfer):
         return value.origin, value.data
-    raise TypeError(f"{type(value).__name__} is no part of a server's state")
+    raise TypeError(f"{type(value).__name__} is not part of a server's state")
 
 
 def _rich(kind: Any, value: object) -> object:

@@ -56,7 +56,7 @@ class Connection:
         except RuleError as error:
             self.broken = str(error).partition(", where one line")[0]
         except (*UNREADABLE, ValueError):
-            self.broken = "The submission sent the grader something that is no answer of a rule"
+            self.broken = "The submission sent the grader something that is not a rule's answer"
         else:
             self.used_s = answer.used_s
             return answer

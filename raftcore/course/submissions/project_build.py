@@ -106,13 +106,13 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
                 command, stdout=output, stderr=subprocess.PIPE, timeout=BUILD_S, check=False
             )
         except subprocess.TimeoutExpired:
-            raise GraderError(f"while Go compiled, {OUT_OF_TIME}") from None
+            raise GraderError(f"while Go was compiling, {OUT_OF_TIME}") from None
     program.chmod(0o700)
     said = done.stderr.decode(errors="replace").removeprefix("# command-line-arguments\n")
     if "signal: killed" in said:
-        raise GraderError(f"while Go compiled, {WAS_KILLED}")
+        raise GraderError(f"while Go was compiling, {WAS_KILLED}")
     if done.returncode not in (0, REFUSED):
-        raise GraderError(f"the sandbox for Go ended with code {done.returncode}: {said}")
+        raise GraderError(f"the sandbox for Go exited with code {done.returncode}: {said}")
     return (said.strip() or "the compiler gave up") if done.returncode else ""
 
 

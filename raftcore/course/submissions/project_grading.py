@@ -42,7 +42,7 @@ def grade_project_part(
         raise GraderError("grading the project needs Linux or macOS, or WSL")
     raft = find_raft(files)
     if not raft:
-        return Outcome(no_points(part, "There is no raft.py and no raft.go."))
+        return Outcome(no_points(part, "There is neither a raft.py nor a raft.go."))
     sandbox, attempt = sandbox.with_limits(processor_s=SERVER_S), Attempt(SERVER_S)
     with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
         folder = Path(name).resolve()

@@ -75,7 +75,7 @@ class SubmittedProcess(SandboxProcess):
         try:
             return msgspec.json.decode(line, type=kind)
         except UNREADABLE:
-            raise node_error(f"{self.title} wrote to the pipe of its answers") from None
+            raise node_error(f"{self.title} wrote to the pipe reserved for its answers") from None
 
     def take_printed(self) -> str:
         """Nothing, so that prints take neither time nor memory from the grader."""

@@ -41,11 +41,11 @@ capability, one that has no effect in a user namespace.
 """
 
 UNPROTECTED = (
-    "Without it, a submission can read and change your files and those of other students, use the "
-    "network, end your programs, and fill the memory or the disk. It needs Linux (on Windows: WSL "
-    "2) that allows user namespaces, and bubblewrap 0.8 or newer: `sudo apt install bubblewrap` or "
-    "`conda install -c conda-forge bubblewrap`; see docs/teaching.md. To grade without this "
-    "protection, add --no-isolation."
+    "Without it, a submission can read and change your files and those of other students, use "
+    "the network, kill your programs, and fill the memory or the disk. It needs Linux (on "
+    "Windows: WSL 2) that allows user namespaces, and bubblewrap 0.8 or newer: `sudo apt install "
+    "bubblewrap` or `conda install -c conda-forge bubblewrap`; see docs/teaching.md. To grade "
+    "without this protection, add --no-isolation."
 )
 
 

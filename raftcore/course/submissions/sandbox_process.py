@@ -22,12 +22,12 @@ KILLED = (-9, 128 + 9)
 """The exit codes after SIGKILL: of a process itself, and of a shell that has waited for it."""
 
 OUT_OF_TIME = (
-    "the real time ran out: either this machine was overloaded, or the submission waits or is very "
-    "slow. Grade again; if this stays, read its source"
+    "the wall-clock limit was reached: either this machine was overloaded, or the submission is "
+    "blocked or very slow. Grade again; if it happens again, read its source"
 )
 WAS_KILLED = (
-    "the sandbox was killed: either this machine had no memory left, or the submission did that "
-    "itself. Grade again; if this stays, read its source"
+    "the sandbox was killed: either this machine ran out of memory, or the submission did that "
+    "itself. Grade again; if it happens again, read its source"
 )
 
 

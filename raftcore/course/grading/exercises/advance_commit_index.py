@@ -72,8 +72,8 @@ EARLIER_TERM = (
 
 VOTERS = "an entry must be stored by a majority of {me.configuration.voter_groups}"
 OWN_DISK = (
-    "the leader counts itself only for entries on its disk, "
-    "which has them up to index {me.synced_index}"
+    "the leader counts itself only for entries on its disk, which has the log up to index "
+    "{me.synced_index}"
 )
 
 GIVEN = """
@@ -92,9 +92,9 @@ ADVANCE_COMMIT_INDEX = Exercise(
     section="§5.3, §5.4.2",
     variations=(in_joint_configuration, with_learner, with_slow_disk),
     criteria=(
-        Criterion("Count no entries of earlier terms", EARLIER_TERM, "§5.4.2", 4, overwritable),
+        Criterion("Do not count entries of earlier terms", EARLIER_TERM, "§5.4.2", 4, overwritable),
         Criterion(
-            "Count your own entries once they are on the disk",
+            "Count your own entries once they are on disk",
             OWN_DISK,
             "Figure 2",
             2,

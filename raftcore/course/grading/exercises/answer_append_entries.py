@@ -43,16 +43,16 @@ GAP = (
     "and the message continues after index {it.prev_log_index}"
 )
 OTHER = (
-    "the leader's entry {it.prev_log_index} is of term {it.prev_log_term}, "
-    "and that of {me.id} is of another term"
+    "the leader's entry {it.prev_log_index} has term {it.prev_log_term}, but {me.id}'s has a "
+    "different term"
 )
 CONFLICT = (
     "{me.id} has an entry whose term differs from the leader's, "
     "so it replaces that entry and all after it"
 )
 LATE = (
-    "{me.id} has the entries of this message already, and any later ones in its log "
-    "may be committed"
+    "{me.id} already has the entries in this message, and any later ones in its log may be "
+    "committed"
 )
 HEARTBEAT = (
     "this heartbeat matches the log of {me.id} and has no entries, "
@@ -66,7 +66,7 @@ NEW = (
     "the message matches the log of {me.id}, which ends at index {me.log.last_index}, "
     "and has entries after that"
 )
-EARLIER = "the message is of term {it.term}, and {me.id} is in term {me.current_term}"
+EARLIER = "the message is from term {it.term}, but {me.id} is in term {me.current_term}"
 LEADER = "{it.leader_id} leads term {it.term}"
 
 COMMITS = (DECREASED, "left me.commit_index =")

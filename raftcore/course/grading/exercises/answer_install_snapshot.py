@@ -50,16 +50,16 @@ def is_unfinished(call: RecordedCall) -> bool:
     return not call.request.done
 
 
-EARLIER = "the message is of term {it.term}, and {me.id} is in term {me.current_term}"
+EARLIER = "the message is from term {it.term}, but {me.id} is in term {me.current_term}"
 COMMITTED = (
     "{me.id} has committed up to index {me.commit_index}, "
     "so it needs no snapshot that ends at index {it.last_included_index}"
 )
-OTHER = "the chunks received before are of another snapshot"
-GAP = "the chunk begins at byte {it.offset}, and {me.id} has lost those before it in a crash"
+OTHER = "the earlier chunks belong to a different snapshot"
+GAP = "the chunk begins at byte {it.offset}, but {me.id} lost the earlier ones in a crash"
 REPEATED = (
-    "the chunk begins at byte {it.offset}, and {me.id} holds it already; "
-    "the reply says how many bytes it has"
+    "the chunk begins at byte {it.offset}, and {me.id} already has it; the reply says how many "
+    "bytes it has"
 )
 UNFINISHED = "the snapshot is not complete yet"
 FINISHED = "this is the last chunk"
@@ -93,10 +93,10 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
     variations=(after_crash, with_new_member),
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 2, is_stale),
-        Criterion("Keep the log where a snapshot is old", COMMITTED, "§7", 3, is_committed),
-        Criterion("Begin again with another snapshot", OTHER, "§7", 2, has_other_transfer),
-        Criterion("Write no chunk after a gap", GAP, "§7", 1, has_gap),
-        Criterion("Write no chunk twice", REPEATED, "§7", 2, is_repeated),
+        Criterion("Keep the log if the snapshot is old", COMMITTED, "§7", 3, is_committed),
+        Criterion("Start over for a different snapshot", OTHER, "§7", 2, has_other_transfer),
+        Criterion("Do not write a chunk after a gap", GAP, "§7", 1, has_gap),
+        Criterion("Do not write a chunk twice", REPEATED, "§7", 2, is_repeated),
         Criterion("Wait for the last chunk", UNFINISHED, "§7", 2, is_unfinished),
         Criterion("Install the complete snapshot", FINISHED, "§7", 2, always),
         Criterion(

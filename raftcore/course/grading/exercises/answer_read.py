@@ -28,8 +28,8 @@ EARLY = (
     "and may not know the latest commits"
 )
 ROUND = (
-    "another leader may have been elected, unless a majority answers a heartbeat that is sent "
-    "after the read has arrived"
+    "another leader may have been elected, unless a majority answers a heartbeat sent after the "
+    "read arrived"
 )
 
 GIVEN = """

@@ -29,12 +29,12 @@ LATEST = (
     "and must get the same result as the first time"
 )
 OLDER = (
-    "{me.client_id} has gone on to command {me.sequence_num}, "
-    "and the result of command {it.sequence_num} is not kept"
+    "{me.client_id} has moved on to command {me.sequence_num}, and the result of command "
+    "{it.sequence_num} is not kept"
 )
 NEW = (
-    "the latest command of {me.client_id} had the number {me.sequence_num}, "
-    "so command {it.sequence_num} is new"
+    "{me.client_id}'s latest command was number {me.sequence_num}, so command {it.sequence_num} "
+    "is new"
 )
 
 GIVEN = """
@@ -59,7 +59,7 @@ ANSWER_REPEATED_COMMAND = Exercise(
         ),
         Criterion("Repeat the value that the latest command has read", LATEST, "§8", 2, has_value),
         Criterion("Repeat the result of the latest command", LATEST, "§8", 3, is_latest),
-        Criterion("Refuse a command before the latest", OLDER, "thesis 6.3", 3, is_older),
+        Criterion("Refuse a command older than the latest", OLDER, "thesis 6.3", 3, is_older),
         Criterion("Let a new command be applied", NEW, "§8", 4, always),
     ),
 )

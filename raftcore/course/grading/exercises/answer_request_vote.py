@@ -44,24 +44,23 @@ def is_granted(call: RecordedCall) -> bool:
 
 
 LOGS = (
-    "{it.candidate_id}'s log ends with index {it.last_log_index}, term {it.last_log_term}, "
-    "and that of {me.id} with index "
-    "{me.log.last_index}, term {me.log.last_term}"
+    "{it.candidate_id}'s log ends with index {it.last_log_index}, term {it.last_log_term}, and "
+    "{me.id}'s with index {me.log.last_index}, term {me.log.last_term}"
 )
 LATER_TERM = f"{LOGS}; the later term wins"
 LONGER = f"{LOGS}; with equal terms, the longer log wins"
 HAS_NO_VOTE = (
-    "{me.id} has not voted in this term, and {it.candidate_id}'s log is at least as up-to-date as "
-    "that of {me.id}"
+    "{me.id} has not voted in this term, and {it.candidate_id}'s log is at least as up-to-date "
+    "as {me.id}'s"
 )
-VOTED = "{me.id} has voted for {me.voted_for} in this term already"
-EARLIER = "the request is of term {it.term}, and {me.id} is in term {me.current_term}"
+VOTED = "{me.id} has already voted for {me.voted_for} in this term"
+EARLIER = "the request is from term {it.term}, but {me.id} is in term {me.current_term}"
 REPEATED = (
-    "{me.id} has voted for {it.candidate_id} in this term already, "
-    "and that answer may have been lost"
+    "{me.id} has already voted for {it.candidate_id} in this term, and that answer may have been "
+    "lost"
 )
-ONE_VOTE = "a server votes for one candidate in a term, and must remember which one has its vote"
-TIMER_RULE = "a server restarts its timer when it grants a vote, and not when it refuses one"
+ONE_VOTE = "a server votes for one candidate per term, and must remember which one has its vote"
+TIMER_RULE = "a server restarts its timer when it grants a vote, but not when it refuses one"
 
 GIVEN = """
 from raftcore import RequestVoteReply
@@ -102,7 +101,12 @@ ANSWER_REQUEST_VOTE = Exercise(
         Criterion("Otherwise grant the vote", HAS_NO_VOTE, "§5.2", 1, is_granted),
         Criterion("Remember the vote", ONE_VOTE, "§5.2", 1, is_granted, ("left me.voted_for =",)),
         Criterion(
-            "Restart the election timer only with a vote", TIMER_RULE, "§5.2", 1, always, (TIMER,)
+            "Restart the election timer only when you grant a vote",
+            TIMER_RULE,
+            "§5.2",
+            1,
+            always,
+            (TIMER,),
         ),
     ),
 )

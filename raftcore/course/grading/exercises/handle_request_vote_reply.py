@@ -26,7 +26,7 @@ def is_new_vote(call: RecordedCall) -> bool:
     )
 
 
-EARLIER = "{it.voter_id} voted in term {it.term}, and {me.id} is in term {me.current_term}"
+EARLIER = "{it.voter_id} voted in term {it.term}, but {me.id} is in term {me.current_term}"
 
 GIVEN = """
 from raftcore.consensus import CANDIDATE

@@ -17,8 +17,8 @@ def has_only_voters(call: RecordedCall) -> bool:
     return not (is_joint(call) or has_learners(call))
 
 
-NEXT_TERM = "each election has a term of its own, the next after {me.current_term}"
-OWN_VOTE = "a candidate votes for itself, and needs a majority with that vote"
+NEXT_TERM = "each election has a term of its own, the one after {me.current_term}"
+OWN_VOTE = "a candidate votes for itself, and needs a majority including that vote"
 NEW_TIMEOUT = "the candidate tries again if nobody wins"
 ASKS = "a candidate asks every other voter, and tells each its term and its last log entry"
 VOTERS = "the voters in me.configuration are {me.configuration.all_voters}"
@@ -62,7 +62,7 @@ START_ELECTION = Exercise(
         Criterion(
             "Request a vote from every other voter", ASKS, "§5.2", 2, has_only_voters, ("sent",)
         ),
-        Criterion("Ask no learners", VOTERS, "thesis 4.2.1", 1, has_learners, ("sent",)),
+        Criterion("Do not ask learners", VOTERS, "thesis 4.2.1", 1, has_learners, ("sent",)),
         Criterion(
             "Ask both groups of voters in a joint configuration",
             VOTERS,

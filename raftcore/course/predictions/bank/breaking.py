@@ -63,7 +63,8 @@ def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
     harm, sentence = found or (HARM[bug.property], bug.symptom(run))
     if not sentence:
         raise UnsuitableRun(
-            "this bug does not show in this cluster; take the one that it comes with: bug.cluster()"
+            "this bug does not show up in this cluster; use the one that comes with it: "
+            "bug.cluster()"
         )
     return bug, harm, sentence
 
@@ -96,15 +97,15 @@ def safety_or_availability(run: Cluster) -> Answer:
     bug, harm, found = first_harm(run)
     right = AVAILABILITY if harm == STOPS else SAFETY
     why = {
-        SAFETY: "No answer is wrong and nothing is lost. Somebody waits.",
+        SAFETY: "No answer is wrong and nothing is lost. The only harm is waiting.",
         AVAILABILITY: f"It does not just stop: {harm}.",
     }
     return Choice(
         right=right,
         why={option: said for option, said in why.items() if option != right},
         reason=(
-            f"In this run, {found}. Raft must be safe always, "
-            "and available while a majority works. §2"
+            f"In this run, {found}. Raft must always be safe, and be available while a majority "
+            "is working. §2"
         ),
         facts=bug.description,
     )
@@ -131,6 +132,6 @@ def is_violation(run: Cluster) -> Answer:
         bool(broken),
         not_yes=f"{terms}. The old leader can't commit anything, so this is safe.",
         not_no=f"{broken}, and both could commit a command at the same index.",
-        reason="Raft allows one leader in each term, not one at each time. §5.2, Figure 3",
+        reason="Raft allows one leader per term, not one at a time. §5.2, Figure 3",
         facts=f"{terms}.",
     )

@@ -26,8 +26,8 @@ HOW = {
         "Before a leader answers a read, it asks a majority whether it still leads (ReadIndex)."
     ),
     ReadMode.LEASE: (
-        "A leader answers a read alone as long as a majority has answered it within the last "
-        "136 ms (lease)."
+        "A leader answers a read on its own as long as a majority has answered it within the "
+        "last 136 ms (lease)."
     ),
     ReadMode.STALE: "Every server answers reads from its own store.",
 }
@@ -57,7 +57,7 @@ def stale_read(run: Cluster) -> Answer:
     leaders = sorted(run.view.leaders, key=lambda server: server.current_term)
     if len(leaders) < 2 or leaders[0].kv_store.get("x") == leaders[-1].kv_store.get("x"):
         raise UnsuitableRun(
-            "this question needs an old leader that has missed a write of x by the next one"
+            "this question needs an old leader that missed the new leader's write to x"
         )
     old, new = leaders[0], leaders[-1]
     read = run.submit("C1", Get("x"), through=old.id)
@@ -67,7 +67,7 @@ def stale_read(run: Cluster) -> Answer:
     why = {
         values[
             "old"
-        ]: f"{old.id} finds no majority that says it still leads, so it does not answer.",
+        ]: f"{old.id} can't get a majority to confirm that it still leads, so it does not answer.",
         values["new"]: f"{old.id} is cut off from {new.id}, and does not know this value.",
         NOTHING: f"{old.id} answers from its own store, without asking anybody.",
     }
@@ -115,7 +115,7 @@ def retried_append(run: Cluster) -> Answer:
         ),
         "abb": (
             "The command has the same number as before, so the servers know that they have "
-            "carried it out."
+            "already carried it out."
         ),
         "a": "The command was carried out. Only the answer was lost.",
     }
@@ -152,7 +152,7 @@ def entries_of_reads(run: Cluster) -> Answer:
     leader = leader_of(run)
     right, mode = leader.log.last_index, run.config.reads
     mistakes = {
-        before: "With this configuration, reads are entries like writes.",
+        before: "With this configuration, reads are entries just like writes.",
         before + 3: "These reads change nothing, and need no entry.",
     }
     return Number(
@@ -202,17 +202,20 @@ def slow_clock(run: Cluster) -> Answer:
     is_old = read.answer is not None and read.answer.value == old.kv_store["x"]
     return yes_or_no(
         is_old,
-        not_yes=f"By its own clock, the lease of {old.id} has ended, so it does not answer alone.",
+        not_yes=(
+            f"By its own clock, the lease of {old.id} has expired, so it does not answer on its "
+            "own."
+        ),
         not_no=(
-            f"By the slow clock of {old.id}, its lease has not ended yet, "
-            "although another server was elected."
+            f"By {old.id}'s slow clock, its lease has not expired yet, although another server "
+            "was elected."
         ),
         reason=(
             "A lease is safe only if all clocks run at nearly the same speed. "
             "ReadIndex needs no clocks. Thesis 6.4.1"
         ),
         facts=(
-            f"{_two_values(old, new)} The clock of {old.id} counts {old.clock_rate:g} ms for each "
+            f"{_two_values(old, new)} {old.id}'s clock advances {old.clock_rate:g} ms per real "
             f"millisecond. {HOW[ReadMode.LEASE]}"
         ),
     )
@@ -261,7 +264,7 @@ def linearizable(run: Cluster) -> Answer:
         ),
         facts="\n".join(
             [
-                "x is absent at first.",
+                "At first, x has no value.",
                 *(f"{it}, from {it.began:g} to {it.ended:g} ms" for it in operations),
             ]
         ),

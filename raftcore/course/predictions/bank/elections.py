@@ -66,7 +66,7 @@ def next_candidates(run: Cluster) -> Answer:
     require_no_leader(run)
     names, (shortest_ms, longest_ms) = running(run.view), run.config.delay_ms
     if len(names) < 2:
-        raise UnsuitableRun("this question needs at least two servers that run")
+        raise UnsuitableRun("this question needs at least two running servers")
     facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
     term, begin = max(run.view.servers[name].current_term for name in names) + 1, len(run.trace)
     run.run_until(lambda view: any(server.current_term >= term for server in view.servers.values()))
@@ -79,11 +79,11 @@ def next_candidates(run: Cluster) -> Answer:
     why = {name: f"{name} takes no part in the election of term {term}." for name in names}
     for name, candidate in votes.items():
         asked_first = (
-            f"The request of {candidate} reaches {name} first. {name} votes, "
-            "and that restarts its timer."
+            f"{candidate}'s request reaches {name} first. {name} votes, and that restarts its "
+            "timer."
         )
         why[name] = (
-            f"The timer of {name} runs out before it hears of term {term}."
+            f"{name}'s timer runs out before it hears of term {term}."
             if candidate == name
             else asked_first
         )
@@ -112,7 +112,7 @@ def next_election(run: Cluster) -> Answer:
     mistakes = {
         round(
             now_ms + shortest
-        ): "The timers do not start now. They have run since the leader's last message.",
+        ): "The timers do not start now. They have been running since the leader's last message.",
         round(shortest): "That is how long the shortest timer runs, not when it ends.",
     }
     started = [
@@ -125,8 +125,8 @@ def next_election(run: Cluster) -> Answer:
         tolerance=2,
         why={wrong: why for wrong, why in mistakes.items() if abs(wrong - right) > 2},
         reason=(
-            "Every message from the leader starts a follower's timer again. "
-            f"That of {first} runs out first. §5.2"
+            f"Every message from the leader restarts a follower's timer. {first}'s timer runs out "
+            "first. §5.2"
         ),
         facts="\n".join([f"It is {now_ms:,.0f} ms. The election timers:", *started]),
     )
@@ -156,15 +156,15 @@ def votes_needed(run: Cluster) -> Answer:
             "Crashed servers still count as members."
         ),
         right - 1: "A candidate votes for itself, but that vote is one of those it needs.",
-        alive: "It need not wait for all running servers.",
+        alive: "It does not have to wait for all running servers.",
     }
     return Number(
         right=right,
         unit=f"of {size} votes",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            f"{winner.id} led as soon as it had {right} votes, its own included: "
-            f"a majority of all {size} servers, running or not. §5.2"
+            f"{winner.id} became leader as soon as it had {right} votes, its own included: a "
+            f"majority of all {size} servers, running or not. §5.2"
         ),
     )
 
@@ -215,8 +215,8 @@ def winner_of_term(run: Cluster) -> Answer:
     counts = {name: [*votes.values()].count(name) for name in candidates}
     if len(candidates) < 2 or None in votes.values():
         raise UnsuitableRun(
-            "this question needs two candidates, and all votes cast; without a cluster, "
-            "it makes its own one"
+            "this question needs two candidates, and all votes cast; without a cluster, it makes "
+            "its own"
         )
     run.run_for(100)
     changes = [event for event in run.trace if isinstance(event, RoleChanged)]
@@ -271,8 +271,8 @@ def free_votes(run: Cluster) -> Answer:
             for name, candidate in votes.items()
         },
         reason=(
-            "A server votes once in each term, for the first up-to-date candidate that asks, "
-            "and never takes its vote back. §5.2"
+            "A server votes once per term, for the first up-to-date candidate that asks, and "
+            "never takes its vote back. §5.2"
         ),
         facts=f"Term {term}: {ballots}.",
     )

@@ -86,8 +86,8 @@ def next_term(run: Cluster) -> Answer:
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            "Each candidate begins a new term, also if it loses. "
-            f"Lost elections before {leader.id} won: {lost}. §5.2"
+            "Each candidate begins a new term, even if it loses. Elections lost before "
+            f"{leader.id} won: {lost}. §5.2"
         ),
         facts=f"The latest term so far is {latest}. {facts}",
     )
@@ -108,7 +108,7 @@ def outage(run: Cluster) -> Answer:
         right=right,
         unit="ms",
         tolerance=15,
-        why={early: "Then the election only starts. The votes take a while."}
+        why={early: "That is only when the election starts. The votes take a while to arrive."}
         if right - early > 15
         else {},
         reason=(
@@ -158,8 +158,8 @@ def newest_entry(run: Cluster) -> Answer:
         not_yes=f"{stored}, and {leader.id}, which wins, does not.",
         not_no=f"{stored}, and {leader.id}, which wins, is one of them.",
         reason=(
-            "An entry on a majority is in the log of every later leader. With fewer copies, "
-            "it depends on who wins the election. §5.4"
+            "An entry stored on a majority is in the log of every later leader. With fewer "
+            "copies, it depends on who wins the election. §5.4"
         ),
         facts=f"The newest entry has index {newest.last_index}. {facts}",
     )
@@ -179,7 +179,7 @@ def after_restart(run: Cluster) -> Answer:
     leader = leader_of(run).id
     down = [name for name, server in run.view.servers.items() if not server.alive]
     if not down:
-        raise UnsuitableRun("no server is crashed; crash the leader, and wait for the next one")
+        raise UnsuitableRun("no server has crashed; crash the leader, and wait for the next one")
     for name in down:
         run.restart(name)
     run.run_for(SETTLED_MS)
@@ -189,7 +189,7 @@ def after_restart(run: Cluster) -> Answer:
         why={
             name: f"{name} restarts as a follower."
             if name in down
-            else f"{name} hears the leader, so it starts no election."
+            else f"{name} hears from the leader, so it does not start an election."
             for name in run.server_ids
             if name != right
         },

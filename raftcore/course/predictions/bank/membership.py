@@ -51,8 +51,8 @@ def new_majority(run: Cluster) -> Answer:
     now, first = run.view.configuration, run.scenario.size
     if now.is_joint or len(now.voters) == first:
         raise UnsuitableRun(
-            "this question needs a completed change of the membership: cluster.add_server(), "
-            "and then some time"
+            "this question needs a completed membership change: cluster.add_server(), and then "
+            "some time"
         )
     committed = commit_command(run)
     if committed is None:
@@ -69,9 +69,11 @@ def new_majority(run: Cluster) -> Answer:
     run.run_for(100)
     right, size = len(holders), len(now.voters)
     mistakes = {
-        majority(first): f"That was a majority of the {first} servers at the beginning.",
+        majority(first): (
+            f"That was a majority of the {first} servers that the cluster started with."
+        ),
         majority(len(run.server_ids)): "Servers that were removed do not count.",
-        size: "The leader does not wait for all.",
+        size: "The leader does not wait for every server.",
     }
     return Number(
         right=right,
@@ -117,8 +119,8 @@ def one_more_server(run: Cluster) -> Answer:
             "which is one more than before."
         ),
         before: (
-            f"{size + 1} servers need a majority of {majority(size + 1)}, as {size} do. "
-            "So one more may be missing."
+            f"{size + 1} servers need a majority of {majority(size + 1)}, the same as {size} do. "
+            "So one more can be down."
         ),
         size: "One server alone can't commit anything.",
     }
@@ -157,8 +159,8 @@ def completes(run: Cluster) -> Answer:
     configuration = run.view.configuration
     if not configuration.is_joint:
         raise UnsuitableRun(
-            "this question needs a change of the membership that is in its joint phase: "
-            "run until view.configuration.is_joint"
+            "this question needs a membership change in its joint phase: run until "
+            "view.configuration.is_joint"
         )
     alive, down = (
         running(run.view),
@@ -173,16 +175,16 @@ def completes(run: Cluster) -> Answer:
     run.run_for(2 * SETTLED_MS)
     return yes_or_no(
         not run.view.configuration.is_joint,
-        not_yes=f"Of {' and '.join(lacking)}, no majority runs.",
-        not_no="A majority of the old voters runs, and a majority of the new ones.",
+        not_yes=f"There is no running majority of {' and '.join(lacking)}.",
+        not_no="A majority of the old voters is running, and so is a majority of the new ones.",
         reason=(
             "During the change, everything needs two majorities: "
             "one of the old voters and one of the new ones. §6"
         ),
         facts=(
             f"The voters change from {join_with_and(configuration.voters)} to "
-            f"{join_with_and(configuration.next_voters)}. "
-            f"{join_with_and(down)} {'is' if len(down) == 1 else 'are'} crashed."
+            f"{join_with_and(configuration.next_voters)}. {join_with_and(down)} "
+            f"{'is' if len(down) == 1 else 'are'} down."
         ),
     )
 
@@ -211,8 +213,7 @@ def new_configuration(run: Cluster) -> Answer:
     index = leader.configuration_index
     if leader.commit_index >= index:
         raise UnsuitableRun(
-            "this question needs a change of the membership that has just begun, "
-            "and is not committed"
+            "this question needs a membership change that has just begun, and is not committed"
         )
     users = tuple(
         name
@@ -266,8 +267,7 @@ def removed_leader(run: Cluster) -> Answer:
     )
     if new is None:
         raise UnsuitableRun(
-            "this question needs a change of the membership that has just begun: "
-            "cluster.remove_server(…)"
+            "this question needs a membership change that has just begun: cluster.remove_server(…)"
         )
     run.run_for(SETTLED_MS)
     return yes_or_no(
@@ -277,8 +277,8 @@ def removed_leader(run: Cluster) -> Answer:
             f"{leader.id} is not among the new members. It steps down when the change is committed."
         ),
         reason=(
-            "A leader manages the change also if it removes itself, "
-            "and steps down only after that. §6"
+            "A leader manages the change even if it removes itself, and steps down only after "
+            "that. §6"
         ),
         facts=f"{leader.id} leads. The new members are {join_with_and(new.voters)}.",
     )
@@ -326,18 +326,18 @@ def removes_itself(run: Cluster) -> Answer:
         why={
             WITHOUT[0]: f"{leader} begins the change, as with any other server.",
             WITHOUT[1]: (
-                f"{leader} must still bring the entry to a majority of the others, "
-                "in which it does not count itself."
+                f"{leader} must still replicate the entry to a majority of the others, not "
+                "counting itself."
             ),
             WITHOUT[2]: (
                 f"{leader} steps down only when the new configuration is committed. Before that, "
                 "it could be elected again at once."
             ),
-            WITHOUT[3]: f"The others start an election when they hear no more from {leader}.",
+            WITHOUT[3]: f"The others start an election when they stop hearing from {leader}.",
         },
         reason=(
-            f"{leader} leads a cluster to which it does not belong until the new configuration "
-            "is committed. §6"
+            f"Until the new configuration is committed, {leader} leads a cluster that it does not "
+            "belong to. §6"
         ),
         facts=f"{leader} leads.",
     )
@@ -386,8 +386,8 @@ def transfer(run: Cluster) -> Answer:
         ),
         not_no=f"{target.id} {state}.",
         reason=(
-            "The old leader brings the log of its successor up to date, "
-            "and then tells it to start an election at once. Thesis 3.10"
+            "The old leader brings its successor's log up to date, and then tells it to start an "
+            "election at once. Thesis 3.10"
         ),
-        facts=f"{leader.id} leads, and hands its leadership over to {target.id}.",
+        facts=f"{leader.id} leads, and is transferring leadership to {target.id}.",
     )

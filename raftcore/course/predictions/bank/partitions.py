@@ -62,7 +62,7 @@ def working_group(run: Cluster) -> Answer:
     )
     why = {
         text: (
-            f"{text}: {len(group)} of {size} are no "
+            f"{text}: {len(group)} of {size} is not a "
             f"majority{', even with the leader' if leader in group else ''}."
         )
         for text, group in texts.items()
@@ -154,7 +154,7 @@ def command_for_old_leader(run: Cluster) -> Answer:
     reach = f"{first} reaches {len(group)} of {size} servers, itself included"
     why = {
         STORES: f"{reach}, {'a majority' if right == COMMITS else 'and no longer leads'}.",
-        COMMITS: f"{reach}. That is no majority.",
+        COMMITS: f"{reach}. That is not a majority.",
         REFUSES: f"{first} still believes that it leads.",
     }
     steps_down = view.config.check_quorum
@@ -163,10 +163,10 @@ def command_for_old_leader(run: Cluster) -> Answer:
         why={option: sentence for option, sentence in why.items() if option != right},
         reason=(
             f"{reach}. Here, a leader without a majority "
-            f"{'steps down' if steps_down else 'goes on as before'}. §5.3, thesis 6.2"
+            f"{'steps down' if steps_down else 'carries on as before'}. §5.3, thesis 6.2"
         ),
         facts=(
-            f"{first} was the first leader. Leaders that hear from no majority "
+            f"{first} was the first leader. Leaders that can't reach a majority "
             f"{'' if steps_down else 'do not '}step down."
         ),
     )
@@ -205,7 +205,10 @@ def removed_entries(run: Cluster) -> Answer:
     ]
     right = old.log.last_index - min(cuts, default=old.log.last_index)
     mistakes = {
-        0: f"{new.id} never takes entries of other servers. {old.id} must make place for its log.",
+        0: (
+            f"{new.id} never takes entries from other servers. {old.id} must make its own log "
+            "match."
+        ),
         old.log.last_index: "Its committed entries stay: the new leader has them too.",
     }
     return Number(
@@ -296,12 +299,12 @@ def late_commitment(run: Cluster) -> Answer:
     return yes_or_no(
         later.role is Role.LEADER and later.commit_index >= old.log.last_index,
         not_yes=(
-            f"Nobody whom {old.id} reaches is still in term {old.current_term}, "
-            "so its messages are refused."
+            f"No server that {old.id} can reach is still in term {old.current_term}, so its "
+            "messages are refused."
         ),
         not_no=(
-            f"{old.id} reaches a server that has not heard of the election, and stores the entry. "
-            "Now a majority has it."
+            f"{old.id} reaches a server that has not heard of the election, and that server "
+            "stores the entry. Now a majority has it."
         ),
         reason=(
             "An old leader can complete a majority only with servers that have not heard of the "
@@ -340,10 +343,8 @@ def disruption(run: Cluster) -> Answer:
     pre_vote = run.config.pre_vote
     return yes_or_no(
         keeps,
-        not_yes=(
-            f"{latest.id} has started elections all the time, and is in term {latest.current_term}."
-        ),
-        not_no=f"No server has begun a later term than that of {leader.id}.",
+        not_yes=(f"{latest.id} has kept starting elections, and is in term {latest.current_term}."),
+        not_no=f"No server has started a later term than {leader.id}'s.",
         reason=(
             "With pre-vote, a server begins a new term only if a majority would vote for it. "
             "Otherwise, its later term deposes the "
@@ -380,13 +381,13 @@ def one_way_partition(run: Cluster) -> Answer:
     return yes_or_no(
         latest.id != leader.id,
         not_yes=(
-            f"The others still hear {leader.id}, so their timers never run out, "
-            "although it can't commit anything."
+            f"The others still hear from {leader.id}, so their timers never run out, although it "
+            "can't commit anything."
         ),
-        not_no=f"The others do not hear {leader.id} any more, so a timer runs out.",
+        not_no=f"The others no longer hear from {leader.id}, so a timer runs out.",
         reason=(
-            "Followers start an election if they hear no leader, "
-            "whether or not the leader hears them. §5.2, thesis 6.2"
+            "Followers start an election if they do not hear from a leader, whether or not the "
+            "leader hears them. §5.2, thesis 6.2"
         ),
         facts=f"{leader.id} leads. Its messages {fate}.",
     )

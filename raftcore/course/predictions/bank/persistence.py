@@ -56,14 +56,14 @@ def persistent_state(run: Cluster) -> Answer:
         ),
         "its role": "Every server restarts as a follower.",
         "its commit index": "The commit index is not on disk. The next leader tells the server.",
-        "its key–value store": "The store was in memory. The server makes it again from the log.",
+        "its key–value store": "The store was in memory. The server rebuilds it from the log.",
     }
     return Several(
         right=kept,
         why=why,
         reason=(
-            "Raft saves the term, the vote and the log before it answers. "
-            f"{leader.id} finds out everything else again. Figure 2"
+            f"Raft saves the term, the vote and the log before it answers. {leader.id} recovers "
+            "or relearns everything else. Figure 2"
         ),
     )
 
@@ -95,8 +95,7 @@ def volatile_commit_index(run: Cluster) -> Answer:
     mistakes = {
         leader.commit_index: "That was its commit index before the crash. It is not on disk.",
         leader.log.last_index: (
-            "That is the end of its log. It does not know any more which of these "
-            "entries are committed."
+            "That is the end of its log. It no longer knows which of these entries are committed."
         ),
         0: "Its snapshot is still there, and covers only committed entries.",
     }
@@ -144,23 +143,21 @@ def synced_entries(run: Cluster) -> Answer:
     mistakes = {
         length: "The last of them are not synced yet. The disk may lose them.",
         leader.commit_index: (
-            "Committed is not the same as synced: entries are also on the disk before "
-            "they are committed."
+            "Committed is not the same as synced: entries reach the disk before they are committed."
         ),
     }
     on_disk = (
         "All of them are synced"
         if length == right
-        else f"Its disk is still writing those from index {right + 1} on"
+        else f"Its disk is still writing the entries from index {right + 1} onward"
     )
     return Number(
         right=right,
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            f"Only what a sync has confirmed survives for sure: the entries up to {right}. "
-            f"In this run, {kept} of {length} were left. "
-            "Figure 2"
+            f"Only synced entries are sure to survive: the entries up to {right}. In this run, "
+            f"{kept} of {length} were left. Figure 2"
         ),
         facts=(
             f"{leader.id} leads, and its log has {counted(length, 'entry', 'entries')}. {on_disk}."
@@ -199,15 +196,15 @@ def slow_disk(run: Cluster) -> Answer:
     run.run_for(50)
     quick = [name for name in running(run.view) if name not in slow]
     too_few = (
-        f"Only {join_with_and(quick)} {'is' if len(quick) == 1 else 'are'} quick, "
-        "and that is no majority."
+        f"Only {join_with_and(quick)} {'is' if len(quick) == 1 else 'are'} fast, and that is not "
+        "a majority."
     )
     return yes_or_no(
         waited,
-        not_yes=f"{join_with_and(quick)} are quick, and a majority.",
+        not_yes=f"{join_with_and(quick)} are fast, and they form a majority.",
         not_no=(
-            f"The slow disk of {leader.id} delays everything: "
-            "a leader here stores entries before it sends them."
+            f"{leader.id}'s slow disk delays everything: a leader here stores entries before it "
+            "sends them."
         )
         if leader.id in slow
         else too_few,
@@ -257,17 +254,17 @@ def lost_by_disks(run: Cluster) -> Answer:
     return yes_or_no(
         bool(winners),
         not_yes=(
-            f"{join_with_and(name for name in names if name not in empty)} still have it, "
-            "and nobody can win without a vote of theirs."
+            f"{join_with_and(name for name in names if name not in empty)} still have it, and "
+            "nobody can win without one of their votes."
         ),
         not_no=f"{join_with_and(empty)} are a majority without it, so one of them can win.",
         reason=(
-            "Raft relies on a majority that keeps what it has stored. "
-            "Servers that forget can elect a leader without it. §5.4"
+            "Raft relies on a majority keeping what it has stored. Servers that forget can elect "
+            "a leader without it. §5.4"
         ),
         facts=(
-            "x is committed. These servers lose at a power failure what their disks had reported "
-            f"as written: {join_with_and(bad)}."
+            "x is committed. In a power failure, these servers lose what their disks had "
+            f"reported as written: {join_with_and(bad)}."
         )
         if bad
         else "x is committed, and all disks keep what they report as written.",
@@ -298,7 +295,7 @@ def follower_steps(run: Cluster) -> Answer:
     committed = commit_command(run)
     if name is None or committed is None:
         raise UnsuitableRun(
-            "this question needs a cluster that commits commands, with a follower that runs"
+            "this question needs a cluster that commits commands, with a running follower"
         )
     index = committed[1]
     run.run_for(4 * run.config.heartbeat_ms)
@@ -322,14 +319,14 @@ def follower_steps(run: Cluster) -> Answer:
         why={
             STEPS[0]: "Nothing happens before the entries arrive.",
             STEPS[1]: (
-                "The entries must be on the disk before the follower says that it has them. "
-                "The leader counts on that."
+                "The entries must be on disk before the follower says that it has them. The "
+                "leader counts on that."
             ),
             STEPS[2]: (
                 "The answer comes before the entries are carried out: "
                 "the leader needs it to commit them."
             ),
-            STEPS[3]: f"{name} carries entries out when it knows that they are committed.",
+            STEPS[3]: f"{name} carries out entries once it knows that they are committed.",
         },
         reason=(
             f"{name} saves, then answers, and learns from a later message that the entries are "

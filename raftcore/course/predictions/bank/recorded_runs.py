@@ -61,9 +61,8 @@ def latency(run: Cluster) -> Answer:
         tolerance=4,
         why={wrong: why for wrong, why in mistakes.items() if abs(wrong - round(right)) > 4},
         reason=(
-            "Four messages follow each other: client, leader, followers, leader, client. "
-            f"That takes 4 × {delay_ms:g} ms, and the disks "
-            "need a little more. §5.3"
+            "Four messages are sent in turn: client, leader, followers, leader, client. That "
+            f"takes 4 × {delay_ms:g} ms, and the disks add a little more. §5.3"
         ),
         facts=(
             f"Each message takes {delay_ms:g} ms, and each write to a disk {run.config.sync_ms:g} "
@@ -86,7 +85,7 @@ def messages_of_command(run: Cluster) -> Answer:
     """One message for each server is enough."""
     leader, size = leader_of(run), len(run.view.servers)
     if len(running(run.view)) < size:
-        raise UnsuitableRun("this question needs a cluster in which all servers run")
+        raise UnsuitableRun("this question needs a cluster in which all servers are running")
     begin, committed = len(run.trace), commit_command(run)
     run.run_for(3 * run.config.delay_ms[1])
     sent = [event for event in run.trace[begin:] if isinstance(event, MessageSent)]
@@ -109,7 +108,7 @@ def messages_of_command(run: Cluster) -> Answer:
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
             f"{leader.id} sends an AppendEntries to {size - 1} followers, and each one answers. "
-            "Heartbeats come on top. §5.3"
+            "Heartbeats are extra. §5.3"
         ),
         facts=f"The cluster has {size} servers. Heartbeats do not count.",
     )
@@ -171,7 +170,7 @@ def rows_in_log(run: Cluster) -> Answer:
     run.run_for(200)
     right = int((run.recording.log["index"] == committed[1]).sum())
     mistakes = {
-        1: "There is one log for each server, and the table has them all.",
+        1: "Each server has its own log, and the table has them all.",
         size: "Crashed servers store nothing.",
         majority(size): "The others store the command too, after it is committed.",
     }
@@ -183,7 +182,7 @@ def rows_in_log(run: Cluster) -> Answer:
             f"Each of the {alive} running servers adds the command to its own log, "
             "and each entry has a row. §5.3"
         ),
-        facts=f"{size - alive} of {size} servers are crashed.",
+        facts=f"{size - alive} of {size} servers are down.",
     )
 
 
@@ -202,7 +201,7 @@ def rows_in_elections(run: Cluster) -> Answer:
     right, lost = len(table), int(table["winner"].isna().sum())
     mistakes = {
         right - lost: "Elections without a winner have a row too.",
-        leader.current_term: "That is the leader's term. The run began in a later term than 0.",
+        leader.current_term: "That is the leader's term. The run began in a term later than 0.",
         2 * right: f"{leader.id} was elected earlier: count the candidates until one can win.",
     }
     return Number(
@@ -210,8 +209,8 @@ def rows_in_elections(run: Cluster) -> Answer:
         unit="rows",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            "Each election begins a new term and has a row, with or without a winner. "
-            f"Without a winner: {lost}. §5.2"
+            "Each election begins a new term and has a row, with or without a winner. Elections "
+            f"without a winner: {lost}. §5.2"
         ),
-        facts=f"The run begins with these logs and in a late term. {facts}",
+        facts=f"The run begins with these logs and in a high term. {facts}",
     )

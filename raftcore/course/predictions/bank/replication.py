@@ -95,14 +95,13 @@ def crashes_left(run: Cluster) -> Answer:
         run.crash(name)
     if right < 0:
         raise UnsuitableRun(
-            "in this cluster no command can be committed already; "
-            "restart servers or heal links first"
+            "this cluster is already unable to commit commands; restart servers or heal links first"
         )
     tolerated = (size - 1) // 2
     wrong = {
         tolerated: (
-            f"{size} servers tolerate {counted(tolerated, 'crash', 'crashes')}, "
-            f"but {size - len(alive)} of them crashed already."
+            f"{size} servers tolerate {counted(tolerated, 'crash', 'crashes')}, but "
+            f"{size - len(alive)} of them have already crashed."
         ),
         len(alive) - 1: "One server alone can't commit anything.",
         right + 1: "That is one too many: it leaves no majority.",
@@ -112,8 +111,8 @@ def crashes_left(run: Cluster) -> Answer:
         unit="servers",
         why={number: why for number, why in wrong.items() if number != right},
         reason=(
-            f"{len(alive)} servers run, and a majority of all {size} must store each command: "
-            f"{size // 2 + 1}. §5.3"
+            f"{len(alive)} servers are running, and a majority of all {size} must store each "
+            f"command: {size // 2 + 1}. §5.3"
         ),
     )
 
@@ -129,14 +128,15 @@ def is_answered(run: Cluster) -> Answer:
     return yes_or_no(
         is_committed,
         not_yes=(
-            f"{alive} of {size} servers are no majority, so the command waits until others return."
+            f"{alive} of {size} servers are not a majority, so the command waits until others "
+            "return."
         ),
-        not_no="The leader does not wait for all others. They receive the command later.",
+        not_no="The leader does not wait for all the others. They receive the command later.",
         reason=(
-            f"{alive} of {size} servers run, and {majority(size)} must store a command before the "
-            "client gets an answer. §5.3"
+            f"{alive} of {size} servers are running, and {majority(size)} must store a command "
+            "before the client gets an answer. §5.3"
         ),
-        facts=f"A client sends a command now. {size - alive} of {size} servers are crashed.",
+        facts=f"A client sends a command now. {size - alive} of {size} servers are down.",
     )
 
 
@@ -162,9 +162,8 @@ def who_knows(run: Cluster) -> Answer:
             for name in run.view.servers
         },
         reason=(
-            f"{leader} commits the command when a majority has stored it. "
-            "Only its next messages tell the others, so their commit index "
-            "is behind. §5.3"
+            f"{leader} commits the command when a majority has stored it. The others find out "
+            "only from its next messages, so their commit index is behind. §5.3"
         ),
     )
 
@@ -189,7 +188,8 @@ def fate_of_a_command(run: Cluster) -> Answer:
         run.view.servers
     ):
         raise UnsuitableRun(
-            "this question needs a cluster in which all servers run, vote and can communicate"
+            "this question needs a cluster in which all servers are running, are voters and can "
+            "communicate"
         )
     _, index = committed
     run.run_for(3 * run.config.heartbeat_ms)
@@ -240,7 +240,7 @@ def last_write(run: Cluster) -> Answer:
     ]
     if len({write.value for write in writes}) < 2:
         raise UnsuitableRun(
-            'this question needs two writes of x that are not committed: cluster.submit("C1", '
+            'this question needs two writes to x that are not committed: cluster.submit("C1", '
             '"SET x 1") and another one'
         )
     run.run_for(300)
@@ -249,13 +249,12 @@ def last_write(run: Cluster) -> Answer:
     return Choice(
         right=right,
         why={
-            write.value: f"x = {write.value} is carried out too, but then replaced."
+            write.value: f"x = {write.value} is carried out too, but then overwritten."
             for write in writes
             if write.value != right
         },
         reason=(
-            f"The log has {order}, and every server carries out the commands in the order "
-            "of the log. §5.3"
+            f"The log has {order}, and every server carries out the commands in log order. §5.3"
         ),
     )
 
@@ -294,8 +293,8 @@ def losers(run: Cluster) -> Answer:
         right=tuple(name for name in before if name in cut),
         why={
             name: (
-                f"{name} removes its entries from index {cut[name] + 1} on, "
-                f"where its log differs from that of {leader}."
+                f"{name} removes its entries from index {cut[name] + 1} on, where its log differs "
+                f"from {leader}'s."
             )
             if name in cut
             else f"{name} has no entry that {leader} lacks."
@@ -342,8 +341,7 @@ def after_old_message(run: Cluster) -> Answer:
     sent = next((sent for sent in _sent_entries(run.view) if sent.id in run.view.held_ms), None)
     if sent is None:
         raise UnsuitableRun(
-            "this question needs an AppendEntries with entries that is held: "
-            "cluster.hold_message(…)"
+            "this question needs a held AppendEntries that carries entries: cluster.hold_message(…)"
         )
     message, target = sent.message, sent.target
     assert isinstance(message, AppendEntries)
@@ -358,7 +356,7 @@ def after_old_message(run: Cluster) -> Answer:
     mistakes = {
         last: f"{target} would lose entries that it has confirmed, and that may be committed.",
         before
-        + len(message.entries): f"{target} has these entries already, and does not add them twice.",
+        + len(message.entries): f"{target} already has these entries, and does not add them twice.",
     }
     return Number(
         right=right,
@@ -370,8 +368,7 @@ def after_old_message(run: Cluster) -> Answer:
             "twice, by the network or because the leader's nextIndex was too low. §5.3"
         ),
         facts=(
-            f"The log of {target} ends at index {before}. An old message of {sent.source}, "
-            f"with the entries up to index {last}, arrives "
-            "only now."
+            f"The log of {target} ends at index {before}. An old message from {sent.source}, with "
+            f"the entries up to index {last}, arrives only now."
         ),
     )

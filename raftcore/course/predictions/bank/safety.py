@@ -80,8 +80,8 @@ def votes_text(view: ClusterView, name: ServerId) -> str:
     candidate, voters = view.servers[name], view.configuration.all_voters
     if not candidate.alive or candidate.paused:
         return (
-            f"{name} is {'paused' if candidate.alive else 'crashed'}, "
-            "so it can't become a candidate."
+            f"{name} is {'paused' if candidate.alive else 'crashed'}, so it can't become a "
+            "candidate."
         )
     ahead = [other for other in voters if view.servers[other].log.end > candidate.log.end]
     silent = [
@@ -151,11 +151,9 @@ def voters(run: Cluster) -> Answer:
         right=tuple(name for name in others if name in granted),
         why={name: _vote_text(name, candidate, logs) for name in others},
         reason=(
-            "A server refuses if its own log is more up to date: "
-            "if its last entry has a later term, or the same term and a higher "
-            f"index. That of {candidate} has term {logs[candidate][0]} and index "
-            f"{logs[candidate][1]}. "
-            "§5.4.1"
+            "A server refuses if its own log is more up to date: if its last entry has a later "
+            f"term, or the same term and a higher index. {candidate}'s last entry has term "
+            f"{logs[candidate][0]} and index {logs[candidate][1]}. §5.4.1"
         ),
         facts=f"{candidate} is about to ask for votes.",
     )
@@ -169,11 +167,9 @@ def _vote_text(
         return f"The log of {name} is empty, so no log is behind it."
     if term != other_term:
         than = "later" if term > other_term else "earlier"
-        return f"The last entry of {name} has term {term}, which is {than} than {other_term}."
+        return f"{name}'s last entry has term {term}, which is {than} than {other_term}."
     than = "longer" if index > other_index else "shorter" if index < other_index else "as long"
-    return (
-        f"The last entry of {name} has the same term as that of {candidate}, and its log is {than}."
-    )
+    return f"{name}'s last entry has the same term as {candidate}'s, and its log is {than}."
 
 
 def final_logs(run: Cluster) -> list[tuple[Term, ...]]:
@@ -246,11 +242,13 @@ def lasting_entries(run: Cluster) -> Answer:
     longest = max(server.log.last_index for server in run.view.servers.values())
     run.run_for(600)
     mistakes = {
-        longest: "That is the end of the longest log. Entries of a few servers only can be lost.",
+        longest: (
+            "That is the end of the longest log. Entries that only a few servers have can be lost."
+        ),
         on_majority: (
             "A majority has that entry. But a server without it can still win, and replace it."
         ),
-        0: "Every server that can win has the same first entries.",
+        0: "Every server that can win starts its log with the same entries.",
     }
     return Number(
         right=right,
@@ -288,9 +286,9 @@ def figure_8(run: Cluster) -> Answer:
             f"{join_with_and(rivals)} can win the next election without it, and then replace it."
         ),
         reason=(
-            "An entry on a majority is safe only if no server without it can win. "
-            "So leaders count servers only for entries of their "
-            "own term, and commit earlier ones together with them. §5.4.2, Figure 8"
+            "An entry on a majority is safe only if no server without it can win. So leaders "
+            "count replicas only for entries of their own term, and commit earlier ones together "
+            "with them. §5.4.2, Figure 8"
         ),
         facts=(
             f"The entry has index {index}, and {join_with_and(owners)} have it. "
@@ -343,14 +341,14 @@ def impossible_log(run: Cluster) -> Answer:
         right=wrong,
         why={
             log: (
-                f"In {log}, the terms never decrease. Leaders of terms that are missing stored "
+                f"In {log}, the terms never decrease. The leaders of the missing terms stored "
                 "nothing in this log."
             )
             for log in options
         },
         reason=(
-            "A leader appends entries of its own term, which is later than all in its log, "
-            "so terms never decrease along a log. §5.3"
+            "A leader appends entries of its own term, which is at least as late as any in its "
+            "log, so terms never decrease along a log. §5.3"
         ),
         facts="Each log is given by the terms of its entries.",
     )
@@ -370,19 +368,18 @@ def unmatched_log(run: Cluster) -> Answer:
             break
     else:
         raise UnsuitableRun(
-            "this question needs a short log of S1, with entries of at least two of "
-            "the terms 1 to 4"
+            "this question needs S1 to have a short log with entries from at least two of the "
+            "terms 1 to 4"
         )
     return Choice(
         right=wrong,
         why={
-            log: f"{log} is possible: before a term that both logs have, they are equal."
+            log: f"{log} is possible: the logs are equal before any term that they share."
             for log in options
         },
         reason=(
-            "One leader appends all entries of a term, after its own log. "
-            "So whoever has one of them has the same entries before the "
-            "first of them. §5.2, §5.3"
+            "One leader appends all entries of a term, after its own log. So all logs with an "
+            "entry of that term are equal up to where the term begins. §5.2, §5.3"
         ),
         facts=f"The log of S1 has the terms {own}.",
     )

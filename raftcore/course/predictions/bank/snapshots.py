@@ -53,8 +53,8 @@ def entries_or_snapshot(run: Cluster) -> Answer:
     deleted = covered - covered // 2
     if last >= covered or (right == SNAPSHOT) != (last < deleted):
         raise UnsuitableRun(
-            "this question needs a leader with one snapshot, "
-            "and a follower that has just restarted and lacks entries in it"
+            "this question needs a leader with one snapshot, and a follower that has just "
+            "restarted and lacks entries that it covers"
         )
     return Choice(
         right=right,
@@ -101,14 +101,14 @@ def entries_left(run: Cluster) -> Answer:
     leader = leader_of(run)
     if not leader.last_applied > leader.log.base_index:
         raise UnsuitableRun(
-            "this question needs a leader with committed entries that are in no snapshot yet"
+            "this question needs a leader with committed entries that are not in a snapshot yet"
         )
     run.take_snapshot(leader.id)
     right = len(run.view.servers[leader.id].log)
     run.run_for(50)
     mistakes = {
         0: (
-            "The snapshot has only what was carried out. Entries that are not committed may "
+            "The snapshot contains only what was carried out. Entries that are not committed may "
             "still be replaced."
         ),
         leader.last_applied: "That is how many it covers.",
@@ -118,9 +118,8 @@ def entries_left(run: Cluster) -> Answer:
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            f"The snapshot covers the entries up to {leader.last_applied}, which are carried out, "
-            "and the log ends at "
-            f"{leader.log.last_index}. §7"
+            f"The snapshot covers the entries up to {leader.last_applied}, which have been "
+            f"carried out, and the log ends at {leader.log.last_index}. §7"
         ),
         facts=f"{leader.id} leads.",
     )
@@ -141,12 +140,12 @@ def who_compacts(run: Cluster) -> Answer:
         why={
             name: f"{name} takes this snapshot for itself."
             if name in changed
-            else f"{name} has its own log, and decides itself when to compact it."
+            else f"{name} has its own log, and decides for itself when to compact it."
             for name in before
         },
         reason=(
-            "Each server takes its own snapshots, whenever it wants to. "
-            "They cover only committed entries, so nobody must agree. §7"
+            "Each server takes its own snapshots, whenever it wants to. They cover only "
+            "committed entries, so no agreement is needed. §7"
         ),
         facts=f"{leader.id} leads.",
     )
@@ -188,14 +187,14 @@ def keys_in_snapshot(run: Cluster) -> Answer:
     mistakes = {
         len(commands): "That is the number of commands. Only their result is saved.",
         len(leader.log): "That is the number of entries. Only the result of the commands is saved.",
-        len(keys): "Some of these keys were removed again.",
+        len(keys): "Some of these keys were later removed.",
     }
     return Number(
         right=right,
         unit="keys",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            "A snapshot is the state after the commands, and not the commands: "
+            "A snapshot is the state after the commands, not the commands themselves: "
             f"{', '.join(sorted(snapshot.kv_store))}. §7"
         ),
     )
@@ -246,9 +245,8 @@ def empty_log_wins(run: Cluster) -> Answer:
             "and nobody has more."
         ),
         reason=(
-            "A snapshot has the term and the index of the last entry that it covers. "
-            "They count like those of the last entry in a "
-            "log. §7, §5.4.1"
+            "A snapshot records the term and index of the last entry that it covers. They count "
+            "like those of the last entry in a log. §7, §5.4.1"
         ),
         facts=f"{compacted.id} has a snapshot that covers all entries of its log.",
     )

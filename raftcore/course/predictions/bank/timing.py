@@ -62,7 +62,7 @@ def best_timeout(run: Cluster) -> Answer:
     run.run_for(2 * best[1])
     split, waiting = (
         "The timers run out nearly together, so votes are split again and again.",
-        "Votes are rarely split, but nothing happens before.",
+        "Votes are rarely split, but the wait for the first timeout is long.",
     )
     return Choice(
         right=range_text(best),
@@ -71,7 +71,7 @@ def best_timeout(run: Cluster) -> Answer:
             for one in ranges
             if one != best
         },
-        reason=f"Half of {RUNS} runs had a leader after: "
+        reason=f"Half of the {RUNS} runs had a leader after: "
         + ", ".join(f"{ms:,.0f} ms ({range_text(one)})" for one, ms in times.items())
         + ". §9.3",
         facts=(
@@ -103,14 +103,13 @@ def wide_area(run: Cluster) -> Answer:
     return yes_or_no(
         run.leader is not None,
         not_yes=(
-            f"The votes need {2 * delay_ms:g} ms to arrive. Before that, the next timer runs out, "
+            f"The votes take {2 * delay_ms:g} ms to arrive. Before that, the next timer runs out, "
             "and the votes are for an old term."
         ),
-        not_no=f"The votes need {2 * delay_ms:g} ms to arrive, and the timers run much longer.",
+        not_no=f"The votes take {2 * delay_ms:g} ms to arrive, and the timers run much longer.",
         reason=(
-            "Messages must be much faster than the election timeout, "
-            "or each election is ended by the next one. Nothing else in Raft "
-            "depends on time. §5.6"
+            "Messages must be much faster than the election timeout, or each election is cut "
+            "short by the next one. Nothing else in Raft depends on time. §5.6"
         ),
         facts=(
             f"A message takes {delay_ms:g} ms, and the election timeouts are "
@@ -176,8 +175,8 @@ def lost_heartbeats(run: Cluster) -> Answer:
             "which is longer than the timeout."
         ),
         0: (
-            f"The timeout of {timeout_ms:g} ms is longer than two intervals, "
-            "so that a lost message does no harm."
+            f"The timeout of {timeout_ms:g} ms is longer than two intervals, so a single lost "
+            "message does no harm."
         ),
     }
     return Number(
@@ -185,9 +184,8 @@ def lost_heartbeats(run: Cluster) -> Answer:
         unit="heartbeats",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            f"After {right} lost heartbeats, the next one arrives {(right + 1) * interval_ms:g} ms "
-            "after the latest. The timer runs for "
-            f"{timeout_ms:g} ms. §5.2"
+            f"After {right} lost heartbeats, the next one arrives {(right + 1) * interval_ms:g} "
+            f"ms after the last one received. The timer runs for {timeout_ms:g} ms. §5.2"
         ),
         facts=(
             f"{leader.id} sends a heartbeat every {interval_ms:g} ms, "
@@ -225,7 +223,7 @@ def more_servers(run: Cluster) -> Answer:
             "and the first of many runs out sooner than the first of a few."
         ),
         reason=(
-            f"Half of {RUNS} runs had a leader after {small_ms:,.0f} ms with {size} servers, "
+            f"Half of the {RUNS} runs had a leader after {small_ms:,.0f} ms with {size} servers, "
             f"{large_ms:,.0f} ms with {size + 4}. §9.3"
         ),
         facts=(

@@ -1,5 +1,7 @@
 """What check_node returns, and what it does about nodes that are very wrong."""
 
+import re
+
 import pytest
 from helpers import node_mistakes as mistakes
 from helpers.plain_raft import PlainRaft
@@ -39,7 +41,7 @@ def test_an_unmet_expectation_is_cut_at_its_moment():
 @pytest.mark.slow
 def test_a_random_run_says_that_the_leader_does_not_commit_what_a_majority_has():
     [result] = results_of(mistakes.RepliesWithoutMatchIndex, "random", runs=1, shrink=False)
-    assert "although a majority has it: its matchIndex for" in result.sentence
+    assert re.search("majority has it.*matchIndex", result.sentence)
 
 
 def test_a_scenario_that_passed_has_a_cluster_too():
@@ -59,13 +61,13 @@ def test_a_failure_that_a_replay_may_not_show_is_called_nondeterministic():
 def test_a_node_that_does_not_start_with_a_log_fails_only_that_scenario():
     first, second = results_of(mistakes.WithoutRestarts, ["first-election", "figure-7"])
     assert first.passed
-    assert "start with what it has saved" in second.sentence
+    assert re.search("start with.*saved", second.sentence)
 
 
 def test_messages_without_end_stop_a_scenario(monkeypatch):
     monkeypatch.setattr(script, "MAX_MESSAGES", 300)
     [result] = results_of(mistakes.AnswersEachReply, "first-election", shrink=False)
-    assert "messages in this scenario, and the limit is 300" in result.sentence
+    assert re.search("messages in this scenario.*limit is 300", result.sentence)
 
 
 @pytest.mark.slow
@@ -81,9 +83,9 @@ def test_the_results_are_the_same_on_two_cores():
 @pytest.mark.parametrize(
     "options, sentence",
     [
-        ({"node": int}, "must be a subclass of Node"),
-        ({"only": "election"}, "'election' is no part and no scenario; the parts are elections"),
-        ({"only": []}, "is no part"),
+        ({"node": int}, "subclass of Node"),
+        ({"only": "election"}, "'election'.*parts are elections"),
+        ({"only": []}, "neither a part"),
         ({"seed": "1"}, "must be a whole number"),
         ({"runs": -1}, "0 or more"),
         ({"only": "random", "runs": 0}, "nothing to test"),

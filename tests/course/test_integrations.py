@@ -124,7 +124,7 @@ def test_nbgrader_grades_a_class(tmp_path: Path) -> None:
     with (tmp_path / "grades.csv").open(newline="") as file:
         assert {row["student_id"]: float(row["score"]) for row in csv.DictReader(file)} == points
     assert (
-        "in this term already (§5.2)"
+        "in this term (§5.2)"
         in (tmp_path / "feedback" / "student01" / "exercise" / "01.html").read_text()
     )
 

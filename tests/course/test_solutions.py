@@ -22,59 +22,47 @@ MISTAKES = {
     (
         "01",
         "votes in an earlier term",
-    ): (
-        "Your function granted S1 a vote in term 2; Raft refuses it, "
-        "because the request is of term 2"
-    ),
-    ("01", "votes twice"): "Your function granted S1 a vote in term 2; Raft refuses it, because",
+    ): ("granted S1 .*term 2; Raft refuses.*request .*term 2"),
+    ("01", "votes twice"): "granted S1 .*term 2; Raft refuses",
     ("01", "forgets its vote"): "Your function left me.voted_for = None",
     ("01", "ignores the logs"): "Your function granted S1 a vote",
     ("01", "compares the index before the term"): "Your function granted S1 a vote",
     (
         "01",
         "changes the message",
-    ): "Your function changed a field of RequestVote, which it may only read (line 3 of ",
+    ): r"changed .*RequestVote.*\(line 3 of ",
     (
         "02",
         "does not restart the timer",
-    ): (
-        "Your function did not restart the election timer; Raft does, "
-        "because the candidate tries again"
-    ),
-    ("02", "never returns"): "Your function does not return (line 3 of ",
-    ("02", "calls itself without end"): "Your function calls itself without end (line 3 of ",
+    ): ("not restart .*timer.*tries again"),
+    ("02", "never returns"): r"does not return \(line 3 of ",
+    ("02", "calls itself without end"): r"recurses.*\(line 3 of ",
     ("03", "keeps votes in a global variable"): "Your function ",
     (
         "04",
         "always truncates",
-    ): (
-        "Your function left me.log.last_index = 0; Raft leaves 1, "
-        "because this heartbeat matches the log of S2"
-    ),
+    ): ("last_index = 0; Raft leaves 1.*heartbeat.*S2"),
     (
         "04",
         "appends at the end",
-    ): (
-        "Your function left me.log.last_index = 2; Raft leaves 1, "
-        "because S2 has the entries of this message"
-    ),
-    ("04", "returns nothing"): "Your function returned None; it must return an AppendEntriesReply",
+    ): ("last_index = 2; Raft leaves 1.*S2 already has"),
+    ("04", "returns nothing"): "returned None.*AppendEntriesReply",
     (
         "05",
         "keeps text",
-    ): "Your function wrote into me.progress['S2']: its match_index is '4', and must be an int",
+    ): r"me.progress\['S2'\].*match_index.*'4'.* int",
     ("05", "does nothing in every seventh call"): "Your function ",
     (
         "06",
         "counts old terms",
-    ): "Your function left me.commit_index = 3; Raft leaves 0, because a majority has only entries",
+    ): "commit_index = 3; Raft leaves 0.*only entries",
     (
         "06",
         "ignores the configuration",
-    ): "Your function left me.commit_index = 6; Raft leaves 7, because an entry must be stored",
-    ("08", "prints without end"): "Your function does not return (line 3 of ",
+    ): "commit_index = 6; Raft leaves 7.*must be stored",
+    ("08", "prints without end"): r"does not return \(line 3 of ",
 }
-"""Each kind of mistake once, with the beginning of the sentence about it, without the server."""
+"""Each kind of mistake once, with a pattern for the facts in the sentence about it."""
 
 
 def right_ones() -> Iterator[Any]:
@@ -139,7 +127,8 @@ def test_a_wrong_solution_loses_points_and_is_told_why(
     report = grade(**{rule: function})
     assert report.points < report.max_points
     said = re.sub(r"^On S\d+, your", "Your", report.first_difference)
-    assert NUMBER.sub("N", said).startswith(NUMBER.sub("N", sentence or "Your function "))
+    assert said.startswith("Your function ")
+    assert re.search(NUMBER.sub("N", sentence), NUMBER.sub("N", said)), said
     assert " at 0x" not in report.first_difference
 
 
@@ -167,9 +156,7 @@ def test_a_function_that_runs_out_of_memory_is_not_called_again(
         print("called", file=sys.stderr)
         raise MemoryError
 
-    assert grade(advance_commit_index=greedy).first_difference.startswith(
-        "Your function runs out of memory (line "
-    )
+    assert re.search(r"out of memory \(line ", grade(advance_commit_index=greedy).first_difference)
     assert capsys.readouterr().err == "called\n"
 
 

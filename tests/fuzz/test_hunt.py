@@ -168,7 +168,7 @@ def test_rules_that_cannot_be_pickled_are_tested_on_one_core() -> None:
 
 
 def test_invalid_seed_is_refused_when_its_turn_comes() -> None:
-    with pytest.raises(ConfigError, match="or an iterable of whole numbers"):
+    with pytest.raises(ConfigError, match="iterable of whole numbers"):
         hunt(seeds=chain([7], ["many"]), cores=1)  # type: ignore[list-item]
 
 
@@ -306,9 +306,7 @@ def test_lambda_is_tested_in_worker_processes() -> None:
 def test_rule_with_a_wrong_return_type_is_named() -> None:
     with pytest.raises(
         RuleError,
-        match=(
-            r"the rule answer_request_vote \(yes\) returned True; it must return a RequestVoteReply"
-        ),
+        match=(r"answer_request_vote \(yes\) returned True.*RequestVoteReply"),
     ):
         hunt(Rules(answer_request_vote=yes), seeds=10, cores=1)
 
@@ -346,13 +344,13 @@ def test_single_kind_of_fault() -> None:
     [
         (
             {"faults": "lightning"},
-            "unknown kind of fault 'lightning'; choose from commands, links, crashes",
+            "'lightning'.*commands, links, crashes",
         ),
         ({"faults": ["crashes", "floods"]}, "unknown kind of fault 'floods'"),
-        ({"seeds": 0}, "seeds=0 must be a number of seeds, 1 or more"),
-        ({"seeds": []}, "must be a number of seeds"),
-        ({"seeds": "many"}, "must be a number of seeds"),
-        ({"seeds": 1.5}, "must be a number of seeds"),
+        ({"seeds": 0}, "seeds=0 .*1 or more"),
+        ({"seeds": []}, "number of seeds"),
+        ({"seeds": "many"}, "number of seeds"),
+        ({"seeds": 1.5}, "number of seeds"),
         ({"seconds": 0}, "seconds=0 must be a number above 0"),
         ({"seconds": "30"}, "seconds='30' must be a number above 0"),
         ({"cores": 0}, "cores=0 must be a whole number"),

@@ -2,6 +2,8 @@
 answered, each within a time limit.
 """
 
+import re
+
 import pytest
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
@@ -94,7 +96,7 @@ def test_converged_cluster_that_answers_no_client_is_not_live(rules: Rules) -> N
     assert not_live is not None
     assert (not_live.kind, not_live.property) == ("unanswered", "Answered")
     assert "has had no answer to" in not_live.sentence
-    assert not_live.sentence.endswith(f"although all faults were healed: {cluster.leader} leads")
+    assert re.search(f"healed: {cluster.leader} leads$", not_live.sentence)
 
 
 def test_scenario_of_a_missing_convergence_leads_up_to_the_heal() -> None:
@@ -121,7 +123,7 @@ def test_reads_must_not_wait_for_a_write_except_in_figure_2() -> None:
     rules = Rules(start_leading=lead_without_no_op)
     not_live = why_not_live(led(3, rules=rules))
     assert not_live is not None
-    assert not_live.sentence.endswith("and has appended no no-op in its term (§8)")
+    assert re.search("no-op.*§8", not_live.sentence)
     assert why_not_live(led(3, config=FIGURE_2, rules=rules)) is None
 
 
@@ -217,7 +219,7 @@ def test_leader_that_never_steps_down_blocks_a_connected_quorum() -> None:
     assert result.checked == ("Answered",)
     assert result.not_live is not None
     assert (result.not_live.property, result.not_live.kind) == ("Answered", "no leader")
-    assert f"{bridge} could lead a connected quorum: there is no leader" in result.not_live.sentence
+    assert re.search(f"{bridge} could lead.*no leader", result.not_live.sentence)
 
 
 def test_clients_are_answered_though_the_leader_receives_nothing() -> None:
@@ -444,7 +446,7 @@ def test_hunt_finds_a_membership_change_that_never_ends() -> None:
     faults = FaultMix(**dict.fromkeys(FaultMix.__struct_fields__, 0) | {"membership": 1})
     found = hunt(Rules(advance_change=take_no_step), faults, seeds=5, cores=1, on_progress=silent)
     assert found is not None
-    assert "has neither completed nor given up the membership change" in found.violation.sentence
+    assert re.search("neither completed.*membership change", found.violation.sentence)
 
 
 @pytest.mark.parametrize("seed", range(6))

@@ -1,5 +1,6 @@
 """A rule that answers each message with another one ends a search at once, and is named."""
 
+import re
 from collections.abc import Callable
 
 import pytest
@@ -27,7 +28,7 @@ def answering(times: int) -> Rules:
 def test_a_storm_ends_a_hunt() -> None:
     with pytest.raises(
         RuleError,
-        match=r"^seed \d: the rule \w+ \(again\) causes an endless run: an idle cluster sent",
+        match=r"^seed \d: the rule \w+ \(again\) .*endless run.*idle cluster",
     ):
         hunt(answering(1), seeds=3, cores=1, on_progress=silent, size=5, config=FIGURE_2)
 
@@ -41,9 +42,7 @@ def test_heartbeats_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_a_storm_that_grows_ends_its_run(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "MAX_SCHEDULED", 500)
     [(_, failure)] = random_runs(1, answering(2)).failed
-    assert "(again) causes an endless run: 500 messages and timers are pending" in str(
-        failure.violation
-    )
+    assert re.search(r"\(again\) .*endless run: 500 messages", str(failure.violation))
 
 
 def test_only_a_run_with_many_actions_may_have_many_pending_messages(

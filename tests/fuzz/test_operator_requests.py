@@ -76,27 +76,27 @@ def requests_in(cluster: Cluster) -> list[type]:
 @pytest.mark.parametrize(
     "rules, expected",
     [
-        (Rules(take_snapshot=lambda *_: None), r"take a snapshot on S\d had no effect"),
+        (Rules(take_snapshot=lambda *_: None), r"take a snapshot on S\d .*no effect"),
         (
             Rules(why_no_change=lambda *_: "never"),
-            r"change the voters to S\d, S\d were refused: never",
+            r".*voters to S\d, S\d .*refused: never",
         ),
         (
             Rules(why_no_change=refuse_joint_changes),
-            r"change the voters to S\d were refused: too many",
+            r".*voters to S\d .*refused: too many",
         ),
-        (Rules(advance_change=never_promote), "change the voters to S1, S2, S3 had no effect"),
-        (Rules(answer_timeout_now=ignore_timeout_now), r"transfer leadership to S\d had no effect"),
+        (Rules(advance_change=never_promote), ".*voters to S1, S2, S3 .*no effect"),
+        (Rules(answer_timeout_now=ignore_timeout_now), r"transfer .*S\d .*no effect"),
         (
             Rules(advance_transfer=lambda _: None),
-            r"transfer leadership to S\d were refused: .* already transferring .*",
+            r"transfer .*S\d .*refused: .*already transferring.*",
         ),
     ],
 )
 def test_a_request_that_is_never_carried_out_is_reported(rules: Rules, expected: str) -> None:
     not_live = why_not_live_after_heal(led(3, rules=rules))
     assert not_live is not None
-    assert re.fullmatch(f"all faults were healed, but 3 requests to {expected}", not_live.sentence)
+    assert re.fullmatch(f".*healed.* 3 requests to {expected}", not_live.sentence)
 
 
 @pytest.mark.parametrize("config", [Config(), FIGURE_2, replace(FIGURE_2, delay_ms=(20.0, 30.0))])
@@ -124,7 +124,7 @@ def test_a_leader_that_refuses_commands_after_a_failed_transfer_is_reported(rule
     not_live = why_not_live_after_heal(led(3, rules=rules))
     assert not_live is not None
     assert re.search(
-        r"no answer to SET .* although a transfer to S\d, which is down, must end",
+        r"no answer to SET .*transfer to S\d.*down",
         not_live.sentence,
     )
 

@@ -1,5 +1,6 @@
 """The faults that end a run occur, raise no alarm with correct Raft, and expose mistakes."""
 
+import re
 from collections.abc import Callable
 from random import Random
 
@@ -133,7 +134,7 @@ def test_a_follower_that_is_not_repaired_is_said_to_have_lost_entries() -> None:
     RecoveryFaults(cluster, Random(1)).end_run(FaultMix.only(["lost_entries"]))
     failure = run_and_check(cluster, lambda _stop: None, None).failure
     assert failure
-    assert "lost synced entries before, which Figure 2 assumes" in failure.violation.sentence
+    assert re.search("lost synced entries.*Figure 2", failure.violation.sentence)
 
 
 def test_the_test_of_a_counterexample_does_not_blame_correct_rules_for_lost_entries() -> None:

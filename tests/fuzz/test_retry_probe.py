@@ -1,5 +1,7 @@
 """After a heal, a client whose reply is lost must get its answer by a retry (§8, thesis 6.3)."""
 
+import re
+
 import pytest
 
 from raftcore import Config, Rules
@@ -17,7 +19,7 @@ def test_a_retry_must_be_answered_after_a_heal(config: Config) -> None:
         led(3, config=config, rules=Rules(answer_client_request=ignore_repeated_request))
     )
     assert not_live is not None
-    assert not_live.sentence.endswith("although all faults were healed and only one reply was lost")
+    assert re.search("healed.*one reply was lost", not_live.sentence)
 
 
 @pytest.mark.parametrize("retry_ms, limit_ms", [(300, 150), (300, 320), (300, 500), (1e5, 1e6)])
@@ -32,9 +34,7 @@ def test_a_retry_must_not_be_refused_while_its_session_lasts() -> None:
         led(3, rules=Rules(answer_repeated_command=refuse_repeated_command))
     )
     assert not_live is not None
-    assert not_live.sentence.startswith(
-        "a retry of C9 was refused while its session had the answer"
-    )
+    assert re.search("retry of C9 .*refused.*session", not_live.sentence)
 
 
 def test_a_retry_may_be_refused_after_its_session_has_expired() -> None:

@@ -82,7 +82,7 @@ def test_exception_of_a_worker_has_its_traceback() -> None:
 
 
 def test_exit_of_a_worker_is_reported() -> None:
-    with pytest.raises(RuntimeError, match="seed 0: a worker process ended with exit code 3"):
+    with pytest.raises(RuntimeError, match=r"seed 0: .*worker.*code 3"):
         list(map_seeds(vanish, range(20), cores=2))
     assert multiprocessing.active_children() == []
 
@@ -92,9 +92,7 @@ def test_worker_without_heartbeat_is_killed_and_reported(monkeypatch: pytest.Mon
     monkeypatch.setattr(process, "SILENCE_LIMIT_S", 4)
     results = map_seeds(hold, range(8), cores=2)
     assert next(results) == (0, 0)
-    with pytest.raises(
-        RuntimeError, match="seed 1: a worker process was killed after 4 s without a heartbeat"
-    ):
+    with pytest.raises(RuntimeError, match=r"seed 1: .*killed after 4 s"):
         next(results)
     assert multiprocessing.active_children() == []
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import re
 import resource
 import signal
 from pathlib import Path
@@ -145,7 +146,7 @@ def test_a_closed_client_writes_to_no_other_file(tmp_path: Path):
             client.close()
             await asyncio.sleep(2 * data.cluster.config.heartbeat_ms / 1_000)  # it would ask again
             assert os.fstat(other.fileno()).st_size == 0
-        with pytest.raises(ControlError, match="this client was closed"):
+        with pytest.raises(ControlError, match="client is closed"):
             await client.status()
 
     run_async(give_up())
@@ -185,9 +186,7 @@ def test_clients_of_one_name_get_their_own_answers(cluster: LiveCluster, tmp_pat
 
 def test_clients_have_names_that_recordings_accept(cluster: LiveCluster):
     async def connect() -> None:
-        with pytest.raises(
-            ConfigError, match="no client can be called 'C-x'; clients are named C1, C2"
-        ):
+        with pytest.raises(ConfigError, match=r"'C-x'.*C1, C2"):
             Client(cluster.data, name="C-x")
 
     run_async(connect())
@@ -290,7 +289,7 @@ def test_a_watch_says_that_it_missed_values_and_goes_on(fault: str):
             await client.set("x", "missed")
             await client.set("x", "new")
             assert await anext(values) == "new"
-            assert gaps[0].startswith("values of 'x' may be missing")
+            assert re.search("'x'.*missing", gaps[0])
             await client.set("x", "next")
             assert await anext(values) == "next"
 
@@ -310,7 +309,7 @@ def test_a_watch_that_reaches_no_majority_says_so():
             cluster.kill("S2", "S3")
             waiting = asyncio.create_task(anext(values))
             await told.wait()
-        with pytest.raises(ControlError, match="this client was closed"):
+        with pytest.raises(ControlError, match="client is closed"):
             await waiting
 
     with LiveCluster(size=3, trace=False) as cluster:
@@ -343,10 +342,10 @@ def test_cancelled_calls_are_not_sent_later(cluster: LiveCluster):
     "answer, complaint",
     [
         (Refused("it is full"), "it is full"),
-        (Parcel(1, ClientReply("C1", 1, "S2", True)), "its message is in the name of 'S2'"),
+        (Parcel(1, ClientReply("C1", 1, "S2", True)), "from 'S2'"),
         (
             Parcel(1, ClientReply("C1", 1, "S1", False, leader_id="S9", reason=Reason.NOT_LEADER)),
-            "its leader 'S9' is not in this cluster.json",
+            "leader 'S9'",
         ),
     ],
 )

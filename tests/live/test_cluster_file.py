@@ -39,9 +39,7 @@ def test_session_timeout_and_first_voters_can_not_change(tmp_path: Path):
     file.write_bytes(msgspec.json.encode(contents))
     assert open_cluster(data.path).cluster.first_voters == ("S1", "S2", "S3")
     file.write_bytes(msgspec.json.encode(contents | {"voters": 4}))
-    with pytest.raises(
-        FileError, match=r"must keep voters=3; once servers run, python -m raftcore members changes"
-    ):
+    with pytest.raises(FileError, match=r"keep voters=3.*raftcore members"):
         open_cluster(data.path)
     contents["config"] |= {"session_timeout_ms": 200.0}
     file.write_bytes(msgspec.json.encode(contents))
@@ -58,7 +56,7 @@ def test_session_timeout_and_first_voters_can_not_change(tmp_path: Path):
     ],
 )
 def test_messages_that_no_server_accepts_are_refused(tmp_path: Path, config: Config):
-    with pytest.raises(ConfigError, match="and live servers accept 4,194,304"):
+    with pytest.raises(ConfigError, match="at most 4,194,304"):
         create_cluster(tmp_path / "data", 1, config)
     assert not list(tmp_path.iterdir())
 
@@ -94,9 +92,7 @@ def test_a_directory_that_others_may_enter_is_refused(tmp_path: Path):
         data.path.chmod(mode)
         with pytest.raises(
             ConfigError,
-            match=(
-                r"other users may enter .*; choose another directory, or close this one: chmod 700"
-            ),
+            match=(r"other users.*chmod 700"),
         ):
             open_cluster(data.path)
 
@@ -115,13 +111,13 @@ def test_a_server_that_has_lost_its_log_does_not_start(tmp_path: Path):
         (tmp_path / "data" / "S1" / "wal.1").touch()
         with pytest.raises(
             ControlError,
-            match="S1 finds its log empty, and a server that forgot its vote must not vote again",
+            match=r"S1 .*log empty.*must not vote",
         ):
             cluster.start()
         shutil.rmtree(tmp_path / "data" / "S1")
         with pytest.raises(
             ControlError,
-            match="S1 has lost its log, and a server that forgot its vote must not vote again",
+            match=r"S1 .*lost its log.*must not vote",
         ):
             cluster.start()
 
@@ -140,7 +136,7 @@ def test_a_server_does_not_start_from_the_log_files_of_another_cluster(tmp_path:
         own, other = (open_cluster(it.data).cluster.cluster_id for it in (ours, theirs))
         with pytest.raises(
             ControlError,
-            match=f"the log of S1 of cluster {other}, and not that of S1 of cluster {own}",
+            match=f"S1 of cluster {other}.* not .*S1 of cluster {own}",
         ):
             ours.start()
 
@@ -165,7 +161,7 @@ def test_a_new_cluster_does_not_continue_an_old_log(tmp_path: Path):
     tmp_path.chmod(0o700)
     for name in ("S2", "clients.trace"):
         (tmp_path / name).mkdir()
-        with pytest.raises(ConfigError, match=f"{name} has the log of an earlier cluster"):
+        with pytest.raises(ConfigError, match=f"{name} .*earlier cluster"):
             create_cluster(tmp_path, 3)
         (tmp_path / name).rmdir()
     assert create_cluster(tmp_path, np.int64(3), voters=np.int64(2)) == open_cluster(tmp_path)
@@ -183,12 +179,12 @@ def test_a_cluster_that_was_moved_too_deep_is_refused(tmp_path: Path):
     """No socket could be opened there, and clients would say that no server runs."""
     data, deep = create_cluster(tmp_path / "data", 1), tmp_path / ("x" * 100)
     data.path.rename(deep)
-    with pytest.raises(ConfigError, match="too long for the path of a Unix socket"):
+    with pytest.raises(ConfigError, match=r"too long.*Unix socket"):
         open_cluster(deep)
 
 
 def test_impossible_clusters_are_refused(tmp_path: Path):
-    with pytest.raises(ConfigError, match="two servers can't have the same address"):
+    with pytest.raises(ConfigError, match="same address"):
         create_cluster(tmp_path / "data", 2, addresses=["127.0.0.1:1", "127.0.0.1:1"])
     with pytest.raises(ConfigError, match="can't have 0 servers"):
         LiveCluster(size=0, data=tmp_path / "data")

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -81,9 +82,8 @@ def test_without_a_majority_the_client_says_so(
         said = capfd.readouterr().out
         assert all(part in said for part in (": 0 a second", "slowest", "; 1 had no answer"))
         assert run(cluster, "set", "x", "2", "--limit", "0.3") == 3
-        assert capfd.readouterr().err == (
-            "no answer to SET x 2: only 1 of 3 servers can be reached, and a leader needs 2. "
-            "It is unknown whether the command was, or will be, executed\n"
+        assert re.search(
+            "^no answer to SET x 2: .*1 of 3 .*needs 2.*unknown", capfd.readouterr().err
         )
         assert run(cluster, "status") == 1
         assert "S1      does not answer" in capfd.readouterr().out.splitlines()
@@ -97,10 +97,7 @@ def test_impossible_times_are_refused(cluster: LiveCluster, capfd: pytest.Captur
     for limit in ("nan", "-1", "1e300"):
         with pytest.raises(SystemExit):
             run(cluster, "members", "S1", "--limit", limit)
-        assert (
-            f"argument --limit: {limit} is not from 0.001 to 1e+06 seconds"
-            in capfd.readouterr().err
-        )
+        assert re.search(rf"--limit: {limit} .*0\.001 .*1e\+06 seconds", capfd.readouterr().err)
 
 
 def test_an_interrupt_during_the_imports_is_no_traceback(monkeypatch: pytest.MonkeyPatch):
@@ -110,10 +107,7 @@ def test_an_interrupt_during_the_imports_is_no_traceback(monkeypatch: pytest.Mon
 
 def test_a_missing_cluster_is_no_traceback(tmp_path: Path, capfd: pytest.CaptureFixture[str]):
     assert main(["get", "x", "--data", str(tmp_path)]) == 2
-    assert capfd.readouterr().err == (
-        f"there is no cluster in {tmp_path}; python -m raftcore serve --data "
-        f"{tmp_path} creates one\n"
-    )
+    assert re.search(f"no cluster in {tmp_path}.*serve --data {tmp_path}", capfd.readouterr().err)
 
 
 @pytest.mark.slow
@@ -141,7 +135,7 @@ def test_serve_runs_until_it_is_stopped(tmp_path: Path, capfd: pytest.CaptureFix
             assert main(["set", "x", "1", "--data", f"{data}/S1.sock"]) == 0
             assert main(["status", "--data", data, "--json"]) == 0
             os.kill(json.loads(capfd.readouterr().out)["S2"]["process_id"], signal.SIGKILL)
-            assert server.stderr.readline() == f"S2 has ended; {data}/S2.log may say why\n"
+            assert server.stderr.readline() == f"S2 has exited; {data}/S2.log may say why\n"
             server.send_signal(signal.SIGINT)
             assert server.wait(10) == 0
         finally:
@@ -149,7 +143,7 @@ def test_serve_runs_until_it_is_stopped(tmp_path: Path, capfd: pytest.CaptureFix
     for words in (["get", "x"], ["watch", "x"], ["set", "x", "1" * 10_000], ["members", "S1"]):
         assert main([*words, "--data", data, "--limit", "0.1"]) == 3
         complaint = capfd.readouterr().err
-        assert "only 0 of 2 servers can be reached, and a leader needs 2" in complaint
+        assert re.search("0 of 2 servers.*needs 2", complaint)
         assert len(complaint) < 1_000
     cluster = open_cluster(data).cluster
     assert not cluster.traced  # it would fill the disk
@@ -159,14 +153,14 @@ def test_serve_runs_until_it_is_stopped(tmp_path: Path, capfd: pytest.CaptureFix
 @pytest.mark.parametrize(
     "setting, sentence",
     [
-        ("heartbeat=20", "Config takes no 'heartbeat'; did you mean 'heartbeat_ms'?"),
-        ("heartbeat_ms=fast", "heartbeat_ms='fast' must be a finite number of milliseconds"),
+        ("heartbeat=20", "'heartbeat'.*'heartbeat_ms'"),
+        ("heartbeat_ms=fast", "heartbeat_ms='fast' .*number"),
         (
             "election_timeout_ms=20,30",
-            "heartbeat_ms=50 must be shorter than the shortest election timeout",
+            "heartbeat_ms=50 .*shorter.*election timeout",
         ),
-        ("pre_vote=maybe", "pre_vote='maybe' must be True or False"),
-        ("reads", "reads is no setting; write it as NAME=VALUE"),
+        ("pre_vote=maybe", "pre_vote='maybe' .*True or False"),
+        ("reads", "reads .*NAME=VALUE"),
     ],
 )
 def test_settings_are_checked(
@@ -187,13 +181,10 @@ def test_settings_are_checked(
         )
         == 2
     )
-    assert sentence in capfd.readouterr().err
+    assert re.search(sentence, capfd.readouterr().err)
 
 
 def test_an_address_needs_certificates(capfd: pytest.CaptureFixture[str]):
     with pytest.raises(SystemExit):
         main(["get", "x", "--data", "127.0.0.1:7001"])
-    assert (
-        "name the directory that has cluster.json, authority.pem and client.pem"
-        in capfd.readouterr().err
-    )
+    assert "cluster.json, authority.pem and client.pem" in capfd.readouterr().err

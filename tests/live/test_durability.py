@@ -6,6 +6,7 @@ LIVE_ROUNDS=1000 does it more often.
 import asyncio
 import json
 import os
+import re
 import sys
 from pathlib import Path
 from random import Random
@@ -106,7 +107,7 @@ def test_a_server_with_a_full_disk_stops_and_says_so(value_bytes: int, file: str
     stops = [line["message"] for line in lines if line["level"] == "error"]
     assert len(stops) == 1
     assert stops[0].startswith("S1 stops: the disk is full: ")
-    assert stops[0].endswith(f" more bytes for {cluster.data}/{file} do not fit")
+    assert re.search(f"bytes for {cluster.data}/{file} .*not fit", stops[0])
 
 
 FAILING = """

@@ -50,7 +50,7 @@ def leader() -> GuardedNode:
         (AppendEntries(2, "S2", 0, 0, (Entry(2),), 0), "replace a committed entry"),
         (AppendEntries(2, "S2", 1, 1, (Entry(2, Configuration()),), 0), "without voters"),
         (InstallSnapshot(2, "S2", 5, 2, Configuration(), 0, DATA, True), "without voters"),
-        (InstallSnapshot(2, "S2", 5, 3, BOTH, 0, DATA, True), "of a later term"),
+        (InstallSnapshot(2, "S2", 5, 3, BOTH, 0, DATA, True), "later term"),
         (InstallSnapshot(2, "S2", 5, 2, BOTH, 0, b"noise", True), "not a store"),
     ],
 )

@@ -5,6 +5,7 @@ LIVE_FRAMES=100000 tests more of it.
 
 import json
 import os
+import re
 import socket
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
@@ -150,11 +151,11 @@ def test_changed_requests_do_no_harm(cluster: LiveCluster):
 @pytest.mark.parametrize(
     "changes, reason",
     [
-        ({"target": "S2"}, "this is S1, and not S2"),
+        ({"target": "S2"}, "S1, not S2"),
         ({"source": "S9"}, "no other server S9"),
         (
             {"source": "S2", "lease_settings": "election_timeout_ms=(10.0, 20.0)"},
-            "and another server with other values; stop all servers before",
+            "different values",
         ),
     ],
 )
@@ -172,8 +173,8 @@ def test_connections_of_clients_are_limited(cluster: LiveCluster):
         for one in opened:
             one.sendall(hello(cluster))  # otherwise, the first may end before the last begins
         for source, reason in (
-            ("", f"this server has {MAX_CONNECTIONS} connections already"),
-            ("S2", "is no message that belongs here"),
+            ("", f"{MAX_CONNECTIONS} connections"),
+            ("S2", "not a valid message"),
         ):
             with connection(cluster) as late:
                 late.sendall(hello(cluster, source=source) + encode_frame(Refused("?")))
@@ -206,21 +207,21 @@ def test_a_name_that_fills_a_frame_is_not_repeated(cluster: LiveCluster):
         hello(cluster, source=name, lease_settings=""),
     ):
         reason = refusal(cluster, data)
-        assert reason.startswith("no server can be called 'SSS")
+        assert re.match("'SSS.*server name", reason)
         assert len(reason) < 200
 
 
 def test_a_server_can_not_vote_in_the_name_of_another(cluster: LiveCluster):
     vote = encode_frame(Parcel(1, RequestVoteReply(1, "S1", True)))
     reason = refusal(cluster, hello(cluster, source="S2") + vote)
-    assert reason == "its message is in the name of 'S1'"
+    assert re.search("claims.*'S1'", reason)
 
 
 @pytest.mark.slow
 def test_the_watched_keys_of_a_connection_are_limited(cluster: LiveCluster):
     watches = (encode_frame(WatchRequest(f"k{number}")) for number in range(MAX_NAMES + 1))
     refusal(cluster, hello(cluster) + b"".join(watches))
-    assert complaints(cluster)[-1].endswith("may have 10,000 clients and watched keys")
+    assert re.search("10,000 clients", complaints(cluster)[-1])
 
 
 @pytest.mark.slow

@@ -172,7 +172,7 @@ def test_a_silent_server_keeps_no_other_link_whole(
     monkeypatch.setattr(live_cluster, "ANSWER_LIMIT_S", 0.1)
     silent = cluster._processes["S1"].pid
     os.kill(silent, signal.SIGSTOP)
-    with pytest.raises(ControlError, match="S1 does not answer"):
+    with pytest.raises(ControlError, match="S1 is not answering"):
         cluster.isolate("S3")
     os.kill(silent, signal.SIGCONT)
     assert not cluster.view.links["S2", "S3"].up
@@ -188,7 +188,7 @@ def test_a_server_that_is_not_ready_does_not_run(
     cluster.stop("S1")
     with monkeypatch.context() as impatient:
         impatient.setattr(live_cluster, "START_LIMIT_S", 0.0)
-        with pytest.raises(ControlError, match="S1 did not start: it was not ready within 0 s"):
+        with pytest.raises(ControlError, match=r"S1 did not start.*within 0 s"):
             cluster.start("S1")
     assert not cluster.is_running("S1")
     cluster.stop("S2")
@@ -248,15 +248,15 @@ def is_heartbeat(event: MessageSent, target: ServerId) -> bool:
         (lambda cluster: cluster.set_link("S1", "S2", loss=2), "loss=2 is not a probability"),
         (
             lambda cluster: cluster.set_link("S1", "S2", reordering=1),
-            "takes up, loss and delay_ms, not reordering",
+            "delay_ms, not reordering",
         ),
         (lambda cluster: cluster.partition({"S1", "S9"}), "no server 'S9'"),
-        (lambda cluster: cluster.partition("S1"), "'S1' is not a group of servers"),
+        (lambda cluster: cluster.partition("S1"), "'S1'.*group"),
         (lambda cluster: cluster.partition({"S1"}, {"S1", "S2"}), "S1 is in two groups"),
         (lambda cluster: cluster.resume("S1"), "S1 is not paused"),
         (lambda cluster: cluster.transfer_leadership("S9"), "no server 'S9'"),
         (lambda cluster: act_now(cluster, Submit(0.0, "X", Set("x", "1"))), "no client 'X'"),
-        (pickle.dumps, "can't be pickled or copied; send cluster.recording"),
+        (pickle.dumps, "pickled.*cluster.recording"),
     ],
 )
 def test_a_refused_call_changes_nothing(
@@ -291,7 +291,7 @@ def test_a_server_that_is_killed_and_started_at_once_runs(
 def test_a_server_is_paused_and_started_only_once(cluster: LiveCluster):
     name = np.str_("S1")  # as numpy.random.choice returns it
     cluster.pause(name)
-    with pytest.raises(ControlError, match="S1 is paused already"):
+    with pytest.raises(ControlError, match="S1 is already paused"):
         cluster.pause("S1")
     cluster.crash(name)
     with ThreadPoolExecutor() as threads:  # a lab and a notebook cell
@@ -363,14 +363,14 @@ def test_servers_end_with_their_cluster(tmp_path: Path):
 
 @pytest.mark.slow
 def test_a_second_process_can_not_use_the_data(cluster: LiveCluster):
-    with pytest.raises(ControlError, match=r"S1 did not start: .*another process uses"):
+    with pytest.raises(ControlError, match=r"S1 did not start: .*another process"):
         LiveCluster(data=cluster.data)
     assert cluster.is_running("S1")
     assert cluster.view.servers["S1"].alive
 
 
 def test_a_directory_keeps_its_cluster(cluster: LiveCluster):
-    with pytest.raises(ConfigError, match="has a cluster of 3 servers, not 5"):
+    with pytest.raises(ConfigError, match="3 servers, not 5"):
         LiveCluster(size=5, data=cluster.data)
 
 
@@ -382,14 +382,14 @@ def test_a_server_that_can_not_trust_its_log_does_not_start_and_the_others_do(tm
         cluster.set_link("S2", "S1", up=False)
         [log] = (tmp_path / "data" / "S1").glob("wal.*")
         log.write_bytes(b"x" + log.read_bytes()[1:])
-        with pytest.raises(ControlError, match="the write-ahead log is damaged at byte 0"):
+        with pytest.raises(ControlError, match=r"log is damaged.*byte 0"):
             cluster.start()
         assert cluster.is_running("S2")
         assert not cluster.view.links["S2", "S1"].up
-    with pytest.raises(ControlError, match="was closed; make a new LiveCluster"):
+    with pytest.raises(ControlError, match=r"closed.*new LiveCluster"):
         cluster.start()
     with (
-        pytest.warns(RuntimeWarning, match="servers run, but S1 did not start: the write"),
+        pytest.warns(RuntimeWarning, match="S1 did not start: the write"),
         LiveCluster(data=cluster.data) as again,
     ):
         assert again.is_running("S2")

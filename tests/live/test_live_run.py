@@ -1,6 +1,7 @@
 """Live runs have the same views, tables and checks as simulated ones."""
 
 import os
+import re
 import time
 from pathlib import Path
 
@@ -103,7 +104,7 @@ def test_a_damaged_trace_is_not_taken_for_a_whole_one(tmp_path: Path):
         file.write(b"\0" * 10 + b"\n")
     merger = TraceMerger(tmp_path)
     for _ in range(2):
-        with pytest.raises(FileError, match=r"S1.trace is damaged, so this run can't be recorded"):
+        with pytest.raises(FileError, match=r"S1.trace is damaged"):
             list(merger.take(until_ms=1_000))
 
 
@@ -111,7 +112,7 @@ def test_a_trace_of_another_version_is_not_read(tmp_path: Path, monkeypatch: pyt
     data = create_cluster(tmp_path / "data", 1, traced=True)
     assert not data.why_untraced
     monkeypatch.setattr(cluster_file, "TRACE_VERSION", 0)
-    assert data.why_untraced.startswith("S1.trace has the format of another version")
+    assert re.search("^S1.trace .*version", data.why_untraced)
 
 
 def test_a_restart_follows_a_crash(tmp_path: Path):
@@ -200,10 +201,10 @@ def test_without_its_beginning_a_run_is_not_recorded(tmp_path: Path):
         os.truncate(cluster.data / "clients.trace", 0)  # somebody needs space on the disk
         cluster.rolling_restart()
         run_async(append("11"))
-        with pytest.raises(ControlError, match=r"clients.trace has lost its beginning"):
+        with pytest.raises(ControlError, match=r"clients.trace is missing its beginning"):
             assert cluster.violations
         (cluster.data / "S1.trace").unlink()
-    with pytest.raises(ControlError, match=r"S1.trace has lost its beginning"):
+    with pytest.raises(ControlError, match=r"S1.trace is missing its beginning"):
         assert cluster.view
 
 
@@ -220,10 +221,7 @@ def test_a_run_is_not_recorded_further_after_a_power_failure(tmp_path: Path):
         merge(data.path, S1=events)
         assert not data.why_untraced
         os.utime(data.path / "S1.trace", (0, 0))  # before this machine was started
-        assert (
-            data.why_untraced.startswith("this computer was switched off while S1 ran")
-            is not is_recorded
-        )
+        assert re.search("switched off.*S1", data.why_untraced) is not is_recorded
 
 
 def test_an_untraced_cluster_says_so(tmp_path: Path):

@@ -1,6 +1,7 @@
 """The membership of a live cluster changes while it runs."""
 
 import asyncio
+import re
 
 import pytest
 from helpers.waiting import run_async, wait_until
@@ -108,7 +109,7 @@ def test_a_server_that_does_not_run_does_not_become_a_voter():
 
     with (
         LiveCluster(size=3, voters=2) as cluster,
-        pytest.raises(ControlError, match=r"given up; the voters are S1, S2\. .* stay learners"),
+        pytest.raises(ControlError, match=r"abandoned.*voters are S1, S2\..*learners"),
     ):
         run_async(add())
 
@@ -176,7 +177,7 @@ def test_voters_without_a_reachable_majority_are_refused(
         async with Client(cluster.data) as client:
             await client.set("x", "1")
             getattr(cluster, fault)("S3")
-            with pytest.raises(ControlError, match="S3 can't be reached, so the voters S1, S3"):
+            with pytest.raises(ControlError, match=r"S3 can't be reached.*voters S1, S3"):
                 await client.change_membership(["S1", "S3"])
             assert (await client.set("x", "2")).ok
 
@@ -195,18 +196,18 @@ def test_a_change_without_a_majority_can_be_forced(capfd: pytest.CaptureFixture[
         assert main([*members, "--learners", "S2"]) == 0
         cluster.kill("S2", "S3")
         assert main([*members, "S2"]) == 1
-        assert "Nothing was changed; name servers that run, or force" in capfd.readouterr().err
+        assert re.search("Nothing was changed.*--force", capfd.readouterr().err)
         with pytest.raises(ControlError, match="S3 can't be reached"):
             cluster.change_membership({"S1", "S3"})
         assert main([*members, "S2", "--force", "--limit", "0.5"]) == 3
-        assert "it is unknown whether the change was, or will be, made" in capfd.readouterr().err
+        assert re.search("unknown whether the change", capfd.readouterr().err)
 
 
 @pytest.mark.slow
 def test_an_action_without_an_answer_is_not_said_to_have_failed(cluster: LiveCluster):
     async def ask() -> None:
         async with Client(cluster.data) as client:
-            with pytest.raises(UnknownOutcomeError, match="S1 does not answer, so it is unknown"):
+            with pytest.raises(UnknownOutcomeError, match=r"^S1 .*unknown"):
                 await client.act(TakeSnapshot(0.0, "S1"))
 
     cluster.pause("S1")
@@ -234,6 +235,6 @@ def test_a_change_whose_leader_is_lost_is_not_said_to_have_failed(monkeypatch: p
 
     with (
         LiveCluster(size=2, voters=1, trace=False) as cluster,
-        pytest.raises(UnknownOutcomeError, match="the change has begun, and it is unknown how"),
+        pytest.raises(UnknownOutcomeError, match=r"begun.*unknown"),
     ):
         run_async(change())

@@ -130,6 +130,9 @@ def test_a_directory_belongs_to_one_process(tmp_path: Path, monkeypatch: pytest.
     OsDisk(tmp_path, "S1").close()  # it waits for a process that is about to end
 
     monkeypatch.setattr(os_disk, "LOCK_LIMIT_S", 0.0)
-    with closing(OsDisk(tmp_path, "S1")), pytest.raises(ControlError, match="another process uses"):
+    with (
+        closing(OsDisk(tmp_path, "S1")),
+        pytest.raises(ControlError, match="another process is using"),
+    ):
         OsDisk(tmp_path, "S1")
     OsDisk(tmp_path, "S1").close()

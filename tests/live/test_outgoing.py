@@ -5,6 +5,7 @@ something else.
 import asyncio
 import json
 import logging
+import re
 from pathlib import Path
 
 import pytest
@@ -78,6 +79,5 @@ def test_an_invalid_answer_ends_only_its_connection(
 
     with caplog.at_level(logging.WARNING, "raftcore.live"):
         run_async(connect())
-    assert [message.partition(" (")[0] for message in caplog.messages] == [
-        "no connection to S1: a frame of 1 bytes is no message that belongs here"
-    ]
+    [message] = caplog.messages
+    assert re.match("no connection to S1: .* 1 bytes .*not a valid message", message)

@@ -72,5 +72,5 @@ def test_what_does_not_fit_a_live_cluster_is_refused(tmp_path):
     with pytest.raises(ServerNotFound):
         LiveCluster(node={"S4": PlainRaft})
     LiveCluster(size=1, data=tmp_path).close()
-    with pytest.raises(ConfigError, match="another configuration"):  # its servers trust leases
+    with pytest.raises(ConfigError, match="different configuration"):  # its servers trust leases
         LiveCluster(data=tmp_path, node=PlainRaft)

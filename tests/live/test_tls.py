@@ -3,6 +3,7 @@ in it.
 """
 
 import asyncio
+import re
 import shutil
 import socket
 import sys
@@ -154,7 +155,8 @@ def test_only_members_can_connect(tmp_path: Path):
         as_client = Hello(VERSION, data.cluster.cluster_id, "", "S1")
         assert isinstance(decode(TO_CLIENT, answer_to(address, as_client)), Status)
         refused = decode(TO_CLIENT, answer_to(address, replace(as_client, source="S2")))
-        assert refused == Refused("its certificate is not that of S2")
+        assert isinstance(refused, Refused)
+        assert re.search("certificate.* not .*S2", refused.reason)
 
         shutil.copy(stranger.path / "client.pem", data.path / "stranger.pem")
         assert answer_to(replace(address, own="stranger"), as_client) == b""

@@ -40,9 +40,7 @@ def test_frames_arrive_whole_in_pieces_of_any_size(piece_bytes: int):
 def test_a_frame_that_is_too_long_is_refused_before_it_arrives():
     reader = FrameReader()
     assert reader.feed(MAX_FRAME_BYTES.to_bytes(4, "big")) == []
-    with pytest.raises(
-        FrameError, match="4,194,305 bytes was announced, and the longest has 4,194,304"
-    ):
+    with pytest.raises(FrameError, match=r"4,194,305 bytes.*4,194,304"):
         FrameReader().feed((MAX_FRAME_BYTES + 1).to_bytes(4, "big"))
 
 
@@ -51,7 +49,7 @@ def test_a_frame_that_is_too_long_is_refused_before_it_arrives():
     [b"", b"\xc1", b"\x93\x01", b"\x91" * 100_000, encode_frame(MESSAGES[0])[4:], b"\xa1\xff"],
 )
 def test_what_is_no_expected_message_is_refused(body: bytes):
-    with pytest.raises(FrameError, match="is no message that belongs here"):
+    with pytest.raises(FrameError, match="not a valid message"):
         decode(TO_SERVER, body)
 
 
@@ -65,5 +63,5 @@ def test_clients_and_servers_have_different_messages():
 
 
 def test_a_message_that_fits_no_frame_is_refused():
-    with pytest.raises(FrameError, match="and the longest frame has 4,194,304"):
+    with pytest.raises(FrameError, match="at most 4,194,304"):
         encode_frame(Set("x", "1" * MAX_FRAME_BYTES))

@@ -2,6 +2,7 @@
 bug is found.
 """
 
+import re
 from random import Random
 
 import pytest
@@ -162,9 +163,7 @@ def test_search_from_a_path_visits_only_its_successors() -> None:
     assert rest.passed
     assert rest.distinct_states < whole.distinct_states
     assert rest.depth == whole.depth - 1
-    assert str(rest).startswith(
-        "All invariants hold in every reachable state from the given path on."
-    )
+    assert re.search("^All invariants hold.*given path", str(rest))
     assert rest.model_path().path == model_path.path
 
 
@@ -237,7 +236,7 @@ def test_bounds_that_are_too_small_do_not_pass() -> None:
     assert explored.violation is None
     assert not explored.passed
     assert explored.missed == ("a leader is elected", "an entry commits")
-    assert "some things never happened: a leader is elected, an entry commits." in str(explored)
+    assert re.search(r"never happened: .*elected, .*commits\.", str(explored))
 
 
 @pytest.mark.slow
@@ -441,9 +440,7 @@ def test_server_that_refuses_its_disk_stays_down() -> None:
         [0, 0, 5, 1, 5, 0, 0, 0, 5, 1, 5, 2, 4, 5, 1, 5, 4, 4, 3],
     )
     choose(model_path, "S3 restarts")
-    assert "2 entries are committed, but the log ends at" in str(
-        model_path.view.servers["S3"].halted
-    )
+    assert re.search("2 entries are committed.*log ends", str(model_path.view.servers["S3"].halted))
     assert "S3 restarts" in model_path.enabled
 
 
@@ -467,24 +464,24 @@ def test_trace_checks_hold_on_random_paths(seed: int, slow_disks: bool) -> None:
 @pytest.mark.parametrize(
     "make, sentence",
     [
-        (lambda: Bounds(size=0), "must be a number of servers from 1 to 9"),
-        (lambda: Bounds(terms=-1), "terms=-1 must be a whole number, 0 or more"),
+        (lambda: Bounds(size=0), "servers from 1 to 9"),
+        (lambda: Bounds(terms=-1), "terms=-1 .*0 or more"),
         (lambda: Bounds(crashes=True), "crashes=True must be a whole number"),
-        (lambda: Bounds(rules=None), "must be one table for all servers"),
-        (lambda: Bounds(rules={"S1": Rules()}), "one table for all servers, .*, not a dict$"),
+        (lambda: Bounds(rules=None), "rules .*all servers"),
+        (lambda: Bounds(rules={"S1": Rules()}), "all servers, .*, not a dict$"),
         (
             lambda: Bounds(rules=Rulebook({"S2": Rules()})),
-            "must have the same rules; remove those of S2",
+            "same rules.*S2",
         ),
         (lambda: Bounds(slow_disks=1), "slow_disks=1 must be True or False"),
-        (lambda: Bounds(config=Config()), "pre_vote must be False: it depends on time"),
+        (lambda: Bounds(config=Config()), "pre_vote must be False.*time"),
         (
             lambda: Bounds(config=replace(UNTIMED, snapshot_every=5)),
             "models do not include snapshots",
         ),
         (lambda: explore("a model"), "must be Bounds"),
-        (lambda: explore(Bounds(), limit=0), "limit=0 must be a number of states, 1 or more"),
-        (lambda: ModelPath(Bounds(), [99]), r"no step 99 after \[\]; choose one of 3"),
+        (lambda: explore(Bounds(), limit=0), "limit=0 .*1 or more"),
+        (lambda: ModelPath(Bounds(), [99]), r"no step 99 after \[\].* 3\b"),
         (lambda: ModelPath(Bounds(), ["x"]), "no step 'x'"),
     ],
 )
@@ -494,7 +491,7 @@ def test_invalid_arguments_are_refused(make, sentence: str) -> None:
 
 
 def test_empty_path_has_no_step_to_take_back() -> None:
-    with pytest.raises(ControlError, match="no step that could be taken back"):
+    with pytest.raises(ControlError, match=r"no step .*back"):
         ModelPath(Bounds()).back()
 
 

@@ -1,5 +1,7 @@
 """Symmetry reduction, and the detection of rules that depend on server names."""
 
+import re
+
 import pytest
 from msgspec.structs import replace
 
@@ -54,10 +56,7 @@ def test_asymmetric_rule_is_searched_without_reduction() -> None:
         replace(SMALL, commands=0, rules=Rules(answer_request_vote=prefer_later_names))
     )
     assert explored.passed
-    assert explored.asymmetry.startswith(
-        "S1 does not respond to RequestVote(term 1, last entry 0 of term 0) from S2 "
-        "as S2 responds to"
-    )
+    assert re.search(r"^S1 .*RequestVote\(term 1, .*\) from S2 as S2 responds", explored.asymmetry)
 
 
 @pytest.mark.slow

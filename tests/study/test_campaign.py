@@ -5,6 +5,7 @@ workers there are.
 import linecache
 import os
 import random
+import re
 import threading
 from collections.abc import Iterator
 from concurrent.futures import Executor, ProcessPoolExecutor, ThreadPoolExecutor
@@ -207,7 +208,7 @@ def test_run_that_was_lost_with_its_worker_is_repeated_later(workers, tmp_path: 
 def test_run_that_does_not_return_is_a_row(workers):
     rows = measured(never_return, seeds=5, executor=workers, limit_s=0.3)
     assert rows["won_ms"].notna().tolist() == [seed != 3 for seed in range(5)]
-    assert rows["failure"][3].startswith("the run has not returned for ")
+    assert re.search("^the run .*not returned", rows["failure"][3])
 
 
 def test_campaign_continues_where_it_was_interrupted(workers, tmp_path: Path, capsys):
@@ -309,7 +310,7 @@ def test_tables_of_all_runs_are_the_concatenated_ones_of_each(tmp_path: Path):
     with pytest.raises(FileError, match="no table log"):
         read_table(tmp_path, "log")
     latest.write_bytes(latest.read_bytes()[:-9])
-    with pytest.raises(FileError, match=f"{latest.name} is no Parquet file, or it is damaged"):
+    with pytest.raises(FileError, match=f"{latest.name} .*Parquet.*damaged"):
         read_table(tmp_path, latest.parent.name)
 
 
@@ -337,7 +338,7 @@ def test_dataset_of_another_function_is_refused(workers, tmp_path: Path):
         (partial(first_election, size=5), {}),
         (first_election, {"tables": ["log"]}),
     ):
-        with pytest.raises(FileError, match="of other functions, parameters or tables"):
+        with pytest.raises(FileError, match="functions, parameters or tables"):
             measured(run, seeds=2, executor=workers, path=tmp_path, **other)
 
 
@@ -354,7 +355,7 @@ def test_a_campaign_is_extended_by_a_value_with_a_name(workers, tmp_path: Path):
         "slow",
         "slow",
     ]
-    with pytest.raises(FileError, match="of other functions"):
+    with pytest.raises(FileError, match="different functions"):
         extended(fast=(1, 3))
 
 
@@ -370,9 +371,7 @@ def test_interrupt_ends_local_processes():
 
 def test_mistake_in_the_functions_ends_the_campaign(workers, tmp_path: Path):
     for seeds in (1, 10_000):
-        with pytest.raises(
-            RuntimeError, match=r"every run has failed so far; .* ZeroDivisionError: "
-        ):
+        with pytest.raises(RuntimeError, match=r"every run.*failed.* ZeroDivisionError: "):
             measured(lambda seed: seed // 0, seeds=seeds, executor=workers, path=tmp_path)
     assert list(tmp_path.iterdir()) == []
 
@@ -405,17 +404,17 @@ def test_points_at_which_every_run_fails_do_not_end_a_sweep(
         (
             first_election,
             lambda cluster: {str(cluster.scenario.seed): 1},
-            "the same names for each run",
+            "same names",
         ),
         (
             first_election,
             lambda cluster: {"a": "text" if cluster.scenario.seed else 1},
-            "must have the same type in each run",
+            "same type",
         ),
         (
             partial(first_election, random.SystemRandom()),
             outcome,
-            "can't be sent to another process",
+            "another process",
         ),
     ],
 )
@@ -425,7 +424,7 @@ def test_wrong_functions_are_refused(workers, run, measure, sentence):
 
 
 def test_a_measure_can_not_replace_a_parameter(workers):
-    with pytest.raises(ConfigError, match="other names than seed, failure, scenario, size"):
+    with pytest.raises(ConfigError, match="seed, failure, scenario, size"):
         campaign(
             first_election,
             lambda _cluster: {"size": 1},

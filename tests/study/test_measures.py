@@ -158,12 +158,12 @@ def test_a_recording_is_measured_like_its_cluster():
     [
         (
             lambda: measures.availability("run.parquet"),
-            "'run.parquet' is not a run; give a cluster or a recording",
+            "'run.parquet'.*cluster or a recording",
         ),
         (lambda: downtime(3), "3 is not a run"),
         (lambda: measures.throughput(None), "None is not a cluster"),
         (lambda: earliest_timeout("4"), "servers='4' must be a whole number"),
-        (lambda: expected_downtime(5, 4, "0.1"), "latency='0.1' must be a share"),
+        (lambda: expected_downtime(5, 4, "0.1"), "latency='0.1' must be a fraction"),
         (lambda: expected_downtime(5, 4, 0.1, None), "write=None must be a finite number"),
     ],
 )

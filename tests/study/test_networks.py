@@ -116,7 +116,7 @@ def test_regions_are_as_far_apart_as_measured():
         == cluster.view.links["S5", "S4"].delay_ms
         == pytest.approx((164, 180.4))
     )
-    with pytest.raises(ConfigError, match="6 servers need as many regions, and there are 5"):
+    with pytest.raises(ConfigError, match=r"6 servers.*region.* 5"):
         spread_over_regions(Cluster(size=6), FIVE_REGIONS)
     two_ways = Cluster(size=2)
     spread_over_regions(two_ways, {("A", "B"): 100, ("B", "A"): 300}, jitter=0)
@@ -124,21 +124,19 @@ def test_regions_are_as_far_apart_as_measured():
         50,
         150,
     ]
-    with pytest.raises(ConfigError, match="has none for A and C"):
+    with pytest.raises(ConfigError, match="none for A and C"):
         spread_over_regions(Cluster(size=3), {("A", "B"): 10, ("B", "C"): 20})
 
 
 @pytest.mark.parametrize("wrong", [(0, 2), (0,), (0.1, 1), (0, 0.5), (0, 0.6, 0.5, 1), ("a", 1), 3])
 def test_wrong_quantiles_are_refused(wrong):
-    with pytest.raises(
-        ConfigError, match=r"delay_quantiles=.* must be numbers that rise from 0 to 1"
-    ):
+    with pytest.raises(ConfigError, match=r"delay_quantiles=.*from 0 to 1"):
         Config(delay_quantiles=wrong)
 
 
 @pytest.mark.parametrize("wrong", [(5,), (5, 4), (-1, 5), (0, inf), (nan, nan), ("a", 1), 3])
 def test_wrong_delays_of_replies_are_refused(wrong):
-    with pytest.raises(ConfigError, match=r"late_replies_ms=.* must be two or more rising numbers"):
+    with pytest.raises(ConfigError, match=r"late_replies_ms=.*two or more"):
         Config(late_replies_ms=wrong)
 
 

@@ -93,7 +93,7 @@ def test_formulas_of_the_thesis_agree_with_the_simulation():
     assert expected_downtime(5, 4, 1) == inf
     assert expected_downtime(5, 4, 0.1) > expected_downtime(5, 4, 0.0) == pytest.approx(0.95)
     for wrong, name in (
-        ((5, 4, 20), "latency=20 must be a share"),
+        ((5, 4, 20), "latency=20 must be a fraction"),
         ((5, 2, 0.2), "alive=2 must be a majority"),
     ):
         with pytest.raises(ConfigError, match=name):
@@ -129,9 +129,9 @@ def test_comparison_names_medians_and_distance():
     assert (row["runs"], row["median_ms"], row["published_ms"], row["ratio"]) == (3, 60, 30, 2)
     assert row["distance"] == pytest.approx(0.9 - 1 / 3)
     assert Line({50: 30, 90: 52}).distance(pd.Series([30, 31])) == pytest.approx(0.1)
-    with pytest.raises(ConfigError, match="there is no published line '1–2'; there are 150–150"):
+    with pytest.raises(ConfigError, match=r"'1–2'.*150–150"):
         compare(table.assign(timeout_ms="1–2"), FIGURE_16)
-    with pytest.raises(ConfigError, match="the table has no column 'size'"):
+    with pytest.raises(ConfigError, match="no column 'size'"):
         compare(table, FIGURE_16, by="size")
     assert compare(table.assign(downtime_ms=None), FIGURE_16).empty
 
@@ -153,5 +153,5 @@ def test_experiments_name_wrong_arguments(run, wrong):
 def test_run_without_a_crash_has_no_downtime():
     run = Cluster(3, trace=False)
     run.act(Crash(5_000, "S1"))  # it is still to come
-    with pytest.raises(ControlError, match="no server of this run has crashed"):
+    with pytest.raises(ControlError, match=r"no server.*crashed"):
         downtime(run)

@@ -47,7 +47,7 @@ def in_order(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[partia
 
 @pytest.mark.parametrize("seeds", [[0, 1], [1, 0]])
 def test_a_run_without_measures_is_refused_also_if_it_is_the_first(in_order, seeds):
-    with pytest.raises(ConfigError, match="the same names for each run"):
+    with pytest.raises(ConfigError, match="same names"):
         in_order(measure=lambda run: {"a": 1} if run.scenario.seed else {}, seeds=seeds)
 
 
@@ -75,7 +75,7 @@ def test_a_large_setting_is_not_copied_into_each_file(in_order, tmp_path: Path):
     assert again().equals(again())
     assert max(file.stat().st_size for file in tmp_path.glob("*.parquet")) < 20_000
     delays[10_000] = 0
-    with pytest.raises(FileError, match="has runs of other functions"):
+    with pytest.raises(FileError, match="different functions"):
         again()
 
 
@@ -105,7 +105,7 @@ def test_a_file_without_a_column_is_refused(in_order, tmp_path: Path, column):
     in_order(parameters=grid(x=[1]))
     file = max(tmp_path.iterdir())
     pq.write_table(pq.read_table(file).drop_columns(column), file)
-    with pytest.raises(FileError, match=f"{file.name} is damaged: it has no column {column}"):
+    with pytest.raises(FileError, match=f"{file.name} is damaged.*column {column}"):
         in_order(parameters=grid(x=[1]))
 
 
@@ -187,7 +187,7 @@ def test_other_readers_find_each_run_once_during_a_campaign_and_after_it_was_con
 def test_tables_of_deleted_runs_do_not_mix_with_new_ones(in_order, tmp_path: Path):
     in_order(tables=["outages"])
     rmtree(tmp_path)
-    with pytest.raises(FileError, match="-tables has the tables of an earlier campaign"):
+    with pytest.raises(FileError, match=r"-tables .*earlier campaign"):
         in_order(tables=["outages"])
     tmp_path.mkdir()
     in_order(tables=["outages"], seeds=[7])

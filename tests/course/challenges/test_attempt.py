@@ -37,7 +37,8 @@ def test_a_run_that_does_not_count_is_compared_once() -> None:
     other.run_for(2_000)
     attempt = Attempt(start, other)
     texts = {attempt.judgement_at(start.position + more).text for more in range(1, 9)}
-    assert texts == {"This run began with another seed than the challenge. Start again."}
+    [text] = texts
+    assert "different seed" in text
     assert len(attempt._judgements) == 2
 
 
@@ -46,4 +47,5 @@ def test_a_challenge_ends_after_a_minute() -> None:
     start = Start(CHALLENGE, run)
     run.run_for(LIMIT_MS + 100)
     late = Attempt(start, run).judgement_at(len(run.trace))
-    assert (late.over, late.text) == (True, "60 simulated seconds are over. Start again.")
+    assert late.over
+    assert "60 simulated seconds" in late.text

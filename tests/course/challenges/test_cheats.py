@@ -1,5 +1,6 @@
 """What must not count: ways that reach a goal by its letter only."""
 
+import re
 from contextlib import suppress
 
 import pytest
@@ -82,9 +83,7 @@ def test_a_leader_whose_messages_are_cut_is_not_deaf() -> None:
     cluster = start("Deaf leader")
     for name in ("S1", "S3", "S4"):
         cluster.set_link("S2", name, up=False)
-    assert tried(cluster, "Deaf leader").text.startswith(
-        "Nothing may change on the links on which S2 sends."
-    )
+    assert re.search("links .*S2.* not change", tried(cluster, "Deaf leader").text)
 
 
 def test_a_command_from_before_the_cut_does_not_count() -> None:
@@ -93,7 +92,7 @@ def test_a_command_from_before_the_cut_does_not_count() -> None:
     cluster.isolate("S5")
     cluster.isolate("S1")
     cluster.cut("S3", "S4")
-    assert tried(cluster, "Two links are enough").text == "8 of 8 links cut, now send a command"
+    assert re.search("^8 of 8 links.*command", tried(cluster, "Two links are enough").text)
 
 
 def test_a_read_is_no_write_to_lose() -> None:

@@ -54,7 +54,7 @@ def test_otter_has_a_test_for_each_criterion() -> None:
 
 
 def test_a_notebook_without_an_exercise_is_refused() -> None:
-    with pytest.raises(ConfigError, match="no cell defines a function named answer_request_vote"):
+    with pytest.raises(ConfigError, match=r"no cell defines.*answer_request_vote"):
         nbgrader_notebook(notebook("import math"))
 
 

@@ -58,7 +58,7 @@ def test_a_failure_of_the_grader_is_no_zero_and_is_not_kept(
     assert "not graded (MemoryError: of the machine)" in capsys.readouterr().out
     Path("broken").unlink()
     assert (main(GRADE), totals()) == (0, ["1", "1", "1"])
-    assert "3, of which 1 were graded before" in capsys.readouterr().out
+    assert "3, of which 1 were already graded" in capsys.readouterr().out
 
 
 @pytest.mark.slow

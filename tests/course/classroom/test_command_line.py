@@ -129,7 +129,7 @@ def test_without_bubblewrap_code_is_graded_only_with_a_flag(
 @pytest.mark.parametrize(
     "words, said",
     [
-        ("empty --exercise 01", "is no folder with submissions"),
+        ("empty --exercise 01", "not a folder of submissions"),
         ("lost --exercise 01 --one gradescope", "lost does not exist"),
         ("class --project voting", "choose from 'elections'"),
         ("class --course course.toml", "has no students"),

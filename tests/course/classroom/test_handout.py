@@ -56,4 +56,4 @@ def test_the_handout_has_what_is_assigned_and_nothing_private(
     assert Recording.load("New-leader.parquet").scenario.seed == student_seed("ada", "New leader")
 
     assert main(HANDOUT) == 2
-    assert "exists already" in capsys.readouterr().err
+    assert "already exists" in capsys.readouterr().err

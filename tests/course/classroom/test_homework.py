@@ -1,6 +1,7 @@
 """Questions and challenges are judged with the id in the roster."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -14,10 +15,9 @@ from raftcore.course.classroom.homework import grade_challenge, grade_question
 def test_a_classmates_answer_does_not_count_even_with_the_own_name_in_it(tmp_path: Path) -> None:
     file = answer(tmp_path, "ada")
     copied = grade_question((file,), QUESTION, "eve")
-    assert (copied.grade.points, copied.remarks) == (
-        0,
-        ("The answer is about another situation, and names 'ada'.",),
-    )
+    assert copied.grade.points == 0
+    [remark] = copied.remarks
+    assert re.search("different situation.*'ada'", remark)
     file.write_text(file.read_text().replace('"ada"', '"eve"'))
     assert grade_question((file,), QUESTION, "eve").grade.points == 0
     assert grade_question((file,), QUESTION, "Ada").grade.points == 1

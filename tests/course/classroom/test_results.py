@@ -86,7 +86,7 @@ def test_nothing_stays_of_a_student_who_has_left(book: Gradebook, tmp_path: Path
 
 def test_results_replace_no_other_files(tmp_path: Path) -> None:
     write_files(tmp_path, {"feedback/of_nbgrader.html": ""})
-    with pytest.raises(ConfigError, match="has other files"):
+    with pytest.raises(ConfigError, match="other files"):
         make_cache(tmp_path)
 
 
@@ -98,7 +98,7 @@ def test_results_replace_no_other_files(tmp_path: Path) -> None:
     ],
 )
 def test_points_that_do_not_fit_the_task_are_refused(criteria: tuple[Result, ...]) -> None:
-    with pytest.raises(GraderError, match="do not fit the criteria of exercise 01"):
+    with pytest.raises(GraderError, match=r"not fit.*exercise 01"):
         check_criteria(TASK, Outcome(Grade("answer_request_vote", criteria)))
 
 

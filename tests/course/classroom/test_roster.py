@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from helpers.classes import write_files
+from helpers.golden import Golden
 
 from raftcore.course.classroom.course_file import Student
 from raftcore.course.classroom.results import make_cache
@@ -51,23 +52,16 @@ def test_a_student_does_not_get_the_files_of_a_stranger_with_the_same_name(tmp_p
     assert (found.files, found.undecided) == ({}, {"zoe"})
 
 
-def test_unknown_and_missing_submissions_and_archives_are_reported(tmp_path: Path) -> None:
-    assert collected(tmp_path, "eve.py", "kim1.zip", "zoe/all.zip", "1001.py").notes == [
-        "kim1.zip is no submission that can be read.",
-        "eve is not in the roster, and was not graded.",
-        "Nothing was handed in by kim1, kim2.",
-        "all.zip of zoe is an archive, and counts only if you unpack it.",
-    ]
+def test_unknown_and_missing_submissions_and_archives_are_reported(
+    tmp_path: Path, golden: Golden
+) -> None:
+    golden("\n".join(collected(tmp_path, "eve.py", "kim1.zip", "zoe/all.zip", "1001.py").notes))
 
 
-def test_work_with_a_changed_ending_is_reported(tmp_path: Path) -> None:
+def test_work_with_a_changed_ending_is_reported(tmp_path: Path, golden: Golden) -> None:
     changed = "zoe/01.ipynb.json", "zoe/RAFT.GO", "zoe/raft.py.txt"
     others = "zoe/raft.py", "zoe/predictions.json", "zoe/notes.txt"
-    assert collected(tmp_path, *changed, *others).notes[1:] == [
-        "01.ipynb.json of zoe counts only if its name ends with .ipynb.",
-        "RAFT.GO of zoe counts only if its name ends with .go.",
-        "raft.py.txt of zoe counts only if its name ends with .py.",
-    ]
+    golden("\n".join(collected(tmp_path, *changed, *others).notes[1:]))
 
 
 def test_results_hidden_files_links_and_the_lab_are_nobodys_work(tmp_path: Path) -> None:

@@ -1,5 +1,7 @@
 """The paper's figures, played with a solution on every server."""
 
+import re
+
 import pytest
 from helpers.solutions import solutions
 
@@ -11,9 +13,9 @@ from raftcore.course.grading.solution import Solution
 def test_a_commit_by_counting_old_entries_changes_the_end_of_figure_8() -> None:
     exercise = EXERCISES["06"]
     wrong = Solution(exercise, dict(solutions("06", "WRONG"))["counts old terms"])
-    assert first_wrong_play(exercise, wrong) == (
-        "Figure 8 (§5.4.2) ends with S1 as leader of term 4 with the log 1 2 4 and commitIndex 2. "
-        "In Raft it ends as leader of term 4 with the log 1 2 4 and commitIndex 0."
+    assert re.search(
+        r"^Figure 8 \(§5.4.2\).* S1 .*term 4.*1 2 4.*commitIndex 2\..*commitIndex 0\.",
+        first_wrong_play(exercise, wrong),
     )
 
 

@@ -40,7 +40,7 @@ def vote_and_print(me: NodeState, request: RequestVote) -> RequestVoteReply:
 def test_a_correct_function_gets_all_points(function: Callable[..., Any]) -> None:
     report = grade(answer_request_vote=function)
     assert (report.points, report.first_difference, report.grade.not_reached) == (20, "", ())
-    with pytest.raises(ControlError, match="there is no run to show"):
+    with pytest.raises(ControlError, match="no run to show"):
         report.show()
 
 
@@ -49,10 +49,7 @@ def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_
     report = grade(answer_request_vote=vote_twice)
     said, _, line = report.first_difference.partition(". Line ")
     assert re.fullmatch(
-        (
-            r"On (S.), your function granted S. a vote .*, because \1 has voted for S. "
-            r"in this term already \(§5.2\)"
-        ),
+        (r"On (S.), your function granted S. a vote .*\1 .*voted for S.*§5.2"),
         said,
     )
     assert line.endswith(": return RequestVoteReply(me.current_term, me.id, True)")
@@ -74,7 +71,7 @@ def test_the_given_function_gets_no_points_and_is_shown_the_simplest_call() -> N
         "a long table pushes the points out of view"
     )
     assert re.match(
-        r"On (S.), your function refused S. a vote in term .; Raft grants it, because \1 has not",
+        r"On (S.), your function refused S.*Raft grants.*\1 has not",
         report.first_difference,
     )
 
@@ -100,7 +97,7 @@ def use_the_original(me: NodeState, request: RequestVote) -> RequestVoteReply:
         ),
         (
             use_the_original,
-            ("Your function uses Raft's own answer_request_vote; write the rule yourself."),
+            ("Your function uses Raft's own answer_request_vote"),
         ),
         (
             lambda _me, _request: 1 / 0,

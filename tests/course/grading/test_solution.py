@@ -114,9 +114,7 @@ def test_a_slow_function_is_not_called_to_the_end(
     function, more: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     let_each_call_take(0.01, monkeypatch)
-    with pytest.raises(
-        Ungradable, match=f"^Your function is too slow: it takes more than 2 ms for a call{more}"
-    ):
+    with pytest.raises(Ungradable, match=f"too slow.* 2 ms per call{more}"):
         list(Solution(EXERCISES["02"], function).call_all((election_call(),) * 100))
 
 

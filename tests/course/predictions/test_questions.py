@@ -50,10 +50,7 @@ def test_the_answer_to_a_wrong_one_fits_it() -> None:
         logs={"S1": "1 2", "S2": "1 2 2", "S3": "1 1 1 1", "S4": "1 2", "S5": "1"},
     )
     verdict = Prediction("Who can win the election?", cluster).commit(["S1", "S2", "S3", "S4"])
-    assert (
-        "Not quite: the answer is S1, S2 and S4. S3 can't win: "
-        "at most 2 of 5 servers would vote for it, since S1"
-    ) in verdict
+    assert re.search(r"^Not quite.*S1, S2 and S4\. S3 can't win.* 2 of 5 .*since S1", verdict)
 
 
 def test_the_longest_log_does_not_win() -> None:
@@ -79,7 +76,7 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
     one_voter.run_for(1_000)
     with pytest.raises(ControlError, match="leads this cluster"):
         Prediction("Who can win the election?", cluster)
-    with pytest.raises(ControlError, match="needs a cluster with a leader"):
+    with pytest.raises(ControlError, match=r"needs.* a leader"):
         Prediction("How many more servers may crash without stopping commits?", Cluster(5))
     for text, unsuitable in {
         "Which servers become candidates in the next term?": Cluster(1),
@@ -128,7 +125,7 @@ def test_a_question_about_what_does_not_happen_is_refused() -> None:
     cluster.isolate(leader)
     with pytest.raises(
         ControlError,
-        match="this question does not suit the run: what it asks about does not happen",
+        match=r"not fit.*does not happen",
     ):
         Prediction("A leader removes itself. In which order does this happen?", cluster)
 
@@ -153,7 +150,7 @@ def test_an_answer_is_for_good() -> None:
     prediction = Prediction("Who can win the election?", seed=3)
     with pytest.raises(ControlError, match="commit to an answer first"):
         _ = prediction.verdict
-    with pytest.raises(ConfigError, match="'S9' is not one of the answers; choose from S1"):
+    with pytest.raises(ConfigError, match=r"'S9'.*choose from S1"):
         prediction.commit(["S9"])
     prediction.commit(["S1"])
     with pytest.raises(ControlError, match="seed=4"):
@@ -161,7 +158,7 @@ def test_an_answer_is_for_good() -> None:
 
 
 def test_an_unknown_question_names_the_closest_one() -> None:
-    with pytest.raises(ConfigError, match="did you mean 'Who can win the election\\?'"):
+    with pytest.raises(ConfigError, match=r"mean 'Who can win the election\?'"):
         Prediction("Who wins the election?")
-    with pytest.raises(ConfigError, match="not both"):
+    with pytest.raises(ConfigError, match="only one of"):
         Prediction("Who can win the election?", Cluster(3), seed=1)

@@ -1,6 +1,7 @@
 """Saved answers are found again, and judged from their scenario."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -27,7 +28,7 @@ def test_the_score_is_computed_from_the_scenario(tmp_path: Path) -> None:
     save_answer(path, answered([], seed=2))
     result = score(path)
     assert [(answer.seed, answer.is_right) for answer in result.answers] == [(1, True), (2, False)]
-    assert repr(result) == "1 of 2 predictions were right.\n  lab 05: 1 of 2"
+    assert re.search(r"^1 of 2 .*\n  lab 05: 1 of 2$", repr(result))
     edited = json.loads(path.read_text())
     edited["answers"][0]["scenario"]["logs"] = {}  # now all servers can win
     path.write_text(json.dumps(edited))
@@ -69,7 +70,7 @@ def test_a_damaged_file_is_named_and_kept(tmp_path: Path) -> None:
         '{"format": "é"}',
     ):
         path.write_text(text, encoding="latin-1")
-        with pytest.raises(FileError, match=r"has no answers|has the format"):
+        with pytest.raises(FileError, match=r"answers to predictions|has the format"):
             save_answer(path, answered([]))
         assert path.read_text(encoding="latin-1") == text
 

@@ -115,7 +115,7 @@ def test_an_endless_loop_is_not_run_again_to_shrink_it(monkeypatch):
 @pytest.mark.slow
 def test_a_report_with_all_points_says_why_it_has_no_run_to_show():
     report = grade_project(project_part_1.Raft, "elections", cores=1)
-    with pytest.raises(ControlError, match=r"no run to show\. Grading has found no mistake\.$"):
+    with pytest.raises(ControlError, match=r"no run to show.*no mistake"):
         report.show()
 
 

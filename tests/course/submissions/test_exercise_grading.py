@@ -1,6 +1,7 @@
 """A submitted function gets the points that it gets in a notebook, and can't give itself others."""
 
 import inspect
+import re
 from contextlib import closing
 from pathlib import Path
 
@@ -105,7 +106,7 @@ def answer_request_vote(me, request):
 @pytest.mark.parametrize(
     "text, sentence",
     [
-        (FORGED_GRADE, "The submission sent the grader something that is no answer of a rule."),
+        (FORGED_GRADE, "not a rule's answer"),
         (CHANGED_GRADER, "your function left me.voted_for = None"),
         (OWN_RULE, "Your function uses Raft's own answer_request_vote"),
         ("import os\ndef answer_request_vote(me, request): os._exit(3)", "exited with code 3."),
@@ -126,9 +127,9 @@ def test_what_is_no_rule_gets_no_points_for_the_criteria_of_the_exercise(
 @pytest.mark.parametrize(
     "body, limits, said",
     [
-        ("time.sleep(0.1)", {"WHOLE_S": 2}, "overloaded, or the submission waits"),
-        ("time.sleep(60)", {"WAITING": 0.05}, "overloaded, or the submission waits"),
-        ("os.kill(os.getpid(), 9)", {}, "no memory left, or the submission"),
+        ("time.sleep(0.1)", {"WHOLE_S": 2}, "wall-clock limit"),
+        ("time.sleep(60)", {"WAITING": 0.05}, "wall-clock limit"),
+        ("os.kill(os.getpid(), 9)", {}, "out of memory"),
     ],
 )
 def test_a_lack_of_real_time_or_memory_is_no_zero(
@@ -158,13 +159,13 @@ def test_a_loop_in_c_gets_no_points(tmp_path: Path, monkeypatch: pytest.MonkeyPa
     files = written(tmp_path, mine="def answer_request_vote(me, request): sum(range(10**10))")
     sandbox = real_sandbox().with_limits(processor_s=3)
     found = grade_exercise(files, VOTE, 0, sandbox, replay=False).grade
-    assert found.first_difference == "The submission has used up its 3 s of processor time."
+    assert re.search(" 3 s of processor time", found.first_difference)
 
 
 @pytest.mark.slow
 def test_reading_a_submission_ends(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftcore.course.submissions.exercise_grading.READ_S", 0.1)
-    with pytest.raises(GraderError, match="Reading the submission has not returned"):
+    with pytest.raises(GraderError, match=r"Reading.*not returned"):
         graded(tmp_path, "x = 1\n" * 30_000)
 
 
@@ -177,7 +178,7 @@ def test_the_text_tells_which_definition_counts_and_what_it_needs(tmp_path: Path
     new = "import aids\nunused = 1\ndef answer_request_vote(me, request):\n    aids.go()  # mine"
     files = written(tmp_path, a=RIGHT, aids="def go(): raise SystemExit", b=new)
     found = find_definition(read_submission(files), VOTE)
-    assert counted(found) == "line 3 of b.py, and not line 2 of a.py"
+    assert re.search("^line 3 of b.py.* not line 2 of a.py$", counted(found))
     assert extracted(found, VOTE) == {
         "answer_request_vote.py": new.replace("unused = 1", "") + "\n",
         "aids.py": "def go(): raise SystemExit",

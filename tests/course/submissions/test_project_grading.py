@@ -1,5 +1,6 @@
 """A submitted Raft gets the points of the notebook, and can't reach the judge or the lab's Raft."""
 
+import re
 import resource
 from pathlib import Path
 
@@ -138,7 +139,7 @@ def test_the_answers_of_a_server_are_limited(tmp_path, monkeypatch):
     monkeypatch.setattr(project_program, "OUTPUT_BYTES", 1 << 20)
     with (
         cluster_of(tmp_path, {"raft.py": with_timer("self.stop_timer('x' * 600_000)")}) as cluster,
-        pytest.raises(RuleError, match="more than 1 MB"),
+        pytest.raises(RuleError, match="than 1 MB"),
     ):
         cluster.run_for(1_000)
 
@@ -146,9 +147,9 @@ def test_the_answers_of_a_server_are_limited(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     "code, limits, said",
     [
-        ("time.sleep(0.5)", {"WHOLE_S": 2}, "overloaded, or the submission waits"),
-        ("time.sleep(60)", {"WAITING": 0.2}, "overloaded, or the submission waits"),
-        ("os.kill(os.getpid(), 9)", {}, "no memory left, or the submission"),
+        ("time.sleep(0.5)", {"WHOLE_S": 2}, "wall-clock limit"),
+        ("time.sleep(60)", {"WAITING": 0.2}, "wall-clock limit"),
+        ("os.kill(os.getpid(), 9)", {}, "out of memory"),
     ],
 )
 def test_a_lack_of_real_time_or_memory_is_no_zero(tmp_path, monkeypatch, code, limits, said):
@@ -178,7 +179,7 @@ def test_an_endless_loop_in_go_gets_no_points(tmp_path, monkeypatch, is_isolated
     sandbox = real_sandbox() if is_isolated else Sandbox(None)
     grade = grade_project_part(files, "elections", 1, sandbox, replay=False).grade
     assert grade.points == 0
-    assert "raft.go has used up its 1 s of processor time" in grade.first_difference
+    assert re.search("raft.go .* 1 s of processor time", grade.first_difference)
 
 
 @pytest.mark.parametrize("name, starts", [("raft.py", 0), ("raft.py", 5), ("raft.go", 0)])

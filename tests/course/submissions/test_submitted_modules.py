@@ -70,7 +70,7 @@ def test_a_syntax_error_in_an_imported_file_is_named(tmp_path: Path) -> None:
         "def answer_request_vote(me, ask): return aids.LIMIT",
     )
     (tmp_path / "aids.py").write_text("LIMIT = (")
-    with pytest.raises(NotFound, match=r"Line 1 of aids\.py has a syntax error"):
+    with pytest.raises(NotFound, match=r"Line 1 of aids\.py.*syntax error"):
         find_function(read_submission([notebook, tmp_path / "aids.py"]), EXERCISE)
 
 

@@ -59,7 +59,7 @@ def test_it_begins_paused_with_the_goal_and_the_hints(lab: Challenge) -> None:
     shown = panel(lab)
     assert not lab.playing
     assert (shown["goal"], shown["status"]) == (
-        "Let two servers lead at the same time.",
+        "Get two servers to lead at the same time.",
         "No more than one leader so far",
     )
     assert shown["hints"][2].startswith("Isolate S4, and wait")

@@ -2,11 +2,10 @@
 messages.
 """
 
-import dis
+import inspect
 import sys
 from collections.abc import Callable, Iterator
 from functools import partial
-from inspect import unwrap
 from pathlib import Path
 from types import CodeType, FunctionType, ModuleType, TracebackType
 from typing import Any
@@ -15,7 +14,7 @@ from typing import Any
 PACKAGE_DIR = str(sys.modules["raftcore"].__file__).rpartition("__init__.py")[0]
 WIDGETS_DIR = "widgets".join(PACKAGE_DIR.rsplit("raftcore", 1))
 # sysconfig does not know that Pyodide has the standard library in a zip file.
-LIBRARY_DIRS = (str(Path(dis.__file__).parent), "<frozen ")
+LIBRARY_DIRS = (str(Path(inspect.__file__).parent), "<frozen ")
 
 PARENT_CELLS: dict[str, str] = {}
 """In a worker process, the notebook cells of the parent process: cell names by file name."""
@@ -60,20 +59,12 @@ def code_of(function: object) -> CodeType | None:
     None if it has none.
     """
     # any object will do
-    while isinstance(function := unwrap(function), partial):  # type: ignore[arg-type]
+    while isinstance(function := inspect.unwrap(function), partial):  # type: ignore[arg-type]
         function = function.func
     code = getattr(function, "__code__", None) or getattr(
         vars(type(function)).get("__call__"), "__code__", None
     )
     return code if isinstance(code, CodeType) else None
-
-
-def all_instructions(code: CodeType) -> Iterator[dis.Instruction]:
-    """Its instructions, and then those of the functions and classes in it."""
-    yield from dis.get_instructions(code)
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from all_instructions(constant)
 
 
 def frames_of(trace: TracebackType | None) -> Iterator[TracebackType]:

@@ -8,13 +8,13 @@ submitted Python file runs as a whole when they import it.
 import __future__
 
 import ast
-import dis
 import linecache
 import sys
 from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
+from symtable import SymbolTable, symtable
 from types import CodeType, ModuleType
 from typing import Any, cast
 
@@ -24,10 +24,12 @@ from raftcore.course.grading.exercise import Exercise
 from raftcore.course.submissions.source_text import Cell
 from raftcore.course.submissions.submitted_modules import SubmittedModules
 from raftcore.vocabulary.keywords import shortened
-from raftcore.vocabulary.source_lines import all_instructions
 
 MODULE = "submission"
 
+Scope = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
+
+LAZY_IMPORT = "from __future__ import annotations\n"
 LAZY_TYPES = __future__.annotations.compiler_flag
 """Type hints are not evaluated, so a lost import of a type does no harm."""
 
@@ -56,11 +58,6 @@ class Statement(Struct, frozen=True, eq=False):
     def file(self) -> Path:
         """The file that it is in."""
         return self.cell.file
-
-    @property
-    def defines(self) -> bool:
-        """Whether it is a function or class, which can use its own name."""
-        return isinstance(self.node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef)
 
     @property
     def place(self) -> str:
@@ -176,49 +173,61 @@ def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
         for node in cell.tree.body if cell.tree else ():
             try:
                 code = compile(ast.Module([node], []), cell.place, "exec", LAZY_TYPES)
+                scope = symtable(LAZY_IMPORT + ast.unparse(node), cell.place, "exec")
             except (SyntaxError, ValueError, RecursionError):
                 # such as `return` outside of a function
                 continue
             is_empty = isinstance(node, ast.FunctionDef) and (
                 ast.dump(node) in given or all(map(_does_nothing, node.body))
             )
-            stored = {
-                step.argval
-                for step in dis.get_instructions(code)
-                if step.opname in ("STORE_NAME", "STORE_GLOBAL")
-            }
-            read = {
-                step.argval
-                for step in all_instructions(code)
-                if step.opname in ("LOAD_NAME", "LOAD_GLOBAL")
-            }
-            yield Statement(
-                cell,
-                node,
-                code,
-                frozenset(stored),
-                frozenset(read),
-                frozenset(_changed(node)),
-                is_empty,
-            )
+            parts = list(_outside_functions(node))
+            binds, changes = frozenset(_bound(parts)), frozenset(_changed(parts))
+            needs = changes.union(_globals_used(scope))
+            yield Statement(cell, node, code, binds, needs, changes, is_empty)
 
 
-def _changed(node: ast.stmt) -> Iterator[str]:
-    """The names in statements such as `LIMITS["S1"] = 3`, `answer.calls = 0` and
+def _globals_used(scope: SymbolTable) -> Iterator[str]:
+    for symbol in scope.get_symbols():
+        if symbol.is_declared_global() or (symbol.is_global() and symbol.is_referenced()):
+            yield symbol.get_name()
+    for inner in scope.get_children():
+        yield from _globals_used(inner)
+
+
+def _outside_functions(node: ast.AST) -> Iterator[ast.AST]:
+    """The node and its parts, except those with a scope of their own."""
+    yield node
+    if not isinstance(node, Scope | ast.Lambda | ast.comprehension):
+        for part in ast.iter_child_nodes(node):
+            yield from _outside_functions(part)
+
+
+def _bound(parts: list[ast.AST]) -> Iterator[str]:
+    for part in parts:
+        if isinstance(part, Scope):
+            yield part.name
+        elif isinstance(part, ast.alias) and part.name != "*":
+            yield part.asname or part.name.partition(".")[0]
+        elif isinstance(part, ast.Name) and isinstance(part.ctx, ast.Store):
+            yield part.id
+
+
+def _changed(parts: list[ast.AST]) -> Iterator[str]:
+    """The names in statements such as `LIMIT += 1`, `LIMITS["S1"] = 3`, `answer.calls = 0` and
     `FREE.add("S1")`.
     """
-    if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
-        return
-    for it in ast.walk(node):
-        part: ast.AST = (
-            it.value.func if isinstance(it, ast.Expr) and isinstance(it.value, ast.Call) else it
-        )
-        is_change = part is not it or isinstance(getattr(it, "ctx", None), ast.Store | ast.Del)
-        if is_change and isinstance(part, ast.Attribute | ast.Subscript):
-            while isinstance(part, ast.Attribute | ast.Subscript):
-                part = part.value
-            if isinstance(part, ast.Name):
-                yield part.id
+    for part in parts:
+        match part:
+            case (
+                ast.AugAssign(target=changed)
+                | ast.Expr(ast.Call(ast.Attribute(changed)))
+                | ast.Attribute(changed, ctx=ast.Store() | ast.Del())
+                | ast.Subscript(changed, ctx=ast.Store() | ast.Del())
+            ):
+                while isinstance(changed, ast.Attribute | ast.Subscript):
+                    changed = changed.value
+                if isinstance(changed, ast.Name):
+                    yield changed.id
 
 
 def _does_nothing(node: ast.stmt) -> bool:
@@ -308,9 +317,10 @@ def _needed(
     def add(position: int) -> None:
         visited.add(position)
         statement = statements[position]
+        is_scope = isinstance(statement.node, Scope)  # a function may call itself
         for other in sorted(statement.needs):
             # as in `limit = limit + 1`
-            is_earlier = other in statement.binds | statement.changes and not statement.defines
+            is_earlier = other in statement.binds | statement.changes and not is_scope
             visit(other, position if is_earlier else len(statements))
         needed[position] = statement
 

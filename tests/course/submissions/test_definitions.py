@@ -122,6 +122,11 @@ HELPER = "def total(*numbers):\n    return math.fsum(numbers)"
             "A, B = {}, {}\nfor k in 'x':\n    A[k] = B[k] = 3\nB['y'] = 4",
             "def answer_request_vote(me, ask): return A['x'] + B['y']",
         ),
+        (
+            "runs = 6\nme = 1 / 0",
+            "def answer_request_vote(me: Lost, _):\n    global runs\n    runs += me\n    return 7",
+            "Lost = 1 / 0\nslow = [runs / 0 for runs in range(3)]",
+        ),
     ],
     ids=[
         "as written",
@@ -142,6 +147,7 @@ HELPER = "def total(*numbers):\n    return math.fsum(numbers)"
         "with a loop",
         "with a loop that fails",
         "with two tables in a loop",
+        "with the same names in other scopes",
     ],
 )
 def test_cells_may_be(cells: tuple[str, ...], tmp_path: Path) -> None:

@@ -136,7 +136,7 @@ def command_for_old_leader(run: Cluster) -> Answer:
         None,
     )
     if first is None or not view.servers[first].alive:
-        raise UnsuitableRun("this question needs a cluster whose first leader still runs")
+        raise UnsuitableRun("this question needs a cluster whose first leader is still running")
     group = next(group for group in running_groups(view) if first in group)
     begin = len(run.trace)
     run.submit(free_client(view), command, through=first)

@@ -7,7 +7,6 @@ from collections.abc import Iterable
 
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
-from raftcore.checks.fast_path import FastPath
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
@@ -48,7 +47,7 @@ class Monitor:
         self._dispatch = {
             event_type: handlers[0] if len(handlers) == 1 else self._check_all
             for event_type, handlers in self._handlers.items()
-        } | FastPath(state, self._check_all).handlers
+        }
 
     def absorb(self, events: Iterable[Event]) -> None:
         """Check the next events."""

@@ -3,7 +3,7 @@
 import pytest
 from helpers.broken_rules import first_violation, trace_violations, vote_twice
 from helpers.recorded_runs import run_of
-from helpers.trace_builder import TraceBuilder, no_op
+from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore import Cluster, Config, Rules
 from raftcore.checks.invariants import INVARIANTS
@@ -11,8 +11,8 @@ from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.checks.monitor import MAX_VIOLATIONS_PER_PROPERTY, Monitor, check_trace
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import FOLLOWER
-from raftcore.vocabulary.commands import Get, ReadMode
+from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
+from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.errors import ControlError
 
 VOTES_TWICE = Rules(answer_request_vote=vote_twice)
@@ -198,3 +198,78 @@ def test_no_events_do_not_move_the_position() -> None:
     position = trace.monitor.position
     trace.monitor.absorb(())
     assert trace.monitor.position == position > 0
+
+
+def test_a_leader_that_appends_a_second_entry_with_the_same_index_and_term_is_found() -> None:
+    trace = TraceBuilder()
+    trace.elect("S1", 1, by="S2")
+    trace.invoke(1, Set("x", "1"))
+    trace.append("S2", no_op(1))
+    trace.append("S1", put(1, 1))
+    assert trace.violated == ["Log Matching"]
+
+
+def test_a_leader_that_appends_an_entry_of_an_earlier_term_is_found() -> None:
+    trace = TraceBuilder()
+    trace.elect("S1", 2, by="S2")
+    trace.append("S1", no_op(2))
+    trace.append("S1", no_op(1))
+    assert trace.violated == ["Terms Ordered"]
+
+
+def test_a_leader_with_a_log_of_a_later_term_is_found() -> None:
+    trace = TraceBuilder()
+    trace.follow(5, "S1")
+    trace.append("S1", no_op(5))
+    trace.emit(ev.RoleChanged, "S1", LEADER, 3)
+    trace.append("S1", no_op(3))
+    assert (
+        trace.found("Terms Ordered")[-1].sentence
+        == "the log of S1 goes from term 5 back to term 3 at index 2"
+    )
+
+
+def test_a_leader_that_lowers_its_commit_index_is_found() -> None:
+    trace = TraceBuilder()
+    trace.elect("S1", 1, by="S2")
+    trace.append_and_save("S1 S2", no_op(1))
+    trace.emit(ev.Committed, "S1", 9)
+    trace.append_and_save("S1 S2", no_op(1))
+    trace.emit(ev.Committed, "S1", 2)
+    assert [violation.sentence for violation in trace.found("Monotonic Commit")] == [
+        "S1 committed index 9 but has written its log only up to 1",
+        "S1 committed index 2 after index 9",
+    ]
+
+
+def test_a_leader_that_commits_after_a_conflicting_entry_is_found() -> None:
+    trace = TraceBuilder()
+    trace.lead()
+    trace.emit(ev.LogTruncated, "S2", 0)
+    trace.elect("S3", 2, by="S2")
+    trace.append_and_save("S3 S2", no_op(2), no_op(2))
+    trace.emit(ev.Committed, "S3", 2)
+    (violation,) = trace.found("State Machine Safety")
+    assert (
+        violation.sentence
+        == "S3 committed the no-op of term 2 at index 1, where S1 had committed the no-op of term 1"
+    )
+
+
+def test_a_replica_with_a_conflicting_entry_does_not_count() -> None:
+    trace = TraceBuilder()
+    trace.follow(1, "S3")
+    trace.append_and_save("S3", no_op(1))
+    trace.elect("S1", 2, by="S2")
+    trace.append_and_save("S1", no_op(2))
+    trace.emit(ev.Committed, "S1", 1)
+    assert trace.violated == ["Committed Is Durable"]
+
+
+def test_a_server_may_claim_to_apply_an_entry_that_no_log_has() -> None:
+    trace = TraceBuilder()
+    trace.lead()
+    trace.emit(ev.Committed, "S1", 9)
+    trace.emit(ev.Synced, "S1", 1, "S1", 9)
+    trace.emit(ev.Applied, "S1", 2, None, None)
+    assert trace.violated == ["Monotonic Commit", "Committed Is Durable"]

@@ -4,11 +4,11 @@ from random import Random
 
 import pytest
 from helpers.broken_rules import first_violation, trace_violations, vote_twice
-from helpers.monitors import monitor_without_fast_path
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Reason, Rules
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.checks.monitor import Monitor
 from raftcore.consensus import election, replication
 from raftcore.consensus.node_io import Ready
 from raftcore.consensus.state import NodeState
@@ -125,7 +125,7 @@ def test_wrong_rule_violates_an_invariant(name: str) -> None:
     cluster = first_violation(
         invariant, rules, first_seed=26 if invariant == "State Machine Safety" else 0
     )
-    monitor = monitor_without_fast_path(cluster.trace.server_ids, cluster.config)
+    monitor = Monitor(cluster.trace.server_ids, cluster.config)
     monitor.absorb(cluster.trace)
     assert trace_violations(cluster) == monitor.violations
 

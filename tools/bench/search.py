@@ -2,7 +2,7 @@
 It runs for about an hour.
 
 Each bug is hunted from five seeds. Every third bug of the catalogue was held out while the search
-was tuned. Plain random search has long runs without a focus; it ends sooner, or it would take hours.
+was tuned. Plain random search has long, unfocused runs; it ends sooner, or it would take hours.
 """
 
 import time

@@ -37,7 +37,6 @@ from helpers.coverage_plays import (
     truncated,
     two_writers,
 )
-from helpers.monitors import monitor_without_fast_path
 from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore import Cluster
@@ -248,13 +247,13 @@ def test_a_situation_is_kept_with_where_it_first_came_about() -> None:
     assert trace.monitor.coverage.first_seen["leader elected"] == first
 
 
-def test_situations_do_not_depend_on_the_fast_path_or_on_portions() -> None:
+def test_situations_do_not_depend_on_portions() -> None:
     cluster = Cluster(5, seed=3)
     cluster.run_for(1_000)
     cluster.crash(cluster.leader)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(2_000)
-    whole = monitor_without_fast_path(cluster.trace.server_ids, cluster.config)
+    whole = Monitor(cluster.trace.server_ids, cluster.config)
     whole.absorb(cluster.trace)
     single = Monitor(cluster.trace.server_ids, cluster.config)
     for event in cluster.trace:

@@ -9,8 +9,7 @@ with its MessageSent only.
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum
 from functools import cache
-from itertools import repeat
-from operator import attrgetter, is_
+from operator import attrgetter
 from typing import Any, TypeAlias, get_args, get_type_hints
 
 import msgspec
@@ -282,17 +281,11 @@ class EventEncoder:
 
     def _of_sent_messages(
         self, events: list[Any], find: Callable[[int, None], Message | None]
-    ) -> list[bytes | None] | None:
-        """The encoded messages, with None for each that was stored with its MessageSent; None if
-        all were.
-        """
-        messages = [event.message for event in events]
-        stored = list(map(is_, map(find, [event.id for event in events], repeat(None)), messages))
-        if all(stored):  # as nearly always, and much faster than the loop
-            return None
+    ) -> list[bytes | None]:
+        """The encoded messages, with None for each that was stored with its MessageSent."""
         return [
-            None if is_stored else _ENCODE(message)
-            for is_stored, message in zip(stored, messages, strict=True)
+            None if find(event.id, None) is event.message else _ENCODE(event.message)
+            for event in events
         ]
 
 

@@ -67,7 +67,7 @@ class CompareLayout(FrameObserver):
             (self.box.add_class if two else self.box.remove_class)("rl-lab-comparing")
 
     def end(self, _reason: str) -> None:
-        """Close the views of a comparison that is over: they are in no box, so
+        """Close the views of a comparison that is over: they are not in any box, so
         nothing else would.
         """
         if self._second is not None and self._second not in self.box.children:

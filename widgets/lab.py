@@ -42,15 +42,15 @@ CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is i
 class Lab(Unsendable, VBox, PlayerTraits):
     """The interactive lab of a cluster.
 
-    It plays at once, unless `playing=False` or the run has a violation already, until `close`.
+    It plays at once, unless `playing=False` or the run already has a violation, until `close`.
 
-    A new cluster's time passes at once up to 20 ms before its first election timeout, so that a
+    A new cluster skips ahead to 20 ms before its first election timeout, so that a
     leader appears within a few seconds.
 
     introduction: the lab plays the first election slowly, lets a client set x to 1, and then
-        invites to crash the leader. Any click or action ends this. It needs a new cluster, else
-        ConfigError.
-    layout: as for any widget of ipywidgets.
+        invites you to crash the leader. Any click or action ends this. Raises ConfigError unless
+        the cluster is new.
+    layout: as for any ipywidget.
 
     `playing`, `speed` and `shown_ms` are traits that you can set, observe and link. The traits
     `view`, `leader` and `commit_index` follow the moment on display.
@@ -78,7 +78,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         require_run(run)
         if introduction and not (playing and isinstance(run, Cluster) and run.now_ms == 0):
             raise ConfigError(
-                "introduction=True needs a new cluster, and a lab that plays: Lab(Cluster(), "
+                "introduction=True needs a new cluster, and a lab that is playing: Lab(Cluster(), "
                 "introduction=True)"
             )
         run.trace.subscribe()  # refuses a cluster without a trace, before another lab is closed
@@ -86,7 +86,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         self._cells: set[str | None] = set()  # that have displayed it
         self._docked_by: str | None = None  # the execution that has docked it
         self._is_watched = False  # it is open in a browser
-        # it was open in a browser, is so no longer, and has not been displayed since
+        # it was open in a browser, no longer is, and has not been displayed since
         self._is_hidden = False
         self._left_cell: str | None = None  # the cell that has another lab by now
         try:
@@ -156,7 +156,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def pause(self) -> None:
         """Stop time.
 
-        When this returns, no time passes any more, also if the lab is opened in a browser again.
+        When this returns, time stays stopped, even if the lab is opened in a browser again.
         """
         self.playing = False
 
@@ -210,7 +210,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
         The last frame stays. The cluster can continue in code, or in a new lab.
         """
-        if getattr(self, "_closed", True):  # also if its __init__ raised, and it is being collected
+        if getattr(self, "_closed", True):  # even if its __init__ raised, and it is being collected
             return
         with LIFECYCLE_LOCK:
             if hasattr(self, "_player"):
@@ -246,7 +246,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         self._is_hidden = False
         cell, self._docked_by = cell_outputs.current_execution()
         self._cells.add(cell)
-        # JupyterLab shows the first line of a collapsed output, so that is no markup
+        # JupyterLab shows the first line of a collapsed output, so it must not be markup
         if cell_outputs.has_kernel():
             display(
                 {
@@ -275,7 +275,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def leave_other_page(self, cell: str) -> None:
         """Its cell ran in another page, which may show a copy of the notebook.
 
-        So the lab stops only once it is open in no browser.
+        So the lab stops only once it is not open in any browser.
         """
         if self._is_watched:
             self._left_cell = cell
@@ -283,7 +283,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
             self.leave_cell(cell)
 
     def _watch(self, watched: bool) -> None:
-        """Pause while the lab is open in no browser."""
+        """Pause while the lab is not open in any browser."""
         self._is_watched, self._is_hidden = watched, not watched
         dock_pane.watch(self, watched)
         if not watched and self._left_cell:

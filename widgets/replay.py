@@ -1,4 +1,4 @@
-"""The lab on a recording. Actions are possible in a fork of it only."""
+"""The lab on a recording. Actions are possible only in a fork of it."""
 
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
@@ -17,7 +17,7 @@ class Replay(Lab):
     """
 
     def __init__(self, run: Run, *, layout: LayoutLike = None) -> None:
-        """Raises ConfigError for what is no run, and FileError if the recording's
+        """Raises ConfigError if the argument is not a run, and FileError if the recording's
         file is damaged.
         """
         if not all(hasattr(run, what) for what in ("trace", "scenario", "now_ms")):

@@ -21,7 +21,7 @@ RUNS = [
     ("raftcore.recording.recording", "Recording"),
     ("raftcore.live.live_cluster", "LiveCluster"),
 ]
-"""By name, since importing recordings takes long."""
+"""By name, since importing recordings is slow."""
 
 
 def show_view(view: ClusterView) -> None:

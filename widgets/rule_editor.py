@@ -70,7 +70,7 @@ class RuleEditor(View):
     """An editor for the rules of Figure 2, whose runs open in this lab.
 
     All servers follow the one rule that is shown, in clusters with the configuration FIGURE_2.
-    edited: the text to begin with, in the place of Raft's own.
+    edited: the text to begin with, in place of Raft's own.
     """
 
     rules: "traitlets.List[RuleText]" = traitlets.List().tag(sync=True)

@@ -51,7 +51,7 @@ def test_links_are_cut_healed_and_changed_in_the_matrix(lab: Page):
     first = leader(lab)
     open_tab(lab, "Links")
     cut = lab.locator(".rl-links td .rl-cut")
-    lab.get_by_role("button", name=f"Cut all that {first} sends to other servers").click()
+    lab.get_by_role("button", name=f"Cut everything that {first} sends to other servers").click()
     expect(cut).to_have_count(4, timeout=LIMIT_MS)
     expect(lab.get_by_role("tab", name="Links")).to_contain_text("4 cut")
     leader(lab, other_than=first)  # its followers hear nothing from it

@@ -220,7 +220,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
     ),
     (
         rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, "
-        r"which has another term in \1's log\."
+        r"which has a different term in \1's log\."
     ): lambda s, name, _, index: _term(s.before.servers[name], int(index)) > 0,
     rf"{S} refuses {S}'s AppendEntries: \2 sent it in term {N}, and \1 is in term {N}\.": (
         lambda s, name, _, old, term: int(old) < int(term) == s.after.servers[name].current_term
@@ -283,7 +283,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} learns that {S} leads term {N}\.": lambda s, name, leader, term: (
         (s.after.servers[name].leader, s.after.servers[name].current_term) == (leader, int(term))
     ),
-    rf"{S} learns that {S}'s log equals its own up to entry {N}\.": (
+    rf"{S} learns that {S}'s log matches its own up to entry {N}\.": (
         lambda s, name, follower, last: s.has(
             ev.ProgressChanged, server=name, follower=follower, match_index=int(last)
         )

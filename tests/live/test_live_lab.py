@@ -41,7 +41,7 @@ def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
         handle_command(player, {"type": "GoToTime", "at_ms": paused_ms})
         assert not player.playhead.view.servers[first].alive
         handle_command(player, {"type": "Crash", "server": first})
-        assert "select Now" in lab.notice
+        assert "Back to now" in lab.notice
         assert cluster.is_running(first)
 
         handle_command(player, {"type": "GoToEnd"})

@@ -180,11 +180,11 @@ def test_what_a_node_does_not_report_is_unknown():
     waiting = why_no_leader(Cluster(size=3, node=Silent).view)
     assert "S1, S2 and S3 do not report an election timer" in waiting
     assert "S1 has not committed entry 3, and does not report why. Raft requires" in texts
-    assert not re.search("timeouts? .*over|timer runs out|No running server can become", texts)
+    assert not re.search("timer runs out|timers of [^:]* run out|No running server can become", texts)
 
 
 def test_a_known_election_timeout_is_told():
-    assert "election timeout is over: it becomes a candidate" in all_texts(eventful(PlainRaft))
+    assert "election timer runs out: it becomes a candidate" in all_texts(eventful(PlainRaft))
 
 
 def test_a_split_vote_without_timers_is_explained():
@@ -234,7 +234,7 @@ def test_a_faulty_node_is_shown_as_it_is(node, told, mixed, tmp_path):
 
 def test_the_read_modes_say_that_a_node_reads_through_its_log():
     usual = CommandBar().view_state(frame_of(eventful(PlainRaft)))["reads"][0]
-    assert usual["about"].startswith("A server with another Raft puts this read into its log")
+    assert usual["about"].startswith("A server that runs another Raft puts this read into its log")
 
 
 def test_a_leader_that_never_was_a_candidate_is_not_said_to_have_votes():

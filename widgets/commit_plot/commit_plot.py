@@ -16,7 +16,7 @@ from widgets.views.base import View, json_dict
 
 FRAMES_PER_UPDATE = 2
 AHEAD_MS = 1_000.0
-"""The lines reach so much further than the plot, so that they need not be sent again whenever time
+"""How far the lines extend beyond the plot, so that they need not be sent again whenever time
 passes.
 """
 

@@ -22,7 +22,7 @@ class CommitLineState(TypedDict):
 class FaultState(TypedDict):
     """What was wrong in a span of time. end_ms: None while it lasts.
 
-    shorter: what stands for the label where it has no room, ever shorter. The last is a symbol.
+    shorter: what stands for the label where it has no room, longest first. The last is a symbol.
     """
 
     begin_ms: float

@@ -23,7 +23,7 @@ SOON_MS = 1_000.0
 def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     """Use your own rules in the lab, on all servers or only on one.
 
-    The lab pauses where they first do something else than Raft's own.
+    The lab pauses where they first behave differently from Raft's own.
 
     Each call forks the run; after such a difference, just before it. If the rules of earlier calls
     can't repeat their past, the fork begins where the first call did. Without an open lab, this
@@ -57,7 +57,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     else:
         run = other
         text = (
-            f"Your {', '.join(rules)} does the same as Raft in this run, "
+            f"Your {', '.join(rules)} behaves like Raft in this run, "
             "so the lab shows another one, in which it does not."
         )
     lab.show(run, run.now_ms, playing=playing)

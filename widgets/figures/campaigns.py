@@ -26,7 +26,7 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
 
     For numbers, it shows the median and the range of 90 % of the runs. For True and False, it shows
     the share of True and its 95 % confidence interval (Wilson). Runs without a value are left out.
-    Raises ConfigError for columns that the table does not have, and if `y` is a text.
+    Raises ConfigError for columns that the table does not have, and if `y` is not numeric.
     """
     names = _column_names(by)
     check_columns(table, x, y, *names)
@@ -88,7 +88,7 @@ def _numbers(values: "pd.Series[float]") -> Numbers:
         return np.asarray(known, dtype=np.float64)
     except ValueError:
         raise ConfigError(
-            f"{values.name} has texts such as {short_repr(known.iloc[0])}, "
+            f"{values.name} has text such as {short_repr(known.iloc[0])}, "
             "and this figure needs numbers"
         ) from None
 
@@ -118,13 +118,13 @@ def distributions(
     log: bool = False,
     title: str = "",
 ) -> Figure:
-    """The share of runs in which a measure was at most so high, with one line for each value of
-    `by`.
+    """The share of runs in which a measure was at or below each value, with one line for each value
+    of `by`.
 
     published: points to compare with, drawn in the colours of their lines. log: whether the
     horizontal axis is logarithmic.
     A line ends below 100 % if some runs have no value. Raises ConfigError for columns that the
-    table does not have, and if `x` is a text.
+    table does not have, and if `x` is not numeric.
     """
     names = _column_names(by)
     check_columns(table, x, *names)

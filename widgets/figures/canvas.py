@@ -78,7 +78,7 @@ BARS: Props = {"barmode": "overlay", "uniformtext": {"minsize": 11, "mode": "hid
 """The layout of a figure with such labels: one that does not fit its bar is left out."""
 
 NOTE_CHARACTERS, NOTE_PX = 78, 16
-"""A line below the title: so many characters fit beside a docked lab, and it is so high."""
+"""A line below the title: how many characters fit beside a docked lab, and its height."""
 
 LEGEND: Props = {"orientation": "h", "x": 0, "y": 0, "yref": "container", "yanchor": "bottom"}
 """A legend below the figure, which wraps in a narrow one."""
@@ -115,7 +115,7 @@ def empty(words: str) -> Figure:
 def recorded(run: Run) -> Recording:
     """The recording of a run, which has its tables.
 
-    Raises ConfigError if the argument is no run.
+    Raises ConfigError if the argument is not a run.
     """
     require_run(run)
     if isinstance(run, Recording):

@@ -29,7 +29,7 @@ from widgets.timeline.series import FULL_BANDS, Condition, Fault, Retention, Tim
 
 LANE_PX, PADDING_PX = 16, 8
 MOST_BANDS = 30
-"""Of leaders, and of faults: more could not be told apart, and take the browser long to draw."""
+"""Of leaders, and of faults: more could not be told apart, and would be slow to draw."""
 
 HOVER = "%{fullData.name}: commit index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
 ONLY_BANDS = Retention(inf, FULL_BANDS, inf)

@@ -59,7 +59,7 @@ LONGEST_SENTENCE = 180
 MAX_OPERATIONS = 2_000
 
 NUMBERED = 60
-"""Up to so many operations have numbered discs."""
+"""The most operations that get numbered discs."""
 
 WORDS = {
     Verdict.LINEARIZABLE: "✓ Linearizable",
@@ -88,7 +88,7 @@ def _operations(source: Iterable[Operation]) -> tuple[Operation, ...]:
     except TypeError:  # an array of no dimension claims to be iterable
         raise ConfigError(
             f"{short_repr(source)} is not a history; give a run, "
-            "or the operations that a reader has read"
+            "or operations that were read from a file"
         ) from None
     return tuple(operations)
 

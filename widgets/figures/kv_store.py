@@ -27,7 +27,7 @@ from widgets.text.format import clip
 KEYS = 6
 RECENT_ENTRIES = 100
 CHARACTERS = 42
-"""So many fit into a row at half the width of a notebook."""
+"""This many fit in a row at half the width of a notebook."""
 
 
 def kv_store(run: Run, at_ms: float | None = None) -> Figure:

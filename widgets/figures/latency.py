@@ -17,7 +17,7 @@ def latency(run: Run) -> Figure:
     """The latencies of all answered commands: a histogram, and the empirical distribution by
     percentile.
 
-    In simulated milliseconds from submission to return, so with the wait at the client. The
+    In simulated milliseconds from submission to return, including the wait at the client. The
     percentile axis is logarithmic: 90, 99 and 99.9 are equally far apart. Bounded: 50 bars and 200
     points, at exact percentiles.
     """

@@ -189,7 +189,7 @@ def _dashes(places: list[tuple[int, Index]]) -> Trace:
 
 
 def _notes(row: int, server: ServerView, columns: range) -> Iterator[Box]:
-    """What stands in a row in place of entries: a snapshot, or where a log ends that has no entry
+    """What a row shows in place of entries: a snapshot, or where a log ends that has no entry
     in these columns.
     """
     log, left = server.log, columns.start - HALF_WIDTH

@@ -170,7 +170,7 @@ class PanelFigure:
         margin_px = TITLE_PX + HEADING_PX * bool(self.figure.layout.title.text)
         if self.figure.layout.margin.t in (TITLE_PX, TITLE_PX + HEADING_PX):  # not the user's own
             layout["margin.t"] = margin_px
-        if self.figure.layout.height in (None, self._height):  # else the user has chosen one
+        if self.figure.layout.height in (None, self._height):  # otherwise the user has chosen one
             self._height = layout["height"] = total + margin_px + AXIS_PX + 2
         for number, height, gap in zip(self._numbers, heights, gaps, strict=True):
             layout[f"yaxis{number}.domain"] = [(top - height) / total, top / total]
@@ -199,7 +199,7 @@ class PanelFigure:
     def _changes(self, owner: str, props: Props) -> Props:
         """What differs from the update before.
 
-        Plotly takes long to set a property, also to the value that it has.
+        Plotly is slow to set a property, even to its current value.
         """
         before, self._latest[owner] = self._latest.get(owner, {}), props
         return {

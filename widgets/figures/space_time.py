@@ -33,7 +33,7 @@ from widgets.views.space_time.scene import MAX_MESSAGES, MessageFlight, Scene, s
 
 LANE_PX = 48
 ABOVE = 0.18
-"""Of a lane's height: other events lie so far above their lane, where no message ends."""
+"""Of a lane's height: other events lie this far above their lane, where no message ends."""
 
 
 def space_time(run: Run, from_ms: float, to_ms: float, highlight: int | None = None) -> Figure:
@@ -71,7 +71,7 @@ def space_time(run: Run, from_ms: float, to_ms: float, highlight: int | None = N
 def window_of(run: Run, from_ms: float, to_ms: float) -> Span:
     """The window as two floats; one without an end ends with the run.
 
-    Raises ConfigError for an empty window, and if `run` is no run.
+    Raises ConfigError for an empty window, and if `run` is not a run.
     """
     require_run(run)
     for at_ms in (from_ms, to_ms):

@@ -39,7 +39,7 @@ MARKERS = {
 }
 PANEL_PX, GAP_PX = 120, 16
 STRETCH = 1.9
-"""The figure is so much higher than the lab's timeline: plotly writes no text into a bar of 13
+"""How much taller the figure is than the lab's timeline: plotly writes no text into a bar of 13
 pixels.
 """
 
@@ -52,7 +52,7 @@ def timeline(run: Run) -> Figure:
     sending a command to its answer, in simulated milliseconds.
 
     Bounded: at most 1,000 bands of each server, beginning with the first that is kept; 2,000 steps
-    of each commit index; 1,000 operations, and of more every other one.
+    of each commit index; 1,000 operations, thinned out if there are more.
     """
     series = series_of(run)
     drawing = draw(series)

@@ -50,9 +50,7 @@ if (process.argv.includes("--check")) {
     (name) => bundles.get(name) !== found.get(name),
   );
   if (stale.length) {
-    console.error(
-      `widgets/js/dist is not what the sources give: ${stale.join(", ")}. Run: npm run build`,
-    );
+    console.error(`widgets/js/dist is out of date: ${stale.join(", ")}. Run: npm run build`);
     process.exit(1);
   }
 } else {

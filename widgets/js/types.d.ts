@@ -82,7 +82,7 @@ interface CommitLineState {
 
 /** What was wrong in a span of time. end_ms: None while it lasts.
 
-shorter: what stands for the label where it has no room, ever shorter. The last is a symbol. */
+shorter: what stands for the label where it has no room, longest first. The last is a symbol. */
 interface FaultState {
   begin_ms: number;
   end_ms: number | null;
@@ -109,7 +109,7 @@ interface CommitPlotState {
   drawing: number;
 }
 
-/** A challenge, and how the run that is shown does in it.
+/** A challenge, and the progress of the run that is shown in it.
 
 points, lesson: "" until it is solved. allowed: "" from then on. */
 interface ChallengeState {
@@ -194,7 +194,7 @@ interface ViolationState {
   events: EvidenceState[];
 }
 
-/** A finding that is no violation. */
+/** A finding that is not a violation. */
 interface FindingState {
   title: string;
   sentence: string;
@@ -583,7 +583,7 @@ interface ClusterState {
 
 /** The whole ring.
 
-discontinuity: changes when time jumps. speed: simulated milliseconds in a real one. */
+discontinuity: changes when time jumps. speed: simulated milliseconds per real millisecond. */
 interface RingState {
   healthy_delay_ms: number[];
   healthy_loss: number;
@@ -641,7 +641,7 @@ interface RunTitleState {
   selected: boolean;
 }
 
-/** A client's session. differing: the servers that remember something else than the leader. */
+/** A client's session. differing: the servers whose copy differs from the leader's. */
 interface SessionState {
   client: string;
   number: number;

@@ -1,1 +1,1 @@
-"""What concerns only Jupyter: outputs of cells, the docked pane, and boxes of ipywidgets."""
+"""Jupyter-specific code: outputs of cells, the docked pane, and boxes of ipywidgets."""

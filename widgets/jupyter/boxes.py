@@ -23,7 +23,7 @@ def place(widget: ipywidgets.DOMWidget, layout: LayoutLike) -> None:
     """
     if not isinstance(layout, ipywidgets.Layout | dict | None):
         raise ConfigError(
-            f"layout={short_repr(layout)} must be a Layout of ipywidgets, or a dict such as "
+            f"layout={short_repr(layout)} must be an ipywidgets Layout, or a dict such as "
             '{"width": "50%"}'
         )
     widget.add_class("rl-placed")
@@ -48,21 +48,21 @@ class OptionalLayout(traitlets.HasTraits):
 
 
 class Box(OptionalLayout, ipywidgets.Box):  # type: ignore[misc]  # ipywidgets has no types
-    """Widgets beside each other."""
+    """Widgets side by side."""
 
     def __init__(self, children: Iterable[ipywidgets.DOMWidget], *classes: str) -> None:
         super().__init__(tuple(children), _dom_classes=classes)
 
 
 class VBox(OptionalLayout, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
-    """Widgets below each other."""
+    """Widgets in a column."""
 
     def __init__(self, children: Iterable[ipywidgets.DOMWidget], *classes: str) -> None:
         super().__init__(tuple(children), _dom_classes=classes)
 
 
 def close_widgets(widgets: Iterable[ipywidgets.DOMWidget]) -> None:
-    """Remove these widgets and all in them from the kernel and the browser."""
+    """Remove these widgets and their contents from the kernel and the browser."""
     for widget in widgets:
         if isinstance(widget, ipywidgets.Box):
             close_children(widget)
@@ -70,7 +70,7 @@ def close_widgets(widgets: Iterable[ipywidgets.DOMWidget]) -> None:
 
 
 def close_children(box: ipywidgets.Box) -> None:
-    """Close all that is in this box.
+    """Close everything in this box.
 
     In the browser, a closed box would keep its children, and the children before its last change.
     """

@@ -74,7 +74,7 @@ def _current_interact() -> str | None:
 
 
 def is_cell_running() -> bool:
-    """Whether the kernel runs code, and so reads no messages of the browser."""
+    """Whether the kernel runs code, and so reads no messages from the browser."""
     shell = get_ipython()
     return shell is not None and shell.displayhook.exec_result is not None
 
@@ -82,7 +82,7 @@ def is_cell_running() -> bool:
 def current_page() -> str | None:
     """The id of the page that the execution comes from.
 
-    Each notebook has another one, and each gets a new one when it is loaded again.
+    Each notebook has its own, and each gets a new one when it is loaded again.
     """
     page: str | None = _current_message().get("header", {}).get("session")
     return page

@@ -15,8 +15,8 @@ class Unsendable:
         """Raises NotSendableError."""
         raise NotSendableError(
             f"a {type(self).__name__} can't be pickled or copied: it belongs to this notebook; "
-            "send the run that it shows, as "
-            "cluster.scenario, which repeats it, or as cluster.recording, which is its data"
+            "send its run instead: cluster.scenario "
+            "repeats it, and cluster.recording holds its data"
         )
 
     def __copy__(self) -> NoReturn:

@@ -11,7 +11,7 @@ const CONFIG = {
 };
 
 /**
- * After each drawing the plots rest so many times as long as that took, which leaves most of the
+ * After each drawing the plots rest this many times as long as that took, which leaves most of the
  * browser's time to the lab.
  */
 const REST_FACTOR = 6;

@@ -1,6 +1,6 @@
 """A plotly figure that follows a run.
 
-It is a view like the others, and no FigureWidget: each of those brings its own 5 MB of plotly.js,
+It is a view like the others, not a FigureWidget: each of those brings its own 5 MB of plotly.js,
 which the browser never releases, and queues the updates that it can't draw in time. Here all plots
 share one plotly.js, and the browser draws only the latest update.
 
@@ -45,7 +45,7 @@ INTERVAL_S = 0.5
 
 class LivePlot(View):
     """A plotly figure that follows a cluster or a recording, and the moment and the run that a lab
-    on it shows. It lets no time pass.
+    on it shows. It does not advance time.
 
     LivePlot(cluster)  # logs, key-value stores and commit indexes
     LivePlot(cluster, "commit_index")  # one of them; or "logs", or "kv_store"
@@ -53,11 +53,11 @@ class LivePlot(View):
 
     Your function gets a ClusterView, and returns a dict of names and numbers; None leaves a gap.
     The names, and the function's own, label the plot. It is called for up to 500 evenly spaced
-    moments of the run, also past ones, so it should depend only on its view. What lies between them
-    appears when you zoom in. If it raises an error, the plot shows that, and the run goes on.
+    moments of the run, including past ones, so it should depend only on its view. What lies between
+    them appears when you zoom in. If it raises an error, the plot shows that, and the run goes on.
     Raises ConfigError for other arguments.
 
-    The plot is as wide as its container. It is as high as its content needs, or as `layout.height`.
+    The plot is as wide as its container. It is as tall as its content needs, or as `layout.height`.
 
     Where plotly is missing, as in the browser, "commit_index" and the numbers of a function are
     drawn as plain lines, without zoom, `figure` and `data`.
@@ -101,7 +101,7 @@ class LivePlot(View):
 
         A function: a column for each name. "commit_index": server, commit_index. "logs": server,
         index, term, command, committed. "kv_store": server, key, value. All three: their rows below
-        each other, after a column `part`. What a crashed server does not have is missing.
+        each other, after a column `part`. Values that a crashed server lacks are missing.
         """
         self._catch_up()
         with self._drawing:

@@ -36,7 +36,7 @@ class PlainLines:
         raise ModuleNotFoundError("the figure of a live plot needs plotly", name="plotly")
 
     def table(self) -> NoReturn:
-        raise ModuleNotFoundError("the data of a live plot need plotly", name="plotly")
+        raise ModuleNotFoundError("the data of a live plot needs plotly", name="plotly")
 
     def forget(self) -> None:
         """Keep no events of the run."""

@@ -70,7 +70,7 @@ def to_html(run: Run, path: str | Path) -> None:
 
     The page opens at the beginning of the run, or shortly before its first violation or the error
     that has ended it.
-    An existing file is replaced, whole or not at all. Raises ConfigError for what is no run or no
+    An existing file is replaced atomically. Raises ConfigError for an invalid run or
     path, FileError for a damaged recording, and OSError.
     """
     require_run(run)

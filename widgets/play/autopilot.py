@@ -63,7 +63,7 @@ class Autopilot:
             return math.inf
         between_ms = cluster.config.election_timeout_ms[1] / TURNS_PER_TIMEOUT
         turn = cluster.now_ms // between_ms + 1
-        # by rounding, if `between_ms` is no round number
+        # by rounding, if `between_ms` is not a round number
         is_now = turn * between_ms <= cluster.now_ms
         return (turn + is_now) * between_ms
 
@@ -71,7 +71,7 @@ class Autopilot:
 def choose_command(view: ClusterView, random: Random, strength: Strength) -> ClusterCommand | None:
     """What to do now; None for nothing.
 
-    The more faults there are, the likelier is a repair. Without a leader, nothing new breaks.
+    The more faults there are, the likelier a repair is. Without a leader, nothing new breaks.
     """
     if random.random() >= strength.chaos:
         return choose_operation(view, random)

@@ -70,7 +70,7 @@ class Branch:
 
     @property
     def cluster(self) -> Cluster | None:
-        """What continues the run and takes actions; None of a recording."""
+        """What continues the run and takes actions; None for a recording."""
         return self.adapter.cluster
 
     @property
@@ -87,7 +87,7 @@ class Branch:
 
     @property
     def name(self) -> str:
-        """A fork is called by the first thing that was done in it, such as "S3
+        """A fork is named after the first thing that was done in it, such as "S3
         crashed at 275 ms".
         """
         if self.parent and not self._is_named and self.has_own_actions:

@@ -53,7 +53,7 @@ class SubmitText(Struct, frozen=True, tag=True):
 class TakeActions(Struct, frozen=True, tag=True):
     """Take several actions together.
 
-    The `at_ms` of each counts from now. what: what they do, such as "cut all that S1 sends".
+    The `at_ms` of each counts from now. what: what they do, such as "cut everything that S1 sends".
     """
 
     actions: tuple[Action, ...]
@@ -77,7 +77,7 @@ class PauseRun(Struct, frozen=True, tag=True):
 
 
 class SetSpeed(Struct, frozen=True, tag=True):
-    """Change how many simulated milliseconds pass in a real one."""
+    """Change how many simulated milliseconds pass per real millisecond."""
 
     speed: Any
 
@@ -157,7 +157,7 @@ class Undo(Struct, frozen=True, tag=True):
 
 
 class DeleteRun(Struct, frozen=True, tag=True):
-    """Remove the run with this number, and the forks made of it."""
+    """Remove the run with this number, and its forks."""
 
     run: int
 

@@ -38,7 +38,9 @@ class PendingAction(Struct, frozen=True):
 
     def __post_init__(self) -> None:
         if self.moment.branch.adapter.is_live:
-            raise ControlError("this moment of a live cluster has passed; select Now, and act then")
+            raise ControlError(
+                "this moment of a live cluster has passed; click Back to now, and try again"
+            )
 
     @property
     def question(self) -> str:
@@ -75,7 +77,7 @@ class ForkBuilder:
         )
 
     def advance(self, real_s: float = math.inf) -> bool:
-        """Execute the past for so many real seconds; whether it is complete."""
+        """Replay the past for this many real seconds; return whether it is complete."""
         end_s = time.monotonic() + real_s
         while True:
             self.cluster.run_to(min(self.cluster.now_ms + SLICE_MS, self.at_ms))
@@ -148,7 +150,7 @@ class Forks:
     def require_none(self) -> None:
         """Raise ControlError while a fork is being made."""
         if self.builder is not None:
-            raise ControlError("a fork is being made; wait for it, or stop it first")
+            raise ControlError("a fork is being created; wait for it, or stop it first")
 
     def advance(self, lock: RLock, add: Callable[[ForkBuilder], None]) -> None:
         """Make a slice of the fork, without the owner's lock.

@@ -53,8 +53,7 @@ class ForkProgress(Struct, frozen=True):
     def text(self) -> str:
         """The progress in words."""
         return (
-            f"Forking at {self.at_ms:,.0f} ms: its past is executed again, "
-            f"{100 * self.done:.0f} % so far."
+            f"Forking at {self.at_ms:,.0f} ms: replaying its past, {100 * self.done:.0f} % so far."
         )
 
 
@@ -75,8 +74,8 @@ class ClipboardText(Struct, frozen=True):
 class LabState(Struct, frozen=True, kw_only=True):
     """What a frame contains of the lab, whichever of its runs it shows.
 
-    speed: simulated milliseconds in a real one. autopilot: its strength. notice: the latest error.
-        confirmation: what was done.
+    speed: simulated milliseconds per real millisecond. autopilot: its strength.
+    notice: the latest error. confirmation: what was done.
     question: what the person is asked; "" stands for none. clipboard: the latest text to be copied.
     introducing: whether the introduction runs. invitation: what it proposes at its end, or "".
     branches: all runs. selected_run, compared_run: the numbers of those that are shown.

@@ -45,7 +45,7 @@ KINDS: dict[type[Event], NotableKind] = {
 """The events that are notable whatever they say. `NotableEvents` decides on the others."""
 
 QUIET_ACTIONS = (actions.Submit, actions.Crash, actions.Restart, actions.TakeSnapshot)
-"""Actions that are no faults, or whose own events are notable."""
+"""Actions that are not faults, or whose own events are notable."""
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
 
@@ -86,7 +86,7 @@ class NotableEvents:
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
         """Read the events up to this position. violations: all that are known."""
-        with Uninterrupted():  # else some events would be read twice
+        with Uninterrupted():  # otherwise some events would be read twice
             self._read_up_to(end)
         found = (
             NotableEvent(it.detected_at_position, it.violation.at_ms, "violation")

@@ -40,7 +40,7 @@ def start_pacer(tick: Tick) -> Pacer:
 
 
 class ThreadPacer:
-    """Calls the function from a thread of its own, also while a notebook cell runs."""
+    """Calls the function from a thread of its own, even while a notebook cell runs."""
 
     def __init__(self, tick: Tick) -> None:
         self._tick = tick
@@ -119,7 +119,7 @@ class Wakeup:
         self._requests.put(None)
 
     def wait(self, timeout_s: float) -> None:
-        """Wait until it is set, at most so many seconds. It stays set."""
+        """Wait until it is set, for at most this many seconds. It stays set."""
         try:
             self._requests.get(timeout=timeout_s)
         except Empty:

@@ -77,7 +77,7 @@ class Pane:
         self._unserved: list[FrameObserver] = []  # those that the latest frame was not sent to
 
     def moment_at(self, at_ms: float | None) -> RunMoment:
-        """The state of the run at this time; at its end if it has not come so far, or for None."""
+        """The state of the run at this time; at its end if it has not got that far, or for None."""
         branch = self.branch
         end_ms = branch.adapter.end_ms
         shown_ms = end_ms if at_ms is None else min(at_ms, end_ms)

@@ -5,7 +5,7 @@ States
     paused    Simulated time stands still. A frame is sent only when something has changed.
     playing   Each tick executes a slice of simulated time. A pause, a new violation, an error of a
               rule or the end of a recording ends it.
-    closed    For good. The views keep their last frame, and the player holds its run no longer.
+    closed    For good. The views keep their last frame, and the player no longer holds its run.
 
 Rules
     - The views of a run share a player (`Player.of`). Only its pacer calls `tick`, and nothing else
@@ -48,7 +48,7 @@ from widgets.text.error_text import error_text, log_unexpected
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
 RECORDING_IS_READ_ONLY = "this is a recording, which takes no actions; fork it, and act on the fork"
-PLAYED_ELSEWHERE = "Paused, since another lab or view plays this run now."
+PLAYED_ELSEWHERE = "Paused, because another lab or view is now playing this run."
 
 LIFECYCLE_LOCK = RLock()
 """Held while a player, or what shows it, opens or closes.
@@ -77,8 +77,8 @@ def paused_players() -> "list[Player]":
 class Player:
     """Plays one run and its forks.
 
-    speed: simulated milliseconds in a real one. notice: the latest error. confirmation: what was
-    done.
+    speed: simulated milliseconds per real millisecond. notice: the latest error. confirmation: what
+    was done.
     """
 
     def __init__(self, run: Run) -> None:
@@ -265,7 +265,7 @@ class Player:
 
         Raises ControlError.
         """
-        # else a fork that is complete now would take the place of the run that the person saw
+        # otherwise a fork that is complete now would take the place of the run that the person saw
         with self._lock:
             is_live = self.playhead.is_live(pane)
             self._forks.pending = (
@@ -336,7 +336,7 @@ class Player:
         self._playhead = self._root = self._open_question = self._introduction = None
 
     def _end_views(self, reason: str) -> None:
-        """Send the last frame and the reason. No frame follows, also if a fork is being made."""
+        """Send the last frame and the reason. No frame follows, even if a fork is being made."""
         with self._lock:
             if (head := self._playhead) is not None:
                 self.guard(self.publish)
@@ -369,7 +369,7 @@ class Player:
         return 0.0 if self._forks.builder else schedule.wait_s(self.playing)
 
     def advance(self, span_ms: float) -> None:
-        """Let so much simulated time pass, if the player plays.
+        """Let this much simulated time pass, if the player plays.
 
         An error of a rule pauses it and becomes the notice.
         """

@@ -99,7 +99,7 @@ class Playhead:
         return self.moments[0].view
 
     def first_difference(self, moments: tuple[RunMoment, ...]) -> Difference | None:
-        """Where the two runs shown first differ; None of a single run, and while they do not
+        """Where the two runs shown first differ; None for a single run, and while they do not
         differ.
         """
         if len(moments) == 1:
@@ -110,14 +110,14 @@ class Playhead:
         return self._divergence.first_difference()
 
     def is_live(self, pane: Pane) -> bool:
-        """Whether the run of this pane takes actions: not in the past, and no recording."""
+        """Whether the run of this pane takes actions: not in the past, and not a recording."""
         moment = self.moment_of(pane)
         return moment.branch.adapter.can_continue and moment.at_ms >= moment.end_ms
 
     # ---- moving
 
     def go_to(self, at_ms: float) -> None:
-        """Show this moment, or the end if the run has not come so far. Raises ConfigError."""
+        """Show this moment, or the end if the run has not got that far. Raises ConfigError."""
         with self.lock:
             self.main.branch.run.trace.position_at(at_ms)
             self._moment_ms = float(at_ms) if at_ms < self.main.branch.adapter.end_ms else None
@@ -225,7 +225,7 @@ class Playhead:
         """
         with self.lock:
             if fork.origin not in self.branches:
-                raise ControlError(f"{fork.origin.name} was deleted while its fork was made")
+                raise ControlError(f"{fork.origin.name} was deleted while it was being forked")
             if fork.undone:
                 return self._add_undone(fork, fork.undone)
             branch = Branch(
@@ -285,14 +285,14 @@ class Playhead:
                 self.delete(before.number)
 
     def delete(self, number: object) -> None:
-        """Remove the run with this number and the forks made of it.
+        """Remove the run with this number and its forks.
 
         Raises ConfigError, and ControlError for the first run.
         """
         with self.lock:
             branch = self._numbered(number)
             if branch is self.branches[0]:
-                raise ControlError(f"{branch.name} is what this lab was opened with, and stays")
+                raise ControlError(f"{branch.name} can't be deleted: this lab was opened with it")
             at_ms = self.shown_ms
             self.branches = [one for one in self.branches if branch not in one.ancestry]
             if self.main.branch not in self.branches:

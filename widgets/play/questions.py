@@ -42,7 +42,9 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
             return f"Why? {clip(event_text(event), 100)}", lambda _: why_refused(event)
         case AskAboutClient(client):
             if client not in view.pending:
-                raise ClientNotFound(f"{client} waits for nothing at {view.at_ms:,.0f} ms")
+                raise ClientNotFound(
+                    f"{client} is not waiting for anything at {view.at_ms:,.0f} ms"
+                )
             operation = view.pending[client]
             return (
                 f"Why does {client} wait for {command_text(operation.command)}?",

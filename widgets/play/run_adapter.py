@@ -229,13 +229,14 @@ class ModelPathAdapter(RunAdapter):
         return self._path.as_code()
 
     def link(self, at_ms: float) -> NoReturn:
-        raise ControlError("a ModelPath has no scenario, so no link holds it; copy it as code")
+        raise ControlError(
+            "a ModelPath has no scenario, so it can't be shared as a link; copy it as code"
+        )
 
     @property
     def recording(self) -> "Recording":
         raise ControlError(
-            "a ModelPath is repeated by its path and not by a scenario, so no file holds it; "
-            "copy it as code instead"
+            "a ModelPath has no scenario, so it can't be saved to a file; copy it as code instead"
         )
 
 

@@ -199,7 +199,7 @@ class RunChecker:
     def _catch_up(self) -> bool:
         """Read the new events; whether invariants are checked in this run."""
         events = self.run.trace[self._position :]
-        with Uninterrupted():  # else some events would be read twice
+        with Uninterrupted():  # otherwise some events would be read twice
             self._history.absorb(events)
             self._liveness.absorb(events)
             self._position += len(events)
@@ -260,7 +260,7 @@ class RunChecker:
     def _check_exempt_reads(
         self, reads: int, operations: tuple[Operation, ...]
     ) -> ViolationReport | None:
-        """The violation if the first so many exempt reads had to be linearizable too."""
+        """The violation if this many of the first exempt reads had to be linearizable too."""
         exempt = {it.number for it in self._history.exempt_reads[:reads]}
         strict = (
             replace(it, stale=False) if number in exempt else it

@@ -21,7 +21,8 @@ class Schedule:
     def update(self, woken: bool, speed: float) -> None:
         """Read the clock.
 
-        woken: a frame is wanted soon. speed: simulated milliseconds in a real one, 0 while paused.
+        woken: a frame is wanted soon. speed: simulated milliseconds per real millisecond, 0 while
+        paused.
 
         If the machine is too slow for this speed, the time that it lags behind is dropped.
         """

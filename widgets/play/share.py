@@ -44,7 +44,7 @@ def save_run(run: Run, folder: Path) -> tuple[Path, Path | None]:
         run.scenario.save(scenario)
         return scenario, None
     data = adapter.recording
-    with data.paused:  # else the recording would have later actions too
+    with data.paused:  # otherwise the recording would have later actions too
         run.scenario.save(scenario)
         data.save(recording)
     return scenario, recording

@@ -1,4 +1,4 @@
-"""The speed of a lab: simulated milliseconds in a real one."""
+"""The speed of a lab: simulated milliseconds per real millisecond."""
 
 import math
 
@@ -13,11 +13,11 @@ SLOWEST, FASTEST = 1 / 1000, 10.0
 
 
 def clamp_speed(speed: object) -> float:
-    """The nearest possible speed. Raises ConfigError for what is no number."""
+    """The nearest possible speed. Raises ConfigError if it is not a number."""
     number = as_float(speed)
     if number is not None and not math.isnan(number):
         return min(max(number, SLOWEST), FASTEST)
     raise ConfigError(
-        f"speed={short_repr(speed)} must be a number: simulated milliseconds in a real one, "
+        f"speed={short_repr(speed)} must be a number: simulated milliseconds per real millisecond, "
         "from 1/1000 to 10"
     )

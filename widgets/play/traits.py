@@ -75,7 +75,7 @@ class PlayerTraits(HasTraits):
     playing = PlayerTrait(lambda player: player.playing and not player.closed, _set_playing)
     """Whether time passes."""
     speed = PlayerTrait(lambda player: player.speed, Player.set_speed)
-    """Simulated milliseconds in a real one, from 1/1000 to 10."""
+    """Simulated milliseconds per real millisecond, from 1/1000 to 10."""
     shown_ms = PlayerTrait(lambda player: player.playhead.shown_ms, _go_to)
     """The moment on display, in simulated milliseconds. Setting it pauses, as the scrubber does."""
     view = PlayerTrait(lambda player: player.playhead.view)

@@ -87,7 +87,7 @@ def why_no_quorum(view: ClusterView) -> str:
         is_quorum(configuration, reachable_voters(view, view.servers[name], configuration))
         for name in running
     ):
-        return "cut links leave no majority together"
+        return "cut links leave no connected majority"
     return ""
 
 
@@ -128,7 +128,7 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
         other = f"No other leader is possible: {blocked}." if blocked else election_text(view)
         return f"{leads}, but is paused. {other}".rstrip()
     if leader.transfer:
-        return f"{leads}, and transfers its leadership to {leader.transfer.target}."
+        return f"{leads}, and is transferring its leadership to {leader.transfer.target}."
     if not can_commit(view, leader):
         return _isolated_text(view, leader)
     following = true_followers(view, leader)
@@ -186,7 +186,7 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
 
 
 def _absent_text(view: ClusterView, leader: ServerView, following: Iterable[ServerId]) -> str:
-    """Why the others do not follow: "; S1 is crashed, S4 and S5 are cut off"; "" if they only have
+    """Why the others do not follow: "; S1 is crashed, S4 and S5 are cut off"; "" if they just have
     not heard from the leader yet.
     """
     absent = [
@@ -232,7 +232,7 @@ def election_text(view: ClusterView) -> str:
             f"{tally(quorums(rivals[0].configuration, rivals[0].votes))}."
         )
     if rivals:  # the labs ask who wins, and "Why?" explains a split vote
-        return f"{names} compete for the votes of term {term}."
+        return f"{names} are competing for votes in term {term}."
     asking = [server.id for server in running if server.pre_votes]
     if asking:
         asks = "asks who would vote for it" if len(asking) == 1 else "ask who would vote for them"

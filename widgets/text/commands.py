@@ -256,4 +256,4 @@ ACTION_VERBS: dict[type, str] = {
     actions.SetDisk: "change the disk of",
     actions.FlipBit: "flip a bit on the disk of",
 }
-"""Verbs of actions on one server, where the action's name is none."""
+"""Verbs of actions on one server, where the action's name is not a verb."""

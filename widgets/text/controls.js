@@ -27,7 +27,7 @@ export const CONTROL_TEXTS = {
   resume_server: {
     label: "Resume server",
     about:
-      "Continue it with the messages that waited; the others may be in a later term by now (§5.1).",
+      "Resume it with the messages that were waiting; the others may be in a later term by now (§5.1).",
   },
   time_out: {
     label: "Time out",
@@ -157,7 +157,7 @@ export const CONTROL_TEXTS = {
   },
   drop_message: {
     label: "Drop",
-    about: "Lose this message; its sender repeats it if it must arrive (§5.5).",
+    about: "Lose this message; its sender sends it again if necessary (§5.5).",
   },
   duplicate_message: {
     label: "Duplicate",
@@ -178,7 +178,7 @@ export const CONTROL_TEXTS = {
   release_message: {
     label: "Deliver",
     about:
-      "Let it arrive now, also before earlier messages; " +
+      "Let it arrive now, even before earlier messages; " +
       "safety does not depend on their order (§5.6).",
   },
 };
@@ -201,27 +201,27 @@ export function aboutControl(name, { pre_vote }) {
 
 /** Why a control is not offered. */
 export const REFUSALS = {
-  builtInOnly: "only the built-in Raft can do this, and this cluster has another one",
+  builtInOnly: "only the built-in Raft can do this, and this cluster runs another one",
   noLeaderForChange: "there is no leader now, and only a leader can do this",
-  otherChange: "another change of membership is in progress",
-  noRoom: "the cluster has as many servers as it can",
+  otherChange: "another membership change is in progress",
+  noRoom: "the cluster has the maximum number of servers",
   noLeader: "there is no leader now",
   oneOnly: "select one server only",
-  isLeader: "it is the leader already",
+  isLeader: "it is already the leader",
   votersOnly: "only a voter can become leader",
-  inTransfer: "leadership is being transferred to it already",
+  inTransfer: "leadership is already being transferred to it",
   nothingApplied: "it has applied nothing since its last snapshot",
-  isVoter: "it is a voter already",
-  isLearner: "it is a learner already",
+  isVoter: "it is already a voter",
+  isLearner: "it is already a learner",
   noMember: "it is not a member",
-  crashed: "it is crashed already",
+  crashed: "it has already crashed",
   running: "it is running",
-  paused: "it is paused already",
+  paused: "it is already paused",
   notPaused: "it is not paused",
   noTimers: "fewer than two servers have an election timer",
   leaderHasNoTimeout: "a leader has no election timeout",
   noOtherSide: "leave at least one server on the other side",
-  isolated: "it is isolated already",
+  isolated: "it is already isolated",
 };
 
 /** The menus around the controls. */

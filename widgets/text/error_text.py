@@ -14,7 +14,7 @@ def log_unexpected(error: Exception) -> None:
     line has no room for it.
     """
     if not isinstance(error, RaftLabError):
-        LOG.error("the lab goes on after %s", type(error).__name__, exc_info=error)
+        LOG.error("the lab continues after %s", type(error).__name__, exc_info=error)
 
 
 def error_text(error: Exception) -> str:

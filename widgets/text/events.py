@@ -170,7 +170,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.PreVoteWithdrawn: (
         "elections",
         lambda e: (
-            f"{e.server} withdraws its pre-vote for term {e.term}, since {e.candidate} asks too"
+            f"{e.server} withdraws its pre-vote for term {e.term}, as {e.candidate} is asking too"
         ),
     ),
     events.EntriesAppended: ("log", entries_appended),
@@ -204,9 +204,9 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.MembershipChangeEnded: (
         "membership",
         lambda e: (
-            f"{e.server} gave up the change of membership: {e.why}"
+            f"{e.server} abandoned the membership change: {e.why}"
             if e.why
-            else f"{e.server} completed the change of membership"
+            else f"{e.server} completed the membership change"
         ),
     ),
     events.TransferStarted: (
@@ -252,13 +252,13 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     ),
     events.Halted: ("faults", lambda e: f"{e.server} halted: {e.reason}"),
     events.Restarted: ("faults", restarted),
-    events.ClockRateChanged: ("faults", lambda e: f"{e.server}'s clock runs {e.rate:g}×"),
+    events.ClockRateChanged: ("faults", lambda e: f"{e.server}'s clock runs at {e.rate:g}×"),
     events.DiskChanged: ("faults", disk_changed),
     events.DiskDamaged: ("faults", lambda e: f"{e.server}'s disk is damaged: {e.what}"),
     events.NodeStarted: ("membership", lambda e: f"{e.server} runs {e.node}"),
     events.Printed: (PRINTED, printed),
     events.Paused: ("faults", lambda e: f"{e.server} is paused"),
-    events.Resumed: ("faults", lambda e: f"{e.server} is resumed"),
+    events.Resumed: ("faults", lambda e: f"{e.server} resumed"),
     events.MessageSent: (
         "messages",
         lambda e: f"{e.source} → {e.target} {message_text(e.message)}",

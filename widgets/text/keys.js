@@ -16,7 +16,7 @@ export const SHORTCUTS = [
   { keys: ["p"], label: "p", about: "pause or resume them" },
   { keys: ["t"], label: "t", about: "end their election timeout now" },
   { keys: ["i"], label: "i", about: "isolate them: cut all their links" },
-  { keys: ["s"], label: "s", about: "let them take a snapshot" },
+  { keys: ["s"], label: "s", about: "make them take a snapshot" },
   { keys: ["l"], label: "l", about: "make the selected server the leader" },
   { keys: ["h"], label: "h", about: "heal: restore all links" },
   { keys: ["a"], label: "a", about: "add a server" },

@@ -11,7 +11,7 @@ export const SHAPES = {
   minority: {
     label: "Minority",
     about:
-      "Put this server into the smaller part. Only the larger part can elect a leader " +
+      "Put this server on the smaller side. Only the larger side can elect a leader " +
       "and commit (§5.2).",
   },
   one_way: {
@@ -57,7 +57,7 @@ export const LINKS = {
 
 export const DIALS = {
   group: "timing of the whole cluster",
-  latency: { label: "latency", about: "Least time that a message takes on any link." },
+  latency: { label: "latency", about: "The shortest time that a message takes on any link." },
   jitter: { label: "jitter", about: "How much longer than that it may take, at random." },
   loss: { label: "loss", about: "Share of messages that each link loses." },
   timeout: {
@@ -87,10 +87,12 @@ export function shapeText(name, server) {
 
 /** @param {string} server @param {boolean} isCut */
 export function sendingText(server, isCut) {
-  return isCut ? `Let ${server} send again` : `Cut all that ${server} sends to other servers`;
+  return isCut
+    ? `Let ${server} send again`
+    : `Cut everything that ${server} sends to other servers`;
 }
 
 /** @param {string} server @param {boolean} isCut */
 export function hearingText(server, isCut) {
-  return isCut ? `Let ${server} hear again` : `Cut all that other servers send to ${server}`;
+  return isCut ? `Let ${server} hear again` : `Cut everything that other servers send to ${server}`;
 }

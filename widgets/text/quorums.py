@@ -72,7 +72,7 @@ def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
 
 
 def current_quorums(view: ClusterView) -> tuple[Configuration, str, list[Quorum]]:
-    """The configuration of the latest leader, else of a candidate, else of the cluster; a verb; and
+    """The configuration of the latest leader (or a candidate, or the cluster); a verb; and
     the servers of which it is true.
     """
     leader = view.latest_leader

@@ -23,5 +23,5 @@ def reason_text(reason: Reason) -> str:
 
 
 def reason_suffix(reason: Reason | None) -> str:
-    """The text of a reason behind a comma; "" without a reason."""
+    """The text of a reason after a comma; "" without a reason."""
     return f", {reason_text(reason)}" if reason else ""

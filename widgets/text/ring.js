@@ -71,7 +71,7 @@ function serverNotes(server) {
 }
 
 /**
- * The lines beside a server, in ever shorter wordings; none if nothing is special.
+ * The lines beside a server, in increasingly short wordings; none if nothing is special.
  * @param {ServerState} server @returns {string[][]}
  */
 export function noteWordings(server) {
@@ -145,7 +145,7 @@ function voteKind(server) {
  * @param {ServerState} server @param {number} now_ms
  */
 export function progressText({ followed, lease, transfer }, now_ms) {
-  if (transfer) return `Transfers its leadership to ${transfer}.`;
+  if (transfer) return `Is transferring its leadership to ${transfer}.`;
   if (lease)
     return now_ms < lease[1]
       ? `Its lease lasts ${Math.round(lease[1] - now_ms)} ms more.`

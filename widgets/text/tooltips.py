@@ -36,7 +36,7 @@ REPLICATION = {
     ),
     FollowerState.UNKNOWN: "in a way that it does not report (§5.3).",
 }
-READS_OF_NODES = "A server with another Raft puts this read into its log, like a write."
+READS_OF_NODES = "A server that runs another Raft puts this read into its log, like a write."
 CONFIGURATION = "A configuration is in force as soon as it is in a log, committed or not (§6)."
 SESSION = "A client's session begins here; this index is its number (thesis 6.3)."
 SNAPSHOT = (

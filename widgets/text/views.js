@@ -60,19 +60,20 @@ export const SESSIONS = {
 
 export const CHALLENGE = {
   solved: "Solved.",
-  actions: "Actions in the run that is shown, up to the moment shown. Fewer give more points.",
+  actions:
+    "Actions in the run that is shown, up to the moment shown. Fewer actions earn more points.",
   again: "Start again",
   againAbout: "Begin the challenge again in a new run",
   hint: "Hint",
   nextHint: "Next hint",
   hintAbout: "Show a hint. It costs no points.",
-  noHint: "there is no further hint",
+  noHint: "there are no more hints",
   hints: "Hints",
 };
 
 export const FORKS = {
   difference: "the first difference between the two runs",
-  remove: "Delete this run and the forks made of it",
+  remove: "Delete this run and its forks",
 };
 
 export const RUN_TITLE = {
@@ -129,7 +130,7 @@ export const SHARE = {
   test:
     "A pytest function that also asserts who leads, what is committed, " +
     "and what clients were told",
-  title: "Pass the run on: as a link, as code or as a test",
+  title: "Share the run: as a link, as code or as a test",
   save: "Write the run to files beside this notebook",
   copied: "Copied. Run it in a notebook to repeat the run.",
   copiedLink: "Copied. The link opens the run at this moment.",
@@ -180,10 +181,10 @@ export const COMMANDS = {
   through: "The server that gets the command first",
   leader: "to leader",
   aboutLeader:
-    "The server marked L; of two, the one in the later term. Without one, the client guesses.",
+    "The server marked L; if there are two, the one in the later term. Without one, the client guesses.",
   guess: "client's guess",
   aboutGuess: "The server that the client asked last. It follows redirects, and retries elsewhere.",
-  whyWaiting: "What does it wait for?",
+  whyWaiting: "What is it waiting for?",
 };
 
 export const PAGE = {
@@ -191,7 +192,7 @@ export const PAGE = {
     "This is a recorded run: it can't be changed. Its scenario, below, repeats it in the lab.",
   copied: "Copied.",
   selected: "The text is selected: copy it with Ctrl+C.",
-  tooOld: "This browser is too old for this page: it needs one of mid-2024 or later.",
+  tooOld: "This browser is too old for this page: it needs a version from mid-2024 or later.",
 };
 
 export const LAB = {

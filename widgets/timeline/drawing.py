@@ -123,7 +123,7 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
     configurations = list(series.memberships.bands()) if series.memberships.has_changed else []
     clients = voters + VOTERS * bool(configurations)
     operations = [(clients + client_row(operation), operation) for operation in series.operations()]
-    # also without operations, so that the first one moves nothing below the timeline
+    # even without operations, so that the first one moves nothing below the timeline
     height = clients + CLIENTS
     rows = {name: FAULTS + (row + 0.5) * lane for row, name in enumerate(series.servers)}
     shared = [("voters", voters + VOTERS / 2)] if configurations else []
@@ -193,7 +193,7 @@ def period(begin_ms: float, end_ms: float) -> str:
 def browser_data(drawing: Drawing, begin_ms: float) -> dict[str, Any]:
     """The drawing as plain data for timeline.js.
 
-    begin_ms: the moment from which on it shows the run.
+    begin_ms: the moment from which it shows the run.
     """
     looks = {
         look: [{key: browser_colour(it) for key, it in shape.items()}, browser_colour(ink)]

@@ -66,7 +66,7 @@ class Memberships:
 
     @property
     def has_changed(self) -> bool:
-        """Whether the cluster uses or has used another configuration than its first one, which no
+        """Whether the cluster uses or has used a configuration other than its first one, which no
         log entry contains.
         """
         return self._index > 0 or bool(self.ended)

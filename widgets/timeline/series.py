@@ -61,7 +61,7 @@ LABEL_PARTS = 3
 
 
 class Retention(Struct, frozen=True):
-    """How much of a run a timeline keeps: simulated milliseconds, at most so many bands of a kind,
+    """How much of a run a timeline keeps: simulated milliseconds, the most bands of a kind,
     and one step in each `step_ms`.
     """
 
@@ -338,7 +338,7 @@ class TimelineSeries:
 
     @property
     def since_ms(self) -> float:
-        """From when on all bands are kept, in simulated milliseconds.
+        """The time from which all bands are kept, in simulated milliseconds.
 
         Of too many operations, every other one is dropped.
         """
@@ -458,9 +458,9 @@ class TimelineSeries:
 
 
 def series_of(run: Run, most_steps: int = FULL_STEPS) -> TimelineSeries:
-    """The data of a whole run's timeline, with at most so many steps of each index.
+    """The data of a whole run's timeline, with at most this many steps of each index.
 
-    Raises ConfigError if the argument is no run.
+    Raises ConfigError if the argument is not a run.
     """
     require_run(run)
     whole = Retention(inf, FULL_BANDS, max(STEP_MS, run.now_ms / most_steps))

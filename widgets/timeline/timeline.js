@@ -145,7 +145,7 @@ class Timeline {
   }
 
   /**
-   * The moment shown stays where it is, unless the pointer says what shall.
+   * The moment shown stays where it is, unless the pointer says otherwise.
    * @param {number} factor @param {number} [x]
    */
   zoom(factor, x) {

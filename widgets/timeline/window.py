@@ -18,7 +18,7 @@ from widgets.timeline.series import (
 )
 
 MARGIN_MS = 6_000.0
-"""A window reaches at least so far to both sides of its moment, unless the run ends there: the
+"""A window reaches at least this far on both sides of its moment, unless the run ends there: the
 commit plot draws this much.
 """
 

@@ -39,7 +39,7 @@ LOADER = read_assets("js/dist/view_loader.js")
 def json_dict() -> "traitlets.Dict[str, Any]":
     """A dict that is sent as one JSON text (view_loader.js).
 
-    In any other dict ipywidgets searches for binary data, which takes longer than to make the
+    In any other dict ipywidgets searches for binary data, which takes longer than making the
     state.
     """
     return traitlets.Dict().tag(
@@ -68,7 +68,7 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """run: the run to show and to act on. Without one the view is a part of a lab, which
-        places it and gives it frames. layout: as for any widget of ipywidgets.
+        places it and gives it frames. layout: as for any ipywidget.
         """
         shared = heartbeat()  # before the code, whose styles may change those of all views
         code = view_code(type(self))
@@ -181,7 +181,7 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     def is_due(self, frame: Frame, frames_per_update: int, turn: int = 0) -> bool:
         """Whether to show this frame, for a view that is updated more slowly while the run plays.
 
-        turn: which of so many frames it shows. Views that take the browser long to draw take turns,
+        turn: which of these frames it shows. Views that are slow to draw take turns,
         so that messages move smoothly.
         """
         return (

@@ -71,7 +71,7 @@ def test_random_points_and_runs_without_a_value_are_shown_as_they_are():
         == 0
     )
     with pytest.raises(
-        ConfigError, match="kind has texts such as 'a', and this figure needs numbers"
+        ConfigError, match="kind has text such as 'a', and this figure needs numbers"
     ):
         sweep(TABLE, "size", "kind")
 

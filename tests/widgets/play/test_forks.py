@@ -44,7 +44,7 @@ def test_the_progress_of_a_fork_has_a_text(cluster: Cluster):
         assert not fork.advance(0.0)
     assert (fork.progress.done, fork.progress.text) == (
         0.25,
-        "Forking at 2,000 ms: its past is executed again, 25 % so far.",
+        "Forking at 2,000 ms: replaying its past, 25 % so far.",
     )
 
 
@@ -72,7 +72,7 @@ def test_the_lab_continues_while_a_fork_is_made_and_the_fork_can_be_cancelled(
         began_ms = cluster.now_ms
         wait_until(lambda: cluster.now_ms > began_ms)
         handle_command(player, {"type": "ForkRun"})
-        assert player.notice == "a fork is being made; wait for it, or stop it first"
+        assert player.notice == "a fork is being created; wait for it, or stop it first"
         handle_command(player, {"type": "CancelFork"})
         assert player.lab_state(player.playhead.moments).fork_progress is None
         handle_command(player, {"type": "PauseRun"})
@@ -225,7 +225,7 @@ def test_a_deleted_run_leaves_with_its_forks(cluster: Cluster):
         forked(head)
         assert [branch.number for branch in head.branches] == [1, 4]
         handle_command(lab._player, {"type": "DeleteRun", "run": 1})
-        assert lab.notice == "run 1 is what this lab was opened with, and stays"
+        assert lab.notice == "run 1 can't be deleted: this lab was opened with it"
         handle_command(lab._player, {"type": "DeleteRun", "run": 9})
         assert "choose from 1, 4" in lab.notice
 

@@ -156,7 +156,7 @@ def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
     cluster.run_for(2_000)
     said = sign(cluster)
     assert said.startswith(
-        f"A client is not answered: for {WAIT_MS:,.0f} ms there was no fault, "
+        f"A client gets no answer: for {WAIT_MS:,.0f} ms there was no fault, "
         "but C1 gave up on its command 1 after 10,"
     )
     patient = Cluster(

@@ -64,7 +64,7 @@ def test_leaders_operations_and_refusals_are_explained(split: Cluster):
         ({"type": "AskAboutEntry", "server": "S1", "index": 99}, "there is no entry 99"),
         ({"type": "AskAboutEntry", "server": "S1", "index": 10**400}, "there is no entry 1000"),
         ({"type": "AskAboutEntry", "server": "S9", "index": 1}, "no server 'S9'"),
-        ({"type": "AskAboutClient", "client": "C7"}, "C7 waits for nothing"),
+        ({"type": "AskAboutClient", "client": "C7"}, "C7 is not waiting"),
         ({"type": "AskAboutEvent", "position": -1}, "no event -1 in this run"),
         ({"type": "AskAboutEvent", "position": 0}, "refuses nothing"),
     ],

@@ -112,7 +112,7 @@ CASES = {
         "calm",
     ),
     # and not who wins, which the labs ask
-    "No leader yet. S1, S2 and S3 compete for the votes of term 1.": (
+    "No leader yet. S1, S2 and S3 are competing for votes in term 1.": (
         cluster_view(
             *(
                 server(name, role=Role.CANDIDATE, votes=(name,), voted_for=name)
@@ -125,7 +125,7 @@ CASES = {
         cluster_view(server("S1"), server("S2", alive=False), server("S3", paused=True)),
         "alarm",
     ),
-    "No leader is possible: cut links leave no majority together.": (
+    "No leader is possible: cut links leave no connected majority.": (
         without_links(cluster_view(server("S1"), server("S2"), server("S3")), "S1", "S2", "S3"),
         "alarm",
     ),
@@ -150,7 +150,7 @@ def test_a_joint_configuration_and_a_transfer_are_named():
     )
     handing = leader(transfer=TransferStarted(1.0, "S1", "S3", 9.0))
     assert (
-        "transfers its leadership to S3."
+        "leadership to S3."
         in cluster_status(cluster_view(handing, follower("S2"), follower("S3"))).text
     )
 

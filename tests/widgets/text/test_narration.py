@@ -182,7 +182,7 @@ def story(scenario: object) -> dict[float, str]:
 
 EXAMPLES = {
     commands: (
-        "S1's election timeout is over: it asks who would vote for it in term 1. Thesis 9.6",
+        "S1's election timer runs out: it asks who would vote for it in term 1. Thesis 9.6",
         "S4 would vote for S1 in term 1, and says so. Thesis 9.6",
         "S2's pre-vote reaches S1: 3 of 5. S1 becomes a candidate in term 1. §5.2",
         "S5 votes for S1 in term 1. §5.2",
@@ -223,7 +223,7 @@ EXAMPLES = {
         "S1 transfers its leadership to S2, and accepts no commands meanwhile. Thesis 3.10",
         "S1's transfer of leadership is complete: S2 leads now. Thesis 3.10",
         "For S2 the voters are now S1, S2 and S3; S4 is a learner. §6",
-        "The change of membership is complete: the voters are S1, S3 and S4. §6",
+        "The membership change is complete: the voters are S1, S3 and S4. §6",
         "S2 is no longer a voter and steps down. §6",
     ),
     lagging_server: (
@@ -235,7 +235,7 @@ EXAMPLES = {
         "S1, the only voter, commits entry 2 and answers C1. §5.3",
     ),
     old_style_elections: (
-        "S1's election timeout is over: it becomes a candidate in term 1. §5.2",
+        "S1's election timer runs out: it becomes a candidate in term 1. §5.2",
         "S2 refuses S3 its vote: S3's log ends at entry 1, and S2's at entry 3. §5.4.1",
         "S1 learns from S3 of the later term 3 and steps down. §5.1",
     ),
@@ -249,7 +249,7 @@ EXAMPLES = {
         "S3 refuses S1 its vote: S3 has voted for itself in term 3. §5.2",
         (
             "S1 refuses S3's AppendEntries: it continues after entry 2, "
-            "which has another term in S1's log. §5.3"
+            "which has a different term in S1's log. §5.3"
         ),
     ),
 }
@@ -336,7 +336,7 @@ def test_timeouts_that_end_together_are_told_together():
         cluster.set_timers({"S1": 100, "S3": 100})
         cluster.run_for(100)
         assert latest(cluster).text.startswith(
-            f"The election timeouts of S1 and S3 are over: {then}"
+            f"The election timers of S1 and S3 run out: {then}"
         )
         assert latest(cluster).servers == ("S1", "S3")
 

@@ -336,7 +336,7 @@ def test_too_many_operations_are_not_checked_at_a_pause(monkeypatch):
     picture = drawn(asked_by_clients())
     assert (picture["history"]["state"], picture["history"]["name"]) == (
         "unknown",
-        "Linearizable: 3 operations are too many for a pause",
+        "Linearizable: 3 operations are too many to check on pause",
     )
 
 

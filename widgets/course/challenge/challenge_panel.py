@@ -1,4 +1,4 @@
-"""The panel of a challenge: the goal, how the run that is shown does, and hints."""
+"""The panel of a challenge: the goal, the progress of the run that is shown, and hints."""
 
 from raftcore.course.challenges.attempt import Attempt, Judgement
 from raftcore.course.challenges.challenge import MAX_POINTS, Start

@@ -4,7 +4,7 @@ from typing import Literal, TypedDict
 
 
 class ChallengeState(TypedDict):
-    """A challenge, and how the run that is shown does in it.
+    """A challenge, and the progress of the run that is shown in it.
 
     points, lesson: "" until it is solved. allowed: "" from then on.
     """

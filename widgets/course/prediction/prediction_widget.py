@@ -171,7 +171,7 @@ def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[P
 class Predict:
     """Asks a question about a cluster as it is now.
 
-    Without a cluster, the question makes its own one, from a seed or a student's name.
+    Without a cluster, the question creates its own, from a seed or a student's name.
 
     predict("Who can win the election?", cluster)
     predict("Who can win the election?", seed=3)
@@ -189,8 +189,8 @@ class Predict:
     ) -> PredictionWidget:
         """A lab that plays the cluster pauses, so that it does not show the answer.
 
-        Raises ConfigError for an unknown question, and ControlError if the cluster is in another
-        situation than it needs.
+        Raises ConfigError for an unknown question, and ControlError if the cluster is not in the
+        situation that the question needs.
         """
         for player in players_showing([cluster]):
             player.pause()

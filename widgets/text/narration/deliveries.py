@@ -110,7 +110,7 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
     )
     match reply:
         case AppendEntriesReply(success=True, match_index=match) if progress:
-            return f"{leader} learns that {follower}'s log equals its own up to entry {match}."
+            return f"{leader} learns that {follower}'s log matches its own up to entry {match}."
         case AppendEntriesReply(success=False) if progress:
             return (
                 f"{leader} learns that {follower} refused its entries, "
@@ -143,7 +143,7 @@ def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted
         return f"{source}'s {what} reaches {target}."
     return (
         f"{source}'s {what} reaches {target}, which "
-        f"{'leads already' if leads else 'no longer counts it'}."
+        f"{'already leads' if leads else 'no longer counts it'}."
     )
 
 
@@ -176,7 +176,7 @@ def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
         return (
             f"{client} has a session now."
             if reply.sequence_num < 0
-            else f"{server}'s reply reaches {client}, which has its result already."
+            else f"{server}'s reply reaches {client}, which already has its result."
         )
     if reply.leader_id:
         return f"{client} learns from {server} that {reply.leader_id} leads."

@@ -100,7 +100,7 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
             "and may split the vote. §5.2"
         )
         return Narration(text, rivals)
-    return Narration(f"{name}'s election timeout is over: it {becomes}", (name,))
+    return Narration(f"{name}'s election timer runs out: it {becomes}", (name,))
 
 
 def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
@@ -132,7 +132,7 @@ def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
 def timeouts_over(names: tuple[ServerId, ...]) -> str:
     """The beginning of a sentence about servers whose timeouts end together."""
     return (
-        f"The election timeouts of {join_with_and(names)} are over: "
+        f"The election timers of {join_with_and(names)} run out: "
         f"{'both' if len(names) == 2 else 'all'}"
     )
 
@@ -188,7 +188,7 @@ def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Nar
             rivals,
         )
     text = (
-        f"{event.server}'s election timeout is over: it asks who would vote for it in term "
+        f"{event.server}'s election timer runs out: it asks who would vote for it in term "
         f"{event.term}. Thesis 9.6"
     )
     return Narration(text, (event.server,))

@@ -22,7 +22,7 @@ def crashed(event: events.Crashed, context: EventContext) -> Narration:
         else event.server
     )
     if not event.power_loss:
-        kept = "keeps all that was written"
+        kept = "keeps everything that was written"
     elif server.disk and server.disk.loses_writes:
         kept = "may lose even what was synced"
     else:
@@ -169,8 +169,10 @@ def _timers_set(action: actions.SetTimers, context: EventContext) -> Narration:
 
 
 def _timed_out(action: actions.TimeOut, context: EventContext) -> Narration:
-    """It did not start an election at once, since it waits for its disk, or is no voter."""
-    return Narration(f"{action.server}'s election timer is made to run out. §5.2", (action.server,))
+    """It did not start an election at once, since it waits for its disk, or is not a voter."""
+    return Narration(
+        f"{action.server}'s election timer is forced to run out. §5.2", (action.server,)
+    )
 
 
 def _paused(action: actions.Pause, context: EventContext) -> Narration:
@@ -183,8 +185,8 @@ def _paused(action: actions.Pause, context: EventContext) -> Narration:
 def _resumed(action: actions.Resume, context: EventContext) -> Narration:
     return Narration(
         (
-            f"{action.server} continues with the messages that have waited. "
-            "Others may lead by now. §5.1"
+            f"{action.server} continues with the messages that were waiting. "
+            "Another server may lead by now. §5.1"
         ),
         (action.server,),
     )

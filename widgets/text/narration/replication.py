@@ -74,7 +74,7 @@ def _applies(event: events.Committed, context: EventContext) -> bool:
 
 
 def _known_holders(leader: ServerView, index: Index) -> set[ServerId]:
-    """The servers of which the leader knows that they have stored this entry."""
+    """The servers that the leader knows to have stored this entry."""
     followers = {
         name for name, progress in leader.progress.items() if progress.match_index >= index
     }
@@ -136,7 +136,7 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
         ),
         Reason.LOG_GAP: f"it continues after entry {prev}, which {name} lacks. §5.3",
         Reason.LOG_CONFLICT: (
-            f"it continues after entry {prev}, which has another term in {name}'s log. §5.3"
+            f"it continues after entry {prev}, which has a different term in {name}'s log. §5.3"
         ),
     }
     why = reasons.get(event.reason, f"{event.reason.value}.")
@@ -234,7 +234,7 @@ def snapshot_taken(event: events.SnapshotTaken, context: EventContext) -> Narrat
 
 
 def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -> Narration:
-    """A follower has replaced its state by the leader's snapshot."""
+    """A follower has replaced its state with the leader's snapshot."""
     name, cause = event.server, context.delivery(event.server)
     whose = f"{cause.source}'s snapshot" if cause else "a snapshot"
     text = (
@@ -269,10 +269,10 @@ def membership_change_ended(
     """The change that a leader was asked for is complete, or has failed."""
     if event.why:
         return Narration(
-            f"{event.server} does not complete the change of membership: {event.why}. §6",
+            f"{event.server} does not complete the membership change: {event.why}. §6",
             (event.server,),
         )
     voters = join_with_and(context.server(event.server).configuration.voters)
     return Narration(
-        f"The change of membership is complete: the voters are {voters}. §6", (event.server,)
+        f"The membership change is complete: the voters are {voters}. §6", (event.server,)
     )

@@ -124,7 +124,9 @@ def linearizability_row(checked: CheckReport) -> InvariantState:
         }
         return with_premise(row, LINEARIZABILITY_PREMISE, checked)
     if checked.operation_count:
-        name = f"{LINEARIZABLE}: {checked.operation_count:,} operations are too many for a pause"
+        name = (
+            f"{LINEARIZABLE}: {checked.operation_count:,} operations are too many to check on pause"
+        )
         return {
             "name": name,
             "about": f"{LINEARIZABILITY} In code, check(history(run)) checks them.",
@@ -162,9 +164,7 @@ def evidence_events(broken: ViolationReport) -> list[EvidenceState]:
 
 def overdue_state(it: NotConverged) -> FindingState:
     """A liveness property whose time has run out."""
-    title = (
-        "The run has not converged" if it.property == CONVERGENCE else "A client is not answered"
-    )
+    title = "The run has not converged" if it.property == CONVERGENCE else "A client gets no answer"
     return {"title": title, "sentence": clip(it.sentence, 400) + ".", "events": []}
 
 

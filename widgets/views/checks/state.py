@@ -32,7 +32,7 @@ class ViolationState(TypedDict):
 
 
 class FindingState(TypedDict):
-    """A finding that is no violation."""
+    """A finding that is not a violation."""
 
     title: str
     sentence: str

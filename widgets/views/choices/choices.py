@@ -58,7 +58,7 @@ class Choices(View):
         if text in choices:
             self.model_path.choose(choices.index(text))
         else:
-            self.notice = f"{text} is not possible now; the list has what is"
+            self.notice = f"{text} is not possible now; choose a step from the list"
 
     def view_state(self, frame: Frame) -> ChoicesState:
         broken = self.model_path.violation

@@ -112,7 +112,7 @@ export function makeDials(send) {
 
   /** @param {TimingState} next */
   function update(next) {
-    // else a dial that is being moved would jump back
+    // otherwise a dial that is being moved would jump back
     const hasChanged = JSON.stringify(next) !== JSON.stringify(timing);
     timing = next;
     if (hasChanged) for (const dial of dials) dial.reset();

@@ -32,7 +32,7 @@ export function fitColumns({ begin, end, servers, entries }, width) {
 }
 
 /**
- * The first of so many columns that show the end of the logs, unless the commit index would be out
+ * The first of this many columns that show the end of the logs, unless the commit index would be out
  * of sight.
  * @param {LogState} state @param {number} count
  */

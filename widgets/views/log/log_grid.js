@@ -236,7 +236,7 @@ function makeColumnHead(column) {
 }
 
 /**
- * Above an index that is not committed stands how many servers have its entry.
+ * Above an uncommitted index, shows how many servers have its entry.
  * @param {Element} head @param {number} index @param {LogState} state
  */
 function updateColumnHead(head, index, state) {

@@ -158,7 +158,7 @@ def evidence(
         for _, event in broken.events:
             indexes = entries_named(event)
             for index in range(max(first, indexes.start), min(last + 1, indexes.stop)):
-                # who names entries has one
+                # an event that names entries has a server
                 properties = found.setdefault(event.server, {}).setdefault(str(index), [])  # type: ignore[attr-defined]
                 if broken.violation.property not in properties:
                     properties.append(broken.violation.property)

@@ -7,7 +7,7 @@ const LAG_MS = 100;
 
 /**
  * Simulated time for each frame. Small corrections hide that states arrive unevenly; after a jump
- * in time it starts anew.
+ * in time it starts over.
  */
 export function makeClock() {
   /** @type {ClockState | null} */

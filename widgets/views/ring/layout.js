@@ -67,7 +67,7 @@ function seatsOf(ids, sides) {
   if (sides.length === 1) return { servers: ids.map((id) => [id, usual(id)]), gaps: [] };
   const sideOf = (/** @type {string} */ id) => sides.findIndex((side) => side.includes(id));
   const border = ids.findIndex((id) => sideOf(id) !== sideOf(ids[ids.length - 1]));
-  // neighbours stay neighbours, also the last and the first server
+  // neighbours stay neighbours, including the last and the first server
   const around = [...ids.slice(border), ...ids.slice(0, border)];
   const ordered = [...new Set(around.map(sideOf))].map((side) =>
     around.filter((id) => sideOf(id) === side),

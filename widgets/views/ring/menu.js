@@ -46,7 +46,7 @@ export class Menu {
       ...contents,
     );
     root.append(this.node);
-    // With Shift, a person selects more servers, also those behind the menu.
+    // With Shift, a person selects more servers, including those behind the menu.
     const seeThrough = (/** @type {PointerEvent | KeyboardEvent} */ { shiftKey }) =>
       this.node.classList.toggle("rl-see-through", shiftKey);
     root.addEventListener("pointermove", seeThrough);

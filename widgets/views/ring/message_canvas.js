@@ -1,5 +1,5 @@
 // Draws the messages while they move. In each frame, an SVG node that moves is styled, laid out and
-// painted anew, and with it the lines that it crosses. So each look of a message is copied from its
+// painted again, and with it the lines that it crosses. So each look of a message is copied from its
 // SVG node once, and then only this picture moves, in a canvas.
 
 /** @import { Point, Size } from "./geometry.js" */

@@ -98,7 +98,7 @@ export class ServerMenu {
     const hasMore = this.sections.some((section) => !section.hidden);
     const hasAny = hasMore || MAIN.some((control) => isOffered(control, selected, state));
     setAttributes(this.more, { hidden: !hasMore, "aria-expanded": String(this.showsMore) });
-    // without any action, the menu tells the condition
+    // without any action, the menu shows the server's condition
     setHidden(this.details, hasAny && !(hasMore && this.showsMore));
   }
 

@@ -171,7 +171,7 @@ class ClusterState(TypedDict):
 class RingState(ClusterState):
     """The whole ring.
 
-    discontinuity: changes when time jumps. speed: simulated milliseconds in a real one.
+    discontinuity: changes when time jumps. speed: simulated milliseconds per real millisecond.
     """
 
     now_ms: float

@@ -6,7 +6,7 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId
 
 
 class SessionState(TypedDict):
-    """A client's session. differing: the servers that remember something else than the leader."""
+    """A client's session. differing: the servers whose copy differs from the leader's."""
 
     client: ClientId
     number: int

@@ -22,7 +22,7 @@ class SpaceTimePanel {
     /** @type {Item | null} */
     this.pointed = null;
     /** @type {number | null} */
-    this.selected = null; // a message, also if it was selected in another view
+    this.selected = null; // a message, even if it was selected in another view
     /** @type {number | null} */
     this.highlighted = null; // the message that the narration is about
     this.drawing = new Drawing((node) => onActivate(node, () => this.go(itemAt(node), null)));

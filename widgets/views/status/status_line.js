@@ -29,7 +29,7 @@ function startStatusLine(root, send) {
   root.append(line);
   const clicks = new AbortController();
   let isIntroducing = false;
-  // Any click in the lab ends its introduction, also one that only selects something.
+  // Any click in the lab ends its introduction, even one that only selects something.
   const endIntroduction = (/** @type {any} */ { target }) =>
     isIntroducing && root.closest(".rl-lab")?.contains(target) && send({ type: "Dismiss" });
   addEventListener("pointerdown", endIntroduction, { capture: true, signal: clicks.signal });

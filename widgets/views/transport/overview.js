@@ -54,7 +54,7 @@ export function drawOverview(time, { terms, marks }) {
 }
 
 /**
- * The mark next to a moment, if one is so near.
+ * The mark next to a moment, if one is this near.
  * @param {OverviewState} overview @param {number} ms @param {number} near_ms
  */
 export function nearestMark({ marks }, ms, near_ms) {

@@ -64,7 +64,7 @@ export class Recipes {
   makeChoice({ name, watch }) {
     const open = () => {
       this.panel.hidePopover();
-      this.name = ""; // the note returns, also if the same recipe is chosen again
+      this.name = ""; // the note returns, even if the same recipe is chosen again
       this.send({ type: "OpenRecipe", name });
     };
     return button(

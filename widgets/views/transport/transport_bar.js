@@ -1,5 +1,5 @@
 // The transport bar: play and pause, single events, speed, the scrubber, and what concerns the
-// whole run. It shows the kernel's state, also after a click.
+// whole run. It shows the kernel's state, even after a click.
 
 import { button, explainRefusal, html, icon, setAvailability } from "../../js/nodes.js";
 import { keepOnePane } from "../../js/one_pane.js";

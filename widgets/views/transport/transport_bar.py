@@ -33,13 +33,13 @@ MAX_FAULTS = 200
 """Faults that the scrubber marks."""
 
 MAX_SILENCE_S = 10
-"""After so many seconds in which the browser has confirmed no frame, it is gone
+"""After this many seconds in which the browser has confirmed no frame, it is gone
 (confirm_frames.js).
 """
 
 MAX_UNCONFIRMED = 8
-"""After so many frames that the browser has not confirmed, further ones wait: else a slow browser
-would show an ever older state.
+"""After this many frames that the browser has not confirmed, further ones wait, or a slow browser
+would lag further and further.
 """
 
 
@@ -50,7 +50,7 @@ def recipe_state(recipe: Recipe) -> RecipeState:
 class TransportBar(View, PlayerTraits):
     """Play and pause, steps, speed, the scrubber, recipes, forks and sharing.
 
-    It lets time pass for views that are in no lab. It has the traits of a `Lab`: `playing`,
+    It lets time pass for views outside a lab. It has the traits of a `Lab`: `playing`,
     `speed`, `shown_ms`, `view`, `leader` and `commit_index`.
     """
 

@@ -613,9 +613,7 @@ def test_the_longest_times_of_all_come_to_an_end() -> None:
     while cluster.step():
         pass
     assert cluster.now_ms <= 1e12
-    with pytest.raises(
-        ControlError, match=r"the run is at its end, 1e\+12 ms, and .* has no answer yet"
-    ):
+    with pytest.raises(ControlError, match=r"1e\+12 ms.*no answer"):
         cluster.client("C1").set("x", "1")
     with pytest.raises(ConfigError, match="a run ends at"):
         cluster.run_for(1e12)

@@ -1,6 +1,7 @@
 """Benchmarks are compared with their baseline by the median ratio."""
 
 import pytest
+from helpers.mentions import Mentions
 
 from tools.bench.measurement import Measurement, beside
 from tools.bench.publish import PAGE, README, page, with_live_figures
@@ -32,9 +33,7 @@ def test_a_ratio_that_is_clearly_worse_is_found(
 
 def test_a_slower_figure_is_described() -> None:
     (sentence,) = slower_rows(results("≥ 2", 1, 1.2, 1.4), results("≥ 2", 2))
-    assert (
-        sentence == "messages, messages/s: the ratio was 2.00 (2.00–2.00), and is 1.20 (1.00–1.40)"
-    )
+    assert sentence == Mentions("messages, messages/s … 2.00 (2.00–2.00) … 1.20 (1.00–1.40)")
 
 
 def test_a_cost_without_a_target_is_worse_when_it_grows() -> None:

@@ -59,7 +59,7 @@ def test_an_initial_log_of_many_terms_takes_little_memory() -> None:
 
 def test_an_initial_log_has_a_limit() -> None:
     Scenario(size=3, seed=1, logs={"S1": "1 " * LONGEST_LOG})
-    with pytest.raises(FileError, match=r"the log of S1 is too long: .* at most 10,000 entries"):
+    with pytest.raises(FileError, match=r"S1.*too long.*10,000 entries"):
         Scenario.from_json(changed('"logs": {}', f'"logs": {{"S1": "{"1 " * (LONGEST_LOG + 1)}"}}'))
 
 

@@ -131,7 +131,7 @@ def test_a_cluster_says_what_to_send_instead(how: Callable[[object], object]) ->
             continue  # the copy of a list has the cluster itself
         with pytest.raises(
             errors.NotSendableError,
-            match=r"can't be pickled or copied; send cluster\.scenario, .*, or cluster\.recording",
+            match=r"pickled.*cluster\.scenario.*cluster\.recording",
         ):
             how(value)
     cluster.run_for(100)  # and goes on

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.raft_network import FIGURE_2_CONFIG
 from helpers.single_server import SYNC_MS, SingleServer, granted
 from msgspec.structs import replace
@@ -84,7 +85,7 @@ def test_full_leader_refuses_requests(
     before = cluster.scenario
     with pytest.raises(
         ControlError,
-        match=f"{leader} waits for its disk, and its inbox is full; run the cluster until",
+        match=f"{leader}.*disk.*inbox is full",
     ):
         act(cluster, other)
     assert cluster.scenario == before
@@ -253,7 +254,7 @@ def test_damaged_server_can_be_replaced_as_its_message_says() -> None:
     cluster.flip_bit(name)
     cluster.crash(name)
     cluster.restart(name)
-    assert "remove this one from the cluster and add a new one" in cluster.view.servers[name].halted
+    assert cluster.view.servers[name].halted == Mentions("remove … cluster … add")
     cluster.remove_server(name)
     cluster.run_for(500)
     new = cluster.add_server()

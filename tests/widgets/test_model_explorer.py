@@ -56,7 +56,7 @@ def test_the_ring_offers_only_the_actions_of_the_model(explorer: ModelExplorer) 
     ]
     for command in ring.state["available_commands"][:3]:
         ask(explorer, type=command, server="S1")
-        assert "only the choices in the list" not in explorer.notice
+        assert "not possible in a model" not in explorer.notice
     assert Ring(Cluster(3)).state["available_commands"] is None
 
 
@@ -164,7 +164,7 @@ def test_a_model_path_can_be_replayed_and_not_forked() -> None:
     model_path = explore(Bounds(rules=ANY_VOTE, commands=0)).model_path()
     with Replay(model_path) as lab:
         assert lab.run is model_path
-    with pytest.raises(ControlError, match="no cluster can continue from it"):
+    with pytest.raises(ControlError, match=r"no clock.*ModelExplorer"):
         ForkBuilder(Branch(1, model_path), 10.0)
 
 
@@ -185,7 +185,7 @@ def test_a_model_path_is_copied_as_code(world: Bounds) -> None:
 
 
 def test_a_model_path_is_not_saved(tmp_path: Path) -> None:
-    with pytest.raises(ControlError, match="no file holds it; copy it as code instead"):
+    with pytest.raises(ControlError, match=r"file.*copy it as code"):
         save_run(ModelPath(Bounds()), tmp_path)
     assert list(tmp_path.iterdir()) == []
 

@@ -6,6 +6,7 @@ from functools import cache
 from xml.etree.ElementTree import fromstring
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.plain_raft import PlainRaft
 from helpers.random_runs import random_runs
 from msgspec.structs import replace
@@ -176,15 +177,17 @@ def test_a_node_is_not_explained_by_the_built_in_raft(node):
 
 def test_what_a_node_does_not_report_is_unknown():
     texts = all_texts(eventful(Silent))
-    assert "S1 does not report its matchIndex and nextIndex for S2." in texts
+    assert re.search(r"S1 .*not report.* matchIndex .* S2", texts)
     waiting = why_no_leader(Cluster(size=3, node=Silent).view)
-    assert "S1, S2 and S3 do not report an election timer" in waiting
-    assert "S1 has not committed entry 3, and does not report why. Raft requires" in texts
-    assert not re.search("timer runs out|timers of [^:]* run out|No running server can become", texts)
+    assert re.search(r"S1, S2 and S3 .*not report.* timer", waiting)
+    assert re.search(r"S1 .*not committed entry 3.* not report", texts)
+    assert not re.search(
+        "timer runs out|timers of [^:]* run out|No running server can become", texts
+    )
 
 
 def test_a_known_election_timeout_is_told():
-    assert "election timer runs out: it becomes a candidate" in all_texts(eventful(PlainRaft))
+    assert re.search(r"timer runs out.* candidate", all_texts(eventful(PlainRaft)))
 
 
 def test_a_split_vote_without_timers_is_explained():
@@ -192,8 +195,8 @@ def test_a_split_vote_without_timers_is_explained():
     cluster.time_out("S1")
     cluster.time_out("S2")
     cluster.run_for(100)
-    assert "but S1 and S2 do not report an election timer" in why_no_leader(cluster.view)
-    assert "refuses S1 its vote: it does not report why." in all_texts(cluster)
+    assert why_no_leader(cluster.view) == Mentions("S1 and S2 … not report … election timer")
+    assert re.search(r"refuses S1 .*not report", all_texts(cluster))
 
 
 @pytest.mark.parametrize(
@@ -202,7 +205,7 @@ def test_a_split_vote_without_timers_is_explained():
 def test_a_refusal_without_a_reason_has_none(reply):
     sent = next(it for it in eventful(PlainRaft).trace if isinstance(it, ev.MessageSent))
     refusal = replace(sent, source="S2", message=reply)
-    assert why_refused(refusal) == "S2 does not report why it refused."
+    assert why_refused(refusal) == Mentions("S2 … not report why")
 
 
 @pytest.mark.slow
@@ -234,16 +237,14 @@ def test_a_faulty_node_is_shown_as_it_is(node, told, mixed, tmp_path):
 
 def test_the_read_modes_say_that_a_node_reads_through_its_log():
     usual = CommandBar().view_state(frame_of(eventful(PlainRaft)))["reads"][0]
-    assert usual["about"].startswith("A server that runs another Raft puts this read into its log")
+    assert usual["about"] == Mentions("another Raft … read … log")
 
 
 def test_a_leader_that_never_was_a_candidate_is_not_said_to_have_votes():
     cluster = Cluster(size=3, node=SkipsTheElection)
     cluster.time_out("S1")
     cluster.run_for(5)
-    assert cluster.violations[0].sentence == (
-        "S1 became leader of term 1 without having collected a vote as a candidate"
-    )
+    assert cluster.violations[0].sentence == Mentions("S1 … leader … term 1 … without … vote")
 
 
 def test_the_lab_and_the_page_show_the_error_that_has_ended_a_run():

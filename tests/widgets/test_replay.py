@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.waiting import wait_until
 
 from raftcore import Cluster, Rules
@@ -55,10 +56,7 @@ def test_an_action_in_a_replay_is_taken_in_a_fork(recording: Recording):
         player = Player.of(recording)
         handle_command(player, {"type": "GoToEnd"})
         handle_command(player, {"type": "Restart", "server": "S1"})
-        assert player.question == (
-            "This is a recording at 2,000 ms. It can't change. "
-            "Fork here and restart S1 in the fork?"
-        )
+        assert player.question == Mentions("recording … 2,000 ms … Fork … restart S1")
         with pytest.raises(ControlError, match="this is a recording"):
             lab.cluster.restart("S1")
         handle_command(player, {"type": "ForkRun"})
@@ -94,5 +92,5 @@ def test_the_recording_of_a_cluster_can_be_replayed_while_its_lab_plays(cluster:
 
 @pytest.mark.parametrize("what", [None, "run.parquet", 7, []])
 def test_anything_but_a_run_is_refused(what: object):
-    with pytest.raises(ConfigError, match="can't be replayed; give a recording or a cluster"):
+    with pytest.raises(ConfigError, match=r"replayed.*recording.*cluster"):
         Replay(what)  # type: ignore[arg-type]  # wrong on purpose

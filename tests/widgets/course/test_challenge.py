@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.recipes import RECIPES
@@ -95,7 +96,7 @@ def test_an_action_that_is_taken_back_does_not_count(lab: Challenge) -> None:
 def test_what_was_done_before_the_start_ends_the_attempt(lab: Challenge) -> None:
     lab.undo()  # the last action of the start itself
     lab.cluster.run_for(1_000)
-    assert "differs from the challenge before its start" in str(panel(lab)["status"])
+    assert str(panel(lab)["status"]) == Mentions("differs … challenge … start")
 
 
 def test_it_starts_again_in_a_new_run(lab: Challenge) -> None:

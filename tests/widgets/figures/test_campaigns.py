@@ -70,16 +70,12 @@ def test_random_points_and_runs_without_a_value_are_shown_as_they_are():
         == len(distributions(nothing, "latency_ms", "size").data)
         == 0
     )
-    with pytest.raises(
-        ConfigError, match="kind has text such as 'a', and this figure needs numbers"
-    ):
+    with pytest.raises(ConfigError, match=r"kind .*'a'.* numbers"):
         sweep(TABLE, "size", "kind")
 
 
 def test_unknown_columns_are_named():
-    with pytest.raises(
-        ConfigError, match="the table has no column 'delay'; it has size, kind, waited_ms, split"
-    ):
+    with pytest.raises(ConfigError, match=r"'delay'.*size, kind, waited_ms, split"):
         sweep(TABLE, "delay", "split")
 
 

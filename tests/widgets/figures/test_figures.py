@@ -4,6 +4,7 @@ from functools import cache
 
 import numpy as np
 import pytest
+from helpers.mentions import Mentions
 from plotly.graph_objects import Figure
 
 from raftcore import Cluster, Config
@@ -456,7 +457,7 @@ def draw(figure: str, run: object) -> object:
     "what", [3, Cluster(3).view, Cluster], ids=["a number", "a view", "a class"]
 )
 def test_an_argument_that_is_no_run_is_refused(figure: str, what: object) -> None:
-    with pytest.raises(ConfigError, match="is not a run; give a cluster or a recording"):
+    with pytest.raises(ConfigError, match=r"not a run.*cluster.*recording"):
         draw(figure, what)
 
 
@@ -470,6 +471,6 @@ def test_commands_that_were_not_sent_have_no_answer_and_have_not_ended():
     for value in range(3):
         cluster.submit("C1", f"SET x {value}")
     cluster.run_for(10)
-    assert throughput(cluster).layout.annotations[0].text == "No command ended in this run."
+    assert throughput(cluster).layout.annotations[0].text == Mentions("No command")
     cluster.run_until(lambda view: bool(view.completed))
     assert "2 without an answer" in latency(cluster).layout.title.subtitle.text

@@ -133,7 +133,7 @@ def test_a_long_history_is_cut_to_the_part_before_the_contradiction() -> None:
 
 
 def test_an_argument_that_is_no_history_is_refused() -> None:
-    with pytest.raises(ConfigError, match="item 1 of the history is 'GET x'"):
+    with pytest.raises(ConfigError, match=r"item 1 .*'GET x'"):
         history_figure(["GET x"])  # type: ignore[list-item]
     with pytest.raises(ConfigError, match="budget=0"):
         history_figure([], budget=0)

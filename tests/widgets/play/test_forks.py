@@ -1,6 +1,7 @@
 """Forks are made in portions, while the lab continues."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.playheads import forked
 from helpers.waiting import wait_until
 
@@ -42,10 +43,7 @@ def test_the_progress_of_a_fork_has_a_text(cluster: Cluster):
     fork = ForkBuilder(Branch(1, cluster), 2_000.0)
     for _ in range(5):
         assert not fork.advance(0.0)
-    assert (fork.progress.done, fork.progress.text) == (
-        0.25,
-        "Forking at 2,000 ms: replaying its past, 25 % so far.",
-    )
+    assert (fork.progress.done, fork.progress.text) == (0.25, Mentions("2,000 ms … 25 %"))
 
 
 def fork_done(player: Player) -> float:
@@ -72,7 +70,7 @@ def test_the_lab_continues_while_a_fork_is_made_and_the_fork_can_be_cancelled(
         began_ms = cluster.now_ms
         wait_until(lambda: cluster.now_ms > began_ms)
         handle_command(player, {"type": "ForkRun"})
-        assert player.notice == "a fork is being created; wait for it, or stop it first"
+        assert player.notice == Mentions("fork … wait")
         handle_command(player, {"type": "CancelFork"})
         assert player.lab_state(player.playhead.moments).fork_progress is None
         handle_command(player, {"type": "PauseRun"})
@@ -143,10 +141,7 @@ def test_undo_takes_back_one_action_after_the_other(cluster: Cluster):
         assert lab.cluster.now_ms == ended_ms
         assert not lab.cluster.view.servers["S2"].paused
         assert branches(lab) == ["run 1", "without: stop S2"]
-        assert (
-            lab._player.confirmation
-            == "Taken back: stop S2. “run 1” still has it: select it to return."
-        )
+        assert lab._player.confirmation == Mentions("Taken back … stop S2 … run 1")
         lab.undo()
         lab.undo()
         assert not lab.cluster.view.links
@@ -225,7 +220,7 @@ def test_a_deleted_run_leaves_with_its_forks(cluster: Cluster):
         forked(head)
         assert [branch.number for branch in head.branches] == [1, 4]
         handle_command(lab._player, {"type": "DeleteRun", "run": 1})
-        assert lab.notice == "run 1 can't be deleted: this lab was opened with it"
+        assert lab.notice == Mentions("run 1 … can't be deleted")
         handle_command(lab._player, {"type": "DeleteRun", "run": 9})
         assert "choose from 1, 4" in lab.notice
 

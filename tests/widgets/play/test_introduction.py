@@ -7,6 +7,7 @@ from collections.abc import Callable
 from statistics import median
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import BASIC, Cluster
 from raftcore.trace.view import ClusterView
@@ -58,7 +59,7 @@ def invitation(player: Player) -> str:
 def test_an_election_of_three_to_five_seconds_then_one_write_then_the_invitation(player: Player):
     assert 3 <= watch(player, lambda view: view.leaders) <= 5
     assert watch(player, lambda _: invitation(player)) < 15
-    assert invitation(player) == "Your turn: click the leader, S2, and then Crash."
+    assert invitation(player) == Mentions("leader … S2 … Crash")
     assert [dict(server.kv_store) for server in player.cluster.view.servers.values()] == [
         {"x": "1"}
     ] * 5

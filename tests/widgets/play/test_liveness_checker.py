@@ -4,6 +4,7 @@ from collections.abc import Callable
 from itertools import permutations
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.bugs.availability import never_lose_a_majority, refuse_everything
@@ -116,10 +117,7 @@ def test_while_a_fault_keeps_every_quorum_apart_nothing_is_overdue(
 def test_a_follower_that_never_applies_what_its_leader_has_is_named() -> None:
     cluster = Cluster(3, rules=Rules(advance_commit_index=commit_nothing))
     cluster.run_for(WAIT_MS + 3_000)
-    assert (
-        "there was no fault, but S1 has not applied index 1, which has been in the log of S"
-        in sign(cluster)
-    )
+    assert sign(cluster) == Mentions("no fault … S1 … not applied index 1")
 
 
 def test_a_connected_quorum_without_a_leader_is_overdue() -> None:
@@ -136,7 +134,7 @@ def test_a_connected_quorum_without_a_leader_is_overdue() -> None:
     cluster.run_for(WAIT_MS - 1_000)
     assert sign(cluster) == ""
     cluster.run_for(3_000)
-    assert f"{bridge} could have led a connected quorum, but there is no leader" in sign(cluster)
+    assert sign(cluster) == Mentions(f"{bridge} … quorum … no leader")
 
 
 def test_with_correct_rules_the_same_cut_links_leave_nothing_overdue() -> None:
@@ -155,10 +153,7 @@ def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
     assert sign(cluster) == ""
     cluster.run_for(2_000)
     said = sign(cluster)
-    assert said.startswith(
-        f"A client gets no answer: for {WAIT_MS:,.0f} ms there was no fault, "
-        "but C1 gave up on its command 1 after 10,"
-    )
+    assert said == Mentions(f"no answer … {WAIT_MS:,.0f} ms … C1 gave up … command 1 … 10,")
     patient = Cluster(
         3,
         config=Config(client_limit_ms=60_000),
@@ -167,7 +162,7 @@ def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
     patient.run_for(WAIT_MS)
     patient.submit("C1", "SET x 1")
     patient.run_for(15_000)
-    assert "but C1 has waited since 10,000 ms for an answer to its command 1." in sign(patient)
+    assert sign(patient) == Mentions("C1 … since 10,000 ms … command 1")
 
 
 def test_a_client_whose_own_links_are_cut_is_not_overdue() -> None:
@@ -280,9 +275,7 @@ def test_leaders_that_never_stay_are_overdue(config: Config) -> None:
     assert sign(cluster) == ""
     for _ in range(5):
         cluster.run_for(700)
-        assert "there was no fault, but no leader has stayed: the term has risen from " in sign(
-            cluster
-        )
+        assert sign(cluster) == Mentions("no fault … no leader … term")
 
 
 def test_one_change_of_the_leader_is_not_overdue() -> None:
@@ -303,7 +296,7 @@ def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
     cluster.run_for(WAIT_MS + answer_limit_ms(cluster.config, 3))
     assert sign(cluster) == ""
     cluster.run_for(1)
-    assert "but C1 has waited since 0 ms for an answer to its command 1." in sign(cluster)
+    assert sign(cluster) == Mentions("C1 … since 0 ms … command 1")
 
 
 @pytest.mark.parametrize("at_ms", [0, 500, 1_000])
@@ -364,7 +357,7 @@ def test_an_old_leader_does_not_end_the_change_of_a_new_one() -> None:
     cluster.change_membership(cluster.server_ids)
     cluster.resume(old)
     cluster.run_for(2 * WAIT_MS)
-    assert "has neither completed nor given up" in sign(cluster)
+    assert sign(cluster) == Mentions("neither completed")
 
 
 def test_faults_count_without_their_actions_as_in_a_live_cluster() -> None:

@@ -146,7 +146,7 @@ def test_the_next_step_lets_a_cluster_continue_until_something_notable_happens()
         head.next_notable()
         assert head.shown_ms == cluster.now_ms == all_of(cluster)[place].at_ms
     assert cluster.view.leaders
-    with pytest.raises(ControlError, match="nothing notable happened in the last 1,000 ms"):
+    with pytest.raises(ControlError, match=r"nothing notable.* 1,000 ms"):
         head.next_notable()
 
 

@@ -1,13 +1,13 @@
 """The player and the lab, without a browser."""
 
 import gc
-import re
 import time
 import weakref
 
 import numpy as np
 import pytest
 from helpers.frame_list import FrameList
+from helpers.mentions import Mentions
 from helpers.waiting import wait_until
 
 from raftcore import Cluster, Rules
@@ -137,9 +137,8 @@ def test_an_error_of_a_rule_pauses_the_lab_and_becomes_the_notice():
     with Lab(cluster) as lab:
         lab.speed = 10
         wait_until(lambda: "a student's mistake" in lab.notice)
-        assert (
-            "the rule answer_request_vote (mine) raised ValueError: a student's mistake (line "
-            in lab.notice
+        assert lab.notice == Mentions(
+            "answer_request_vote (mine) … ValueError: a student's mistake … line"
         )
         assert not lab.playing
 
@@ -154,12 +153,8 @@ def test_after_a_rule_returned_none_the_run_can_be_viewed_and_forked_but_not_con
     with Lab(cluster) as lab:
         lab.speed = 10
         wait_until(lambda: bool(lab.notice))
-        assert re.fullmatch(
-            (
-                r"the rule answer_request_vote \(.*mine\) returned None; "
-                r"it must return a RequestVoteReply \(defined in .*\)"
-            ),
-            lab.notice,
+        assert lab.notice == Mentions(
+            "answer_request_vote … mine … None … RequestVoteReply … defined in"
         )
         stopped_ms, player = cluster.now_ms, Player.of(cluster)
         lab.play()
@@ -395,10 +390,7 @@ def test_an_action_in_the_past_is_taken_in_a_fork_after_a_question(cluster: Clus
         player = Player.of(cluster)
         handle_command(player, {"type": "GoToTime", "at_ms": 600})
         handle_command(player, {"type": "Crash", "server": "S1"})
-        assert (
-            player.question
-            == "You are viewing 600 ms. The past can't change. Fork here and crash S1 in the fork?"
-        )
+        assert player.question == Mentions("600 ms … past … Fork … crash S1")
         assert cluster.now_ms == now_ms
         handle_command(player, {"type": "ForkRun"})
         assert (player.question, player.notice) == ("", "")

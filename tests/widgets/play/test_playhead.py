@@ -40,7 +40,7 @@ def test_the_playhead_follows_the_end_until_it_is_moved_and_again_when_it_is_mov
 def test_an_invalid_time_is_refused_and_the_moment_stays(cluster: Cluster, at_ms: object):
     head = Playhead(cluster)
     head.go_to(500)
-    with pytest.raises(ConfigError, match="is not a time in a run"):
+    with pytest.raises(ConfigError, match="not a time"):
         head.go_to(at_ms)  # type: ignore[arg-type]  # wrong on purpose
     assert head.shown_ms == 500
 

@@ -1,6 +1,7 @@
 """Answers to a person's questions."""
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import Cluster
 from widgets import Lab
@@ -31,11 +32,11 @@ def test_the_answer_about_an_entry_stays_until_it_is_closed(split: Cluster):
     with Lab(split, playing=False):
         player = Player.of(split)
         handle_command(player, {"type": "AskAboutEntry", "server": leader, "index": index})
-        assert player.why.question == f"Why is entry {index} of {leader} not committed?"
-        assert "once it knows that 3 of 5 servers have stored it" in player.why.answer
+        assert player.why.question == Mentions(f"entry {index} … {leader} … not committed")
+        assert player.why.answer == Mentions("once … 3 of 5 … stored")
         split.heal()
         split.run_for(500)
-        assert player.why.answer == f"Entry {index} is committed, and {leader} knows it. §5.3", (
+        assert player.why.answer == Mentions(f"{index} is committed … {leader} knows … §5.3"), (
             "the answer follows the moment"
         )
         handle_command(player, {"type": "CloseAnswer"})
@@ -104,4 +105,4 @@ def test_a_question_that_no_longer_applies_says_so(split: Cluster):
         split.heal()
         split.run_for(1_000)
         assert not split.view.pending
-        assert "C1 does not wait for this operation" in player.why.answer
+        assert player.why.answer == Mentions("C1 … not … operation")

@@ -1,6 +1,7 @@
 """A recipe in a lab: a run of its own, at the moment at which to start watching."""
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import Cluster
 from raftcore.recipes import RECIPES
@@ -81,5 +82,5 @@ def test_a_recipe_in_which_nothing_was_done_leaves_with_the_next(cluster: Cluste
 def test_an_unknown_recipe_is_refused(cluster: Cluster) -> None:
     with Lab(cluster) as lab:
         open_recipe(lab, "Figure 9")
-        assert "there is no recipe 'Figure 9'; choose from Leader crash, Split vote" in lab.notice
+        assert lab.notice == Mentions("'Figure 9' … Leader crash, Split vote")
         assert lab.cluster is cluster

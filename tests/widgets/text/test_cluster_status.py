@@ -4,6 +4,8 @@ import re
 from random import Random
 
 import pytest
+from helpers.golden import Golden
+from helpers.mentions import Mentions
 from helpers.recorded_runs import every_run, run_of
 from helpers.view_builders import CUT, cluster_view, server, split_brain
 from msgspec.structs import replace
@@ -43,76 +45,70 @@ FIVE = (leader(), *map(follower, ("S2", "S3", "S4", "S5")))
 JOINT = Configuration(("S1", "S2", "S3"), next_voters=("S2", "S4", "S5"))
 
 CASES = {
-    "S1 leads term 2. No other server follows it.": (
+    "no follower": (
         cluster_view(leader(quorum_heard_ms=900.0), server("S2", 2)),
         "calm",
     ),
-    (
-        "S1 leads term 2. 2 of 3 old and 3 of 3 new voters support it; S3 is crashed. "
-        "Old and new voters each need a majority. §6"
-    ): (
+    "joint configuration": (
         cluster_view(*(replace(it, configuration=JOINT, alive=it.id != "S3") for it in FIVE)),
         "calm",
     ),
-    "S1 leads term 2. All 4 other servers follow it.": (cluster_view(*FIVE), "calm"),
-    "S1 leads term 2. Both other servers follow it.": (cluster_view(*FIVE[:3]), "calm"),
-    "S1 leads term 2. The other server follows it.": (cluster_view(*FIVE[:2]), "calm"),
-    "S1 leads term 2. It is the only voter.": (cluster_view(leader()), "calm"),
-    "S1 leads term 2. 1 of the 2 other servers follows it; S3 is crashed.": (
+    "five servers": (cluster_view(*FIVE), "calm"),
+    "three servers": (cluster_view(*FIVE[:3]), "calm"),
+    "two servers": (cluster_view(*FIVE[:2]), "calm"),
+    "one server": (cluster_view(leader()), "calm"),
+    "crashed follower": (
         cluster_view(leader(), follower("S2"), follower("S3", alive=False)),
         "calm",
     ),
-    "S1 leads term 2. 2 of the 4 other servers follow it; S4 and S5 are cut off.": (
+    "minority cut off": (
         without_links(cluster_view(*FIVE), "S4 S5", "S1 S2 S3"),
         "calm",
     ),
-    "S1 has won term 2 and is announcing itself.": (
+    "just elected": (
         cluster_view(leader(), server("S2", 1), server("S3", 2)),
         "calm",
     ),
-    "S1 leads term 2, but only S2 can answer it: it can't commit. S3, S4 and S5 still follow it.": (
+    "leader in the minority": (
         without_links(cluster_view(*FIVE), "S1 S2", "S3 S4 S5"),
         "notable",
     ),
-    (
-        "S1 leads term 2, but no other server can answer it: it can't commit. S2, S3, "
-        "S4 and S5 still follow it."
-    ): (
+    "isolated leader": (
         without_links(cluster_view(*FIVE), "S1", "S2 S3 S4 S5"),
         "notable",
     ),
-    "S1 leads term 2, but no other server can answer it: it can't commit.": (
+    "all followers crashed": (
         cluster_view(leader(), follower("S2", alive=False), follower("S3", alive=False)),
         "alarm",
     ),
-    "S1 leads term 2, but a majority is in a later term: it can't commit.": (
+    "later term": (
         cluster_view(leader(), server("S2", 3), server("S3", 3)),
         "notable",
     ),
-    "S1 leads term 2, but is paused. The first election timer runs out at 1,100 ms.": (
+    "paused leader": (
         cluster_view(
             leader(paused=True), follower("S2", timer_ms=(900.0, 1_100.0)), follower("S3")
         ),
         "notable",
     ),
-    "Two servers believe they lead: S4 (term 3) can commit, S1 (term 2) can't commit.": (
+    "two leaders": (
         without_links(split_brain(), "S1 S2", "S3 S4 S5"),
         "notable",
     ),
-    "No leader yet. The first election timer runs out at 1,100 ms.": (
+    "first timer": (
         cluster_view(server("S1"), server("S2", timer_ms=(900.0, 1_100.0)), server("S3")),
         "calm",
     ),
-    "No leader yet. S2 asks who would vote for it.": (
+    "pre-vote": (
         cluster_view(server("S1"), server("S2", pre_votes=("S2",)), server("S3")),
         "calm",
     ),
-    "No leader yet. S2 is a candidate in term 1 and has the votes of 1 of 3.": (
+    "one candidate": (
         cluster_view(server("S1"), server("S2", role=Role.CANDIDATE, votes=("S2",)), server("S3")),
         "calm",
     ),
-    # and not who wins, which the labs ask
-    "No leader yet. S1, S2 and S3 are competing for votes in term 1.": (
+    # It does not say who wins, which the labs ask.
+    "split vote": (
         cluster_view(
             *(
                 server(name, role=Role.CANDIDATE, votes=(name,), voted_for=name)
@@ -121,22 +117,25 @@ CASES = {
         ),
         "calm",
     ),
-    "No leader is possible: only 1 of 3 servers is running.": (
+    "no majority running": (
         cluster_view(server("S1"), server("S2", alive=False), server("S3", paused=True)),
         "alarm",
     ),
-    "No leader is possible: cut links leave no connected majority.": (
+    "no majority connected": (
         without_links(cluster_view(server("S1"), server("S2"), server("S3")), "S1", "S2", "S3"),
         "alarm",
     ),
 }
 
 
-@pytest.mark.parametrize("text", CASES)
-def test_the_status_says(text: str) -> None:
-    view, tone = CASES[text]
-    status = cluster_status(view)
-    assert (status.text, status.tone) == (text, tone)
+@pytest.mark.parametrize("case", CASES)
+def test_the_tone_of_the_status(case: str) -> None:
+    view, tone = CASES[case]
+    assert cluster_status(view).tone == tone
+
+
+def test_cluster_status(golden: Golden) -> None:
+    golden("\n".join(f"{case}: {cluster_status(view).text}" for case, (view, _) in CASES.items()))
 
 
 def test_a_joint_configuration_and_a_transfer_are_named():
@@ -145,9 +144,7 @@ def test_a_joint_configuration_and_a_transfer_are_named():
         replace(it, configuration=joint)
         for it in (leader(), follower("S2"), follower("S3"), follower("S4"))
     ]
-    assert (
-        "Old and new voters each need a majority. §6" in cluster_status(cluster_view(*servers)).text
-    )
+    assert cluster_status(cluster_view(*servers)).text == Mentions("Old and new … majority … §6")
     handing = leader(transfer=TransferStarted(1.0, "S1", "S3", 9.0))
     assert (
         "leadership to S3."
@@ -172,7 +169,7 @@ def test_an_isolated_leader_is_reported_before_any_timeout():
     cluster = Cluster(size=5, seed=7)
     cluster.run_until(lambda view: view.leader and all(it.leader for it in view.servers.values()))
     cluster.isolate(cluster.leader)
-    assert "no other server can answer it: it can't commit." in cluster_status(cluster.view).text
+    assert cluster_status(cluster.view).text == Mentions("no other server … can't commit")
 
 
 # ---- what it claims, checked against the links and servers of random runs

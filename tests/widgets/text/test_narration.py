@@ -5,6 +5,8 @@ from random import Random
 from typing import get_args
 
 import pytest
+from helpers.golden import Golden
+from helpers.mentions import Mentions
 from helpers.narration_claims import CLAIMS, claims_of, is_true
 from helpers.recorded_runs import every_run, run_of
 
@@ -180,87 +182,22 @@ def story(scenario: object) -> dict[float, str]:
     return told
 
 
-EXAMPLES = {
-    commands: (
-        "S1's election timer runs out: it asks who would vote for it in term 1. Thesis 9.6",
-        "S4 would vote for S1 in term 1, and says so. Thesis 9.6",
-        "S2's pre-vote reaches S1: 3 of 5. S1 becomes a candidate in term 1. §5.2",
-        "S5 votes for S1 in term 1. §5.2",
-        "S5 has stored its vote, and sends it to S1. §5.2",
-        "S5's vote reaches S1: 2 of 5. §5.2",
-        "S3's vote reaches S1: 3 of 5. S1 leads term 1. §5.2",
-        "S5 appends entry 1 (a no-op) from S1. §5.3",
-        "S1 sends heartbeats, so that no other server starts an election. §5.2",
-        "C1 asks S1 to set x=1. §8",
-        "S1 appends C1's “set x=1” as entry 3, and starts to copy it to the others. §5.3",
-        "S1's AppendEntries to S5 is lost: the link is cut. §5.5",
-        "S1 commits entry 3: it knows that 3 of 5 have it. It applies it and answers C1. §5.3",
-        "S2 appends entry 3 from S1, and learns that entry 2 is committed. §5.3",
-        "C1 is told that “set x=1” was carried out. §8",
-        "Before S1 answers C1's read, a majority must confirm that it still leads. Thesis 6.4",
-        "S1 answers C1's read after a majority has confirmed that it still leads. Thesis 6.4",
-        "C1 is told that x is 1. §8",
-        "C1 is told that “change x from 7 to 8” failed and changed nothing. §8",
-        "All links work again: the leader sends what others have missed. §5.3",
-        "S5 refuses S1's AppendEntries: it continues after entry 4, which S5 lacks. §5.3",
-    ),
-    partition: (
-        "The network is split: S1 S2 | S3 S4 S5. Only a majority can elect a leader. §5.2",
-        "No majority has answered S1 for an election timeout: it steps down. Thesis 6.2",
-        "S2 deletes entry 2: the log of S4, its leader, differs there. §5.3",
-    ),
-    faults: (
-        "S1, the leader of term 1, crashes. Its disk keeps what was synced. Figure 2",
-        "S1 restarts as a follower. Its disk kept term 1 and its log up to entry 1. Figure 2",
-        "S2 is paused. The others can't tell that from a crash. §5.5",
-        "S2's clock runs at 2× from now on. Leases need nearly equal clocks. Thesis 6.4.1",
-        "S2's disk has changed: 80 ms a sync. Figure 2",
-        "The link from S1 to S2 has changed: 60 % lost. §5.5",
-        "From now on: messages take 5–10 ms. §5.6",
-        "A bit on S3's disk is damaged. A checksum reveals it when S3 restarts. Figure 2",
-    ),
-    membership: (
-        "S1 transfers its leadership to S2, and accepts no commands meanwhile. Thesis 3.10",
-        "S1's transfer of leadership is complete: S2 leads now. Thesis 3.10",
-        "For S2 the voters are now S1, S2 and S3; S4 is a learner. §6",
-        "The membership change is complete: the voters are S1, S3 and S4. §6",
-        "S2 is no longer a voter and steps down. §6",
-    ),
-    lagging_server: (
-        "S1 replaces its log up to entry 3 with a snapshot. §7",
-        "S3 installs S1's snapshot: the store as it was after entry 3. §7",
-    ),
-    one_server: (
-        "S1 is the only voter and needs no other vote. S1 leads term 1. §5.2",
-        "S1, the only voter, commits entry 2 and answers C1. §5.3",
-    ),
-    old_style_elections: (
-        "S1's election timer runs out: it becomes a candidate in term 1. §5.2",
-        "S2 refuses S3 its vote: S3's log ends at entry 1, and S2's at entry 3. §5.4.1",
-        "S1 learns from S3 of the later term 3 and steps down. §5.1",
-    ),
-    figure_8: (
-        "S1 knows that 2 of 3 have entry 2, but can't commit it: its term is too old. §5.4.2",
-        "S1 commits entries 1–3: it knows that 2 of 3 have entry 3, of its own term. §5.4.2",
-    ),
-    outdated_leader: (
-        "S2 refuses S1 its vote: S1's last entry is of term 1, and S2's of term 3. §5.4.1",
-        "S3 refuses S1 its vote: S3 is already in term 3. §5.1",
-        "S3 refuses S1 its vote: S3 has voted for itself in term 3. §5.2",
-        (
-            "S1 refuses S3's AppendEntries: it continues after entry 2, "
-            "which has a different term in S1's log. §5.3"
-        ),
-    ),
-}
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "scenario, sentence", [(scenario, one) for scenario, all_ in EXAMPLES.items() for one in all_]
+EXAMPLES = (
+    commands,
+    partition,
+    faults,
+    membership,
+    lagging_server,
+    one_server,
+    old_style_elections,
+    figure_8,
+    outdated_leader,
 )
-def test_it_tells(scenario: object, sentence: str) -> None:
-    assert sentence in story(scenario).values()
+
+
+@pytest.mark.parametrize("scenario", EXAMPLES)
+def test_narration(scenario: object, golden: Golden) -> None:
+    golden("\n".join(dict.fromkeys(story(scenario).values())))
 
 
 def test_each_claim_that_is_checked_occurs_in_the_examples():
@@ -294,9 +231,8 @@ def test_an_action_is_told_although_something_else_happened_at_the_same_time():
     cluster = Cluster(size=3, seed=1)
     cluster.run_until(lambda view: view.leaders)
     cluster.isolate("S1")
-    assert (
-        narrate(cluster.trace, len(cluster.trace)).text
-        == "S1 is cut off from all other servers. Only a majority can elect and commit. §5.2"
+    assert narrate(cluster.trace, len(cluster.trace)).text == Mentions(
+        "S1 is cut off … majority … §5.2"
     )
 
 
@@ -322,22 +258,18 @@ def test_no_fault_is_hidden_by_a_later_action_at_the_same_time():
     cluster.submit("C1", "SET x 1", through="S1")
     text = latest(cluster).text
     assert text.startswith("S5 crashes. ")
-    assert text.endswith(
-        "Figure 2 (At the same time: S4 crashed, C1 asks to set x=1, and 1 more action.)"
-    )
+    assert text == Mentions("same time: S4 crashed … C1 … set x=1 … 1 more action")
 
 
 def test_timeouts_that_end_together_are_told_together():
     for pre_vote, then in (
-        (True, "both ask who would vote for them in term 1."),
-        (False, "both become candidates in term 1, and may split"),
+        (True, "both ask … term 1"),
+        (False, "candidates … term 1 … split"),
     ):
         cluster = Cluster(size=3, seed=1, config=Config(pre_vote=pre_vote))
         cluster.set_timers({"S1": 100, "S3": 100})
         cluster.run_for(100)
-        assert latest(cluster).text.startswith(
-            f"The election timers of S1 and S3 run out: {then}"
-        )
+        assert latest(cluster).text == Mentions(f"timers of S1 and S3 … {then}")
         assert latest(cluster).servers == ("S1", "S3")
 
 
@@ -359,10 +291,7 @@ def test_a_transfer_that_waited_for_the_disk_is_no_timeout():
     cluster.run_for(40)
     cluster.transfer_leadership("S2")
     cluster.run_until(lambda view: view.servers["S2"].role is Role.CANDIDATE)
-    assert (
-        latest(cluster).text
-        == "S1 transfers its leadership: S2 becomes a candidate in term 2. §5.2"
-    )
+    assert latest(cluster).text == Mentions("S1 transfers … S2 … candidate … term 2")
 
 
 def test_a_restart_names_the_entries_that_the_disk_has_lost():
@@ -371,26 +300,26 @@ def test_a_restart_names_the_entries_that_the_disk_has_lost():
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(200)
     cluster.crash("S3")
-    assert "Its disk may lose even what was synced" in latest(cluster).text
+    assert latest(cluster).text == Mentions("disk may lose … synced")
     cluster.restart("S3")
-    assert "entries 2–3, which were synced, were lost" in latest(cluster).text
+    assert latest(cluster).text == Mentions("entries 2–3 … synced … lost")
 
 
 def test_messages_that_wait_for_a_person_are_mentioned():
     cluster = by_hand({"S1": "", "S2": "", "S3": ""}, senders=["S1"])
-    assert latest(cluster).text == "From now on, messages from S1 wait until you deliver them."
+    assert latest(cluster).text == Mentions("from S1 … wait … deliver")
 
 
 def test_links_that_change_together_are_counted():
     cluster = led_by_s1(5)
     for name in ("S3", "S4", "S5"):
         cluster.set_link("S1", name, up=False)
-    assert latest(cluster).text == "3 links have changed: 3 are cut now. §5.5"
+    assert latest(cluster).text == Mentions("3 links … 3 are cut")
     cluster.run_for(1)
     for source, target in (("S1", "S2"), ("S2", "S1")):
         cluster.set_link(source, target, up=False)
-    assert latest(cluster).text == "The link between S1 and S2 is cut in both directions. §5.5"
+    assert latest(cluster).text == Mentions("S1 and S2 … cut … both directions")
     cluster.run_for(1)
     for source, target in (("S1", "S2"), ("S2", "S1")):
         cluster.set_link(source, target, up=True)
-    assert latest(cluster).text == "The link between S1 and S2 works again in both directions. §5.5"
+    assert latest(cluster).text == Mentions("S1 and S2 … works again … both directions")

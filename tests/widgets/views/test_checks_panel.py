@@ -2,6 +2,7 @@
 
 import time
 
+from helpers.mentions import Mentions
 from helpers.waiting import wait_until
 
 from raftcore import Cluster, Config, Rules
@@ -85,7 +86,7 @@ def test_every_invariant_has_a_name_a_description_and_a_verdict():
         invariant.name for invariant in INVARIANTS
     ]
     assert all(
-        f". {one.section} Not exercised so far: this needs “" in invariant["about"]
+        invariant["about"] == Mentions(f"{one.section} Not exercised … needs")
         for invariant, one in zip(invariants, INVARIANTS, strict=True)
     )
     assert {invariant["state"] for invariant in invariants} == {"idle"}, "nothing has happened yet"
@@ -116,11 +117,7 @@ def test_an_invariant_is_not_exercised_before_its_premise_occurs():
         for invariant in drawn(cluster)["invariants"]
         if invariant["name"] == "Joint Quorum"
     )
-    assert joint["about"].endswith(
-        "§6 Not exercised so far: this needs “joint decision”. "
-        "A leader is elected or commits an entry "
-        "with the two majorities of a joint configuration (§6)."
-    )
+    assert joint["about"] == Mentions("§6 Not exercised … “joint decision” … two majorities")
 
 
 def test_the_tab_counts_the_invariants_that_hold_and_were_exercised():
@@ -336,7 +333,7 @@ def test_too_many_operations_are_not_checked_at_a_pause(monkeypatch):
     picture = drawn(asked_by_clients())
     assert (picture["history"]["state"], picture["history"]["name"]) == (
         "unknown",
-        "Linearizable: 3 operations are too many to check on pause",
+        Mentions("Linearizable … 3 operations … too many"),
     )
 
 

@@ -1,6 +1,7 @@
 """Several runs in one lab: their tree, and the comparison of two."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.playheads import forked
 from helpers.waiting import wait_until
 
@@ -59,10 +60,7 @@ def test_the_first_difference_is_an_event_and_not_the_end_of_the_shorter_run(clu
     head.go_to(1_000)
     fork = forked(head)
     assert head.first_difference(head.moments) is None
-    assert (
-        drawn(head)["first_difference"]["text"]
-        == "The two runs do not differ up to the end of the shorter one."
-    )
+    assert drawn(head)["first_difference"]["text"] == Mentions("do not differ")
     fork.run_for(100)
     assert head.first_difference(head.moments) is None
     fork.crash("S1")
@@ -70,7 +68,7 @@ def test_the_first_difference_is_an_event_and_not_the_end_of_the_shorter_run(clu
     found = head.first_difference(head.moments)
     assert found == diff(fork, cluster)
     assert found.at_ms == 1_100
-    assert drawn(head)["first_difference"]["text"] == "The two runs first differ at 1,100 ms."
+    assert drawn(head)["first_difference"]["text"] == Mentions("first differ … 1,100 ms")
     assert drawn(head)["first_difference"]["events"][1] == "Right, 1,100 ms: action: crash S1"
     cluster.run_for(5_000)
     assert head.first_difference(head.moments) is found

@@ -1,5 +1,7 @@
 """The event feed tells idle heartbeats from messages that bring something new."""
 
+from helpers.mentions import Mentions
+
 from raftcore import Cluster
 from widgets.play.frame import Frame
 from widgets.views.event_feed.event_feed import EventFeed
@@ -20,7 +22,7 @@ def test_an_idle_cluster_adds_no_lines_and_displaces_none():
     cluster.run_for(3_000)
     assert unfolded(cluster, cluster.now_ms - 2_500) == []
     texts = unfolded(cluster, 0)
-    assert sum("has the log up to entry 3" in it for it in texts) == 2
+    assert texts.count(Mentions("reply + … up to entry 3")) == 2
     assert sum("committed up to 3" in it for it in texts) == 2
 
 

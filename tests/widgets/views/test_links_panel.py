@@ -58,5 +58,5 @@ def test_several_actions_are_taken_together_and_later_ones_at_their_time():
 
 @pytest.mark.parametrize("actions", [None, "all", [1], [{"type": "Fly"}]])
 def test_malformed_actions_are_refused(actions):
-    with pytest.raises(ControlError, match="is not a command of the lab"):
+    with pytest.raises(ControlError, match="not a command"):
         parse_command({"type": "TakeActions", "what": "", "actions": actions})

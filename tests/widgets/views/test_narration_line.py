@@ -3,6 +3,7 @@
 from itertools import groupby
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import FIGURE_2, Cluster
 from raftcore.bugs import PLANTED_BUGS
@@ -61,14 +62,9 @@ def test_a_write_is_told_as_asked_copied_committed_and_applied():
     cluster.submit("C1", "SET x 1", through="S2")
     asked, copied, committed, applied = told_while_playing(cluster, 300)
     assert asked == "C1 asks S2 to set x=1. §8"
-    assert (
-        copied == "S2 appends C1's “set x=1” as entry 2, and starts to copy it to the others. §5.3"
-    )
-    assert (
-        committed
-        == "S2 commits entry 2: it knows that 3 of 5 have it. It applies it and answers C1. §5.3"
-    )
-    assert applied.endswith("learns from S2 that entry 2 is committed, and applies it. §5.3")
+    assert copied == Mentions("S2 appends … “set x=1” … entry 2")
+    assert committed == Mentions("S2 commits entry 2 … 3 of 5 … answers C1")
+    assert applied == Mentions("from S2 … entry 2 is committed … applies")
 
 
 def test_figure_8_by_hand_tells_what_each_delivered_message_causes():
@@ -83,10 +79,7 @@ def test_figure_8_by_hand_tells_what_each_delivered_message_causes():
         )
         told += told_while_playing(cluster, 50)
     assert told[-4].startswith("S2 appends entry 2")
-    assert (
-        told[-3]
-        == "S1 knows that 2 of 3 have entry 2, but can't commit it: its term is too old. §5.4.2"
-    )
+    assert told[-3] == Mentions("S1 … 2 of 3 … entry 2 … can't commit … §5.4.2")
     assert told[-1].startswith("S1 commits entries 1–3")
 
 

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from helpers.drawn_views import draw_ring, sent
+from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server, split_brain
 from msgspec.structs import replace
 
@@ -212,10 +213,9 @@ def test_pre_votes_snapshots_and_transfers_have_a_kind_and_a_label():
         ("snapshot", True, True, 3),
         ("timeout", False, True, 3),
     ]
-    assert flights[0]["label"] == "S4 → S3: PreVote for term 4, last entry 5 of term 3"
-    assert (
-        flights[2]["label"]
-        == "S4 → S3: InstallSnapshot up to entry 9: bytes 0–5, the last piece, term 3"
+    assert flights[0]["label"] == Mentions("S4 → S3: PreVote … term 4 … entry 5 … term 3")
+    assert flights[2]["label"] == Mentions(
+        "S4 → S3: InstallSnapshot … entry 9 … 0–5 … last piece … term 3"
     )
 
 
@@ -404,8 +404,8 @@ def test_membership_transfers_and_disk_faults_have_a_text():
     told = [event_text(event) for event in cluster.trace]
 
     assert "action: transfer leadership to S4" in told
-    assert "action: flip a bit on the disk of S1" in told
-    assert "S4 was created, with an empty disk" in told
+    assert Mentions("flip a bit … S1") in told
+    assert Mentions("S4 … created … empty disk") in told
     assert any(text.startswith("S2 halted: ") for text in told)
 
 

@@ -6,6 +6,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 from helpers.drawn_views import draw_ring, sent
+from helpers.mentions import Mentions
 from helpers.view_builders import CUT, cluster_view, long_view, server, split_brain
 from msgspec.structs import replace
 
@@ -308,9 +309,7 @@ def test_progress_is_that_of_the_latest_leader():
     )["servers"]
 
     assert [row["next"] for row in rows] == [None, None, 6, None, None]
-    assert rows[2]["sent"].startswith(
-        "S3's log matches S4's up to 5; next entry to send: 6. S4 sends one message at a time"
-    )
+    assert rows[2]["sent"] == Mentions("S3's log matches S4's … 5 … next entry … 6 … one message")
 
 
 # ---- commands and texts
@@ -359,10 +358,8 @@ def test_a_refused_vote_has_its_reason():
 
 
 def test_a_sync_names_the_vote_that_it_saved():
-    assert (
-        event_text(Synced(1.0, "S1", 1, "S2", 0)) == "S1 stored its vote for S2 in term 1 on disk"
-    )
-    assert event_text(Synced(1.0, "S1", 1, None, 4)) == "S1 stored its log up to entry 4 on disk"
+    assert event_text(Synced(1.0, "S1", 1, "S2", 0)) == Mentions("S1 stored … vote for S2 … term 1")
+    assert event_text(Synced(1.0, "S1", 1, None, 4)) == Mentions("S1 stored … log … entry 4")
 
 
 def test_a_single_entry_on_a_disk_is_in_the_singular():

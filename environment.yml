@@ -17,7 +17,6 @@ dependencies:
   - pyarrow>=18
   - msgspec>=0.20
   - cloudpickle>=3.1
-  - tqdm>=4.67
   - jsonschema<4.25
   - pytest>=8.3
   - pytest-xdist>=3.8

@@ -9,9 +9,10 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from raftcore.fuzz.progress_line import progress_callback
 from raftcore.study.batches import JobQueue
 from raftcore.study.parameters import Point, Value, labels
-from raftcore.study.progress import Progress
+from raftcore.study.progress import RunCounter
 from raftcore.study.source_hashes import hash_sources
 from raftcore.study.trial import OWN_COLUMNS, Measure, Run, Trial
 from raftcore.vocabulary.errors import ConfigError
@@ -63,7 +64,7 @@ def campaign(
     tables: names of tables of a Recording, such as ["elections"], to write to a folder beside it:
         `runs-tables` for `runs`. `read_table` reads them.
     limit_s: processor time after which a run is ended.
-    on_progress: receives progress messages instead of a progress bar.
+    on_progress: called with each progress message; None shows them on the screen.
 
     The table is ordered by parameters and seed, and does not depend on the number of workers. Its
     column `failure` has the exception or the first violation of a run, and `scenario` what
@@ -81,18 +82,17 @@ def campaign(
     if not count:
         table.finish()
         return table.frame(numbers)
-    measured, first = (
-        len(cells) * len(numbers) - count,
-        list(islice(jobs, max(FIRST_RUNS, len(cells)))),
-    )
+    first = list(islice(jobs, max(FIRST_RUNS, len(cells))))
+    counter = RunCounter(count, len(cells) * len(numbers) - count, first)
     with (
         given_or_local(executor) as workers,
-        Progress(count, measured, first, on_progress) as progress,
+        progress_callback(on_progress) as show,
         table,
     ):
         for row in JobQueue(workers, packed).results(chain(first, jobs)):
             table.add(row)
-            progress.add(row)
+            counter.add(row)
+            show(str(counter))
     return table.frame(numbers)
 
 

@@ -1,55 +1,30 @@
 """The progress of a campaign: how many runs are done, and how many failed."""
 
-import sys
-from collections.abc import Callable, Iterable
-from typing import Self
+from collections.abc import Iterable
 
-from tqdm import tqdm
-
+from raftcore._support.stopwatch import Stopwatch
 from raftcore.study.trial import Job, Row
 
 
-class _ProgressBar(tqdm):  # type: ignore[type-arg]  # it takes none at run time
-    """Without tqdm's thread, for which the end of the process could wait forever after an
-    interrupt.
-    """
-
-    monitor_interval = 0
-
-
-class Progress:
-    """Shows a progress bar within a `with` block, or passes messages to `on_progress`.
+class RunCounter:
+    """Counts the runs of a campaign; its text is the progress message.
 
     missing: the number of runs to come. measured: how many runs the table has already.
     first: if an exception ends each of these jobs, the mistake is in the functions and not in the
     runs.
     """
 
-    def __init__(
-        self,
-        missing: int,
-        measured: int,
-        first: Iterable[Job],
-        on_progress: Callable[[str], object] | None,
-    ) -> None:
+    def __init__(self, missing: int, measured: int, first: Iterable[Job]) -> None:
         self._missing = missing
         self._measured = measured
         self._first = set(first)
         self._runs = self._failed = 0
-        self._on_progress = on_progress
-        self._bar = _ProgressBar(
-            total=missing,
-            unit=" runs",
-            file=sys.stdout,
-            dynamic_ncols=True,
-            disable=on_progress is not None,
-        )
+        self._watch = Stopwatch()
 
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._bar.close()
+    def __str__(self) -> str:
+        left_s = self._watch.seconds / self._runs * (self._missing - self._runs)
+        time = f"about {left_s:,.0f} s left" if left_s else f"{self._watch.seconds:,.0f} s"
+        return f"{self._runs:,} of {self._missing:,} runs, {self._failed:,} failed, {time}"
 
     def add(self, row: Row) -> None:
         """Count a finished run.
@@ -64,9 +39,3 @@ class Progress:
             raise RuntimeError(
                 f"every run has failed so far; that with seed {row.job.seed}: {row.failure}"
             )
-        if self._on_progress:
-            self._on_progress(f"{self._runs:,} of {self._missing:,} runs, {self._failed:,} failed")
-            return
-        if row.failure is not None:
-            self._bar.set_postfix_str(f"{self._failed:,} failed", refresh=False)
-        self._bar.update()

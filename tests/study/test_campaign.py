@@ -6,7 +6,6 @@ import linecache
 import os
 import random
 import re
-import threading
 from collections.abc import Iterator
 from concurrent.futures import Executor, ProcessPoolExecutor, ThreadPoolExecutor
 from functools import partial
@@ -236,15 +235,15 @@ def test_campaign_continues_where_it_was_interrupted(workers, tmp_path: Path, ca
     assert capsys.readouterr().out == "", "without runs, there is no progress"
 
 
-def test_a_bar_shows_how_many_runs_are_done_and_how_many_failed(workers, capsys):
+def test_a_line_shows_how_many_runs_are_done_and_how_many_failed(workers, capsys, monkeypatch):
+    monkeypatch.setattr("sys.ps1", "In : ", raising=False)
     measured(
         elect_unless_three, seeds=5, parameters=grid(size=[1]), executor=workers, on_progress=None
     )
     screen = capsys.readouterr()
-    assert "5/5" in screen.out
+    assert "5 of 5" in screen.out
     assert "1 failed" in screen.out
     assert screen.err == "", "JupyterLab would show it in red"
-    assert "TMonitor" not in {type(thread).__name__ for thread in threading.enumerate()}
 
 
 def test_a_campaign_continues_with_more_seeds_beside_a_lambda(workers, tmp_path: Path):

@@ -16,7 +16,7 @@ PYTHON = [sys.executable, "-P"]
 """Without -P, Python would import the student's modules in place of the grader's."""
 
 subprocess.run(
-    [*PYTHON, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle", "tqdm"],
+    [*PYTHON, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle"],
     check=True,
 )
 commit_time = subprocess.run(

@@ -4,4 +4,4 @@ set -euo pipefail
 apt-get update -qq
 apt-get install -qq --yes python3-venv bubblewrap golang-go
 python3 -m venv /autograder/python
-/autograder/python/bin/pip install --quiet msgspec cloudpickle tqdm
+/autograder/python/bin/pip install --quiet msgspec cloudpickle

@@ -124,7 +124,7 @@ class Sandbox(Struct, frozen=True):
         self, module: str, arguments: Sequence[str], readable: Iterable[Path] = ()
     ) -> list[str]:
         """A command that runs a module of raftcore, with all of raftcore importable."""
-        packages = [LAB, _package("cloudpickle"), _package("tqdm")]
+        packages = [LAB, _package("cloudpickle")]
         return self.interpreter(["-m", module, *arguments], readable, packages)
 
     def interpreter(

@@ -20,7 +20,7 @@ SITE_PACKAGES = "/lib/python3.14/site-packages"
 PURE_PYTHON = (
     "anywidget", "asttokens", "cloudpickle", "comm", "executing", "ipython",
     "ipython_pygments_lexers", "ipywidgets", "prompt_toolkit", "psygnal", "pure_eval", "pygments",
-    "pysyncobj", "sidecar", "stack_data", "tqdm", "traitlets", "typing_extensions", "wcwidth",
+    "pysyncobj", "sidecar", "stack_data", "traitlets", "typing_extensions", "wcwidth",
 )
 # fmt: on
 """Copied from this environment, without compiled parts, which are optional."""

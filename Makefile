@@ -198,7 +198,7 @@ pictures: $(TOOLS)
 
 WRITE_SCHEMA = import json, msgspec; from raftcore.vocabulary.scenario import ScenarioFile; \
     print(json.dumps(msgspec.json.schema(ScenarioFile), indent=2))
-WRITE_NODE_SCHEMA = import json; from raftcore.nodes.protocol import json_schema; \
+WRITE_NODE_SCHEMA = import json; from raftcore.nodes.wire import json_schema; \
     print(json.dumps(json_schema(), indent=2))
 
 tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))

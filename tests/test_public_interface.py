@@ -2,6 +2,7 @@
 
 import json
 import re
+from collections import defaultdict
 from importlib import import_module
 from pathlib import Path
 
@@ -47,6 +48,15 @@ def test_a_deeper_import_would_be_noticed():
         "from raftcore.consensus.log import Log\nfrom raftcore import (\n    Cluster,\n    trace)"
     )
     assert private_imports(text) == ["raftcore.consensus.log.Log", "raftcore.trace"]
+
+
+def test_no_public_name_means_two_classes():
+    classes = defaultdict(set)
+    for module in map(import_module, PUBLIC):
+        for name in module.__all__:
+            if isinstance(value := getattr(module, name), type):
+                classes[name].add(value)
+    assert {name: found for name, found in classes.items() if len(found) > 1} == {}
 
 
 @pytest.mark.parametrize("package", PUBLIC)

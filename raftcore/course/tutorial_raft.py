@@ -3,10 +3,12 @@
 It has no snapshots. Each mistake is in a short method, so that a small subclass can correct it.
 """
 
+from collections.abc import Sequence
+from typing import Any
+
 from raftcore.nodes import (
     AppendEntries,
     AppendEntriesReply,
-    ClientCommand,
     Entry,
     Message,
     Node,
@@ -119,7 +121,7 @@ class Tutorial(Node):
 
     # ---- leaders
 
-    def on_command(self, command: ClientCommand) -> None:
+    def on_command(self, command: Any) -> None:
         self.write(len(self.log), [Entry(self.term, command)])
         self.count_copies()
         self.broadcast()
@@ -131,7 +133,7 @@ class Tutorial(Node):
 
     def replicate(self, peer: ServerId) -> None:
         first = self.next[peer]
-        entries = self.log[first : first + BATCH]
+        entries = tuple(self.log[first : first + BATCH])
         before = first - 1, self.log[first - 1].term
         self.sent[peer] = first - 1 + len(entries)
         request = AppendEntries(self.term, self.id, *before, entries, self.commit_index)
@@ -194,7 +196,7 @@ class Tutorial(Node):
     def has(self, index: Index, term: Term) -> bool:
         return index < len(self.log) and self.log[index].term == term
 
-    def write(self, index: Index, entries: list[Entry]) -> None:
+    def write(self, index: Index, entries: Sequence[Entry]) -> None:
         self.log[index:] = entries
         self.save_entries(index, entries)
 

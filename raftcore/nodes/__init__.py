@@ -8,29 +8,27 @@ docs/nodes.md specifies both.
 from raftcore.nodes.etcd import Etcd
 from raftcore.nodes.node import Node
 from raftcore.nodes.program import Program
-from raftcore.nodes.protocol import (
-    AppendEntries,
-    AppendEntriesReply,
-    ClientCommand,
-    Entry,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    Message,
-    PreVote,
-    PreVoteReply,
-    RequestVote,
-    RequestVoteReply,
-    Saved,
-    Snapshot,
-    State,
-)
+from raftcore.nodes.protocol import Message, Saved, State
 from raftcore.nodes.pysyncobj import PySyncObj
 from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+)
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.persistent_state import Snapshot
 
 __all__ = [
     "AppendEntries",
     "AppendEntriesReply",
-    "ClientCommand",
     "Entry",
     "Etcd",
     "InstallSnapshot",

@@ -28,6 +28,7 @@ from raftcore.nodes.translation import (
     entry_of_node,
     message_for_node,
     message_of_node,
+    sender_of,
 )
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import extension_messages as ext
@@ -108,7 +109,7 @@ class NodeAdapter:
             error.args = (f"{me.id}: {error}",)
             raise
         on_disk = (
-            protocol.Snapshot(me.log.base_index, me.log.base_term, me.snapshot.data)
+            Snapshot(me.log.base_index, me.log.base_term, data=me.snapshot.data)
             if me.snapshot
             else None
         )
@@ -164,7 +165,7 @@ class NodeAdapter:
     def _receive(self, message: lab.Rpc) -> None:
         if received := message_for_node(message):
             now_ms = self.state.own_ms(self.state.now_ms)
-            self._call(protocol.OnMessage(now_ms, *received), message)
+            self._call(protocol.OnMessage(now_ms, sender_of(received), received), message)
 
     def _fire_timer(self, forced: bool) -> None:
         me = self.state
@@ -191,7 +192,7 @@ class NodeAdapter:
     def _offer_snapshot(self, ready: SnapshotReady) -> None:
         me = self.state
         if me.snapshot_index < ready.index <= me.log.last_index:
-            snapshot = protocol.Snapshot(ready.index, me.log.term_at(ready.index), ready.data)
+            snapshot = Snapshot(ready.index, me.log.term_at(ready.index), data=ready.data)
             self._call(protocol.OnSnapshot(me.own_ms(me.now_ms), snapshot))
 
     def _note_vote(self, reply: lab.Rpc) -> None:
@@ -270,9 +271,9 @@ class NodeAdapter:
 
     def _send(self, target: ServerId, given: protocol.Message, request: lab.Rpc | None) -> None:
         me = self.state
-        if not isinstance(given, protocol.PreVote) and given.term < me.current_term:
+        if not isinstance(given, ext.PreVote) and given.term < me.current_term:
             request = None  # a late reply must not tell a deposed leader that it still leads
-        sender, message = message_of_node(given, request, me.configuration)
+        sender, message = sender_of(given), message_of_node(given, request, me.configuration)
         if sender != me.id or target == me.id or target not in me.configuration.voters:
             raise node_error(
                 f"{me.title} sent {type(given).__name__} to {target!r} in the name of {sender!r}; "

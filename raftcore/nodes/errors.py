@@ -3,6 +3,7 @@
 import msgspec
 
 from raftcore.nodes.protocol import Output
+from raftcore.nodes.wire import validated_copy
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import definition_place
 
@@ -11,8 +12,6 @@ INVALID_OUTPUT = "Invalid output"
 
 MAX_PRINTED = 20_000
 """The characters that are kept of what a node prints in one step."""
-
-_ENCODER, _DECODER = msgspec.msgpack.Encoder(), msgspec.msgpack.Decoder(Output)
 
 
 def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:
@@ -25,7 +24,7 @@ def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:
 def checked_output(kind: type, output: Output) -> Output:
     """A validated copy of the output of a Python node of this class. Raises RuleError."""
     try:
-        return _DECODER.decode(_ENCODER.encode(output))
+        return validated_copy(output)
     except (msgspec.MsgspecError, TypeError, ValueError, OverflowError, RecursionError) as error:
         problem = str(error).replace("`$.state", "`report()").replace("`$.", "`")
         raise node_error(

@@ -132,7 +132,7 @@ class Mirror(NodeState):
             self.hard_state = saved
             self.records.append(saved)
 
-    def save_entries(self, first_index: Index, saved: list[protocol.Entry]) -> None:
+    def save_entries(self, first_index: Index, saved: list[Entry]) -> None:
         """Replace the log from there on. Entries that it has already cause no event."""
         log = self.log
         if not log.base_index < first_index <= log.last_index + 1:
@@ -226,7 +226,7 @@ class Mirror(NodeState):
         raise node_error(f"{self.title} {problem}", WRONG_APPLY)
 
     def note_applied_before(
-        self, snapshot: protocol.Snapshot, applies: list[protocol.Apply]
+        self, snapshot: Snapshot, applies: list[protocol.Apply]
     ) -> list[protocol.Apply]:
         """Take over what it has applied before it saved this snapshot, and return the rest."""
         for done, it in enumerate(applies):

@@ -7,8 +7,6 @@ from typing import Any, ClassVar, assert_never, get_args
 
 from raftcore.nodes.protocol import (
     Apply,
-    ClientCommand,
-    Entry,
     Input,
     Message,
     NodeConfig,
@@ -24,11 +22,14 @@ from raftcore.nodes.protocol import (
     SaveTermAndVote,
     Send,
     SetTimer,
-    Snapshot,
     State,
 )
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.messages import (
+    Entry,
+)
+from raftcore.vocabulary.persistent_state import Snapshot
 
 _MESSAGES = frozenset(get_args(Message))
 
@@ -71,7 +72,7 @@ class Node(ABC):
     def on_timer(self, name: str) -> None:
         """Handle a timer that has run out. The action TimeOut lets "election" run out early."""
 
-    def on_command(self, command: ClientCommand) -> None:  # noqa: B027  elections come first
+    def on_command(self, command: Any) -> None:  # noqa: B027  elections come first
         """As the leader, append a client's command. The lab answers when it is applied."""
 
     def on_snapshot(self, snapshot: Snapshot) -> None:  # noqa: B027  snapshots are optional

@@ -23,6 +23,7 @@ import msgspec
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.nodes.errors import MAX_PRINTED, node_error
 from raftcore.nodes.protocol import Input, Output
+from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scalars import as_float
@@ -33,7 +34,6 @@ MAX_LINE_BYTES = 1 << 28
 COLLECT_EVERY = 64
 """After so many running processes, those of clusters that nobody refers to are ended."""
 
-_ENCODER, _DECODER = msgspec.json.Encoder(), msgspec.json.Decoder(Output)
 _NULL_LIST = re.compile(rb'("(?:save|send|apply|timers|entries)"\s*:\s*)null')  # as Go writes it
 _CHUNK_BYTES = 1 << 16
 
@@ -130,9 +130,9 @@ class ProgramProcess:
 
     def step(self, given: Input) -> Output:
         """Send one line and read the answer. Raises RuleError."""
-        line, _, rest = self.exchange(_ENCODER.encode(given) + b"\n").partition(b"\n")
+        line, _, rest = self.exchange(to_json(given) + b"\n").partition(b"\n")
         try:
-            output = _DECODER.decode(_NULL_LIST.sub(rb"\1[]", line))
+            output = output_from_json(_NULL_LIST.sub(rb"\1[]", line))
         except msgspec.ValidationError as error:
             problem = f"answered {_quoted(line)}, which is no valid output: {shortened(error)}"
         except UNREADABLE:
@@ -210,7 +210,7 @@ class ProgramProcess:
 
     def describe(self, value: Input | Output) -> str:
         """The value as a line of JSON."""
-        return _ENCODER.encode(value).decode()
+        return to_json(value).decode()
 
     def close(self) -> None:
         """End the process, and those that it has started."""

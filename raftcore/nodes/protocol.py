@@ -1,19 +1,32 @@
 """What the lab and a node say to each other: one input, then exactly one output.
 
-A Python node gets these values, and a program gets them as lines of JSON (docs/nodes.md). The
-messages are those of Figure 2 and Figure 13, with the names of the paper. They have fewer fields
-than those in a trace, which also serve the extensions of the built-in Raft.
+A Python node gets these values, and a program gets them as lines of JSON (docs/nodes.md). Messages,
+entries and snapshots have the same classes as in rules and traces, but a node uses only the fields
+in NODE_FIELDS.
 """
 
 from typing import Annotated, Protocol, TypeAlias
 
-import msgspec
 from msgspec import Meta, Struct
 
 from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import MAX_COUNT
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+)
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.scalars import LONGEST_MS
 
 Number: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT)]
@@ -31,28 +44,13 @@ class _Value(Struct, frozen=True, forbid_unknown_fields=True, gc=False):
 
 
 class ClientCommand(_Value, frozen=True, array_like=True):
-    """A client's command. A node stores it and passes it on unchanged, and never looks inside."""
+    """The command of a node's entry: the client's request, which a node passes on unchanged."""
 
     client_id: ClientId
     sequence_num: int
     session_id: int
     at_ms: float
     operation: Command | Configuration | None
-
-
-class Entry(_Value, frozen=True):
-    """A log entry (§5.3). Without a command it is a no-op (§8)."""
-
-    term: Number
-    command: ClientCommand | None = None
-
-
-class Snapshot(_Value, frozen=True):
-    """The store after the entry at last_included_index (§7). A node never looks into its data."""
-
-    last_included_index: Number
-    last_included_term: Number
-    data: bytes
 
 
 class Saved(_Value, frozen=True):
@@ -67,96 +65,6 @@ class Saved(_Value, frozen=True):
 # ---- messages
 
 
-class RequestVote(_Value, frozen=True, tag=True):
-    """A candidate requests a vote (§5.2)."""
-
-    term: Number
-    candidate_id: ServerId
-    last_log_index: Number
-    last_log_term: Number
-
-
-class RequestVoteReply(_Value, frozen=True, tag=True):
-    """The reply to RequestVote."""
-
-    term: Number
-    voter_id: ServerId
-    vote_granted: bool
-
-
-class AppendEntries(_Value, frozen=True, tag=True):
-    """A leader replicates entries; without entries it is a heartbeat (§5.3).
-
-    round: any number of the leader's choice. It comes back in the reply.
-    """
-
-    term: Number
-    leader_id: ServerId
-    prev_log_index: Number
-    prev_log_term: Number
-    entries: list[Entry]
-    leader_commit: Number
-    round: Number = 0
-
-
-class AppendEntriesReply(_Value, frozen=True, tag=True):
-    """The reply to AppendEntries.
-
-    match_index: on success, the follower's log equals the leader's up to there.
-    conflict_term, conflict_index: on refusal, optional hints for the leader (end of §5.3).
-    prev_log_index, round: those of the request. The lab sets them, if the reply is sent in the step
-    of the request and has its term.
-    """
-
-    term: Number
-    follower_id: ServerId
-    success: bool
-    match_index: Number = 0
-    conflict_term: Number = 0
-    conflict_index: Number = 0
-    prev_log_index: Number = 0
-    round: Number = 0
-
-
-class InstallSnapshot(_Value, frozen=True, tag=True):
-    """A leader sends its whole snapshot (§7, Figure 13)."""
-
-    term: Number
-    leader_id: ServerId
-    last_included_index: Number
-    last_included_term: Number
-    data: bytes
-
-
-class InstallSnapshotReply(_Value, frozen=True, tag=True):
-    """The reply to InstallSnapshot.
-
-    last_included_index: the follower has everything up to there; 0 if it refuses.
-    """
-
-    term: Number
-    follower_id: ServerId
-    last_included_index: Number
-
-
-class PreVote(_Value, frozen=True, tag=True):
-    """A server asks whether it would get a vote in an election for next_term (thesis 9.6)."""
-
-    next_term: Number
-    candidate_id: ServerId
-    last_log_index: Number
-    last_log_term: Number
-
-
-class PreVoteReply(_Value, frozen=True, tag=True):
-    """The reply to PreVote, with the voter's own term and the next_term of the request."""
-
-    term: Number
-    next_term: Number
-    voter_id: ServerId
-    vote_granted: bool
-
-
 Message: TypeAlias = (
     RequestVote
     | RequestVoteReply
@@ -167,6 +75,37 @@ Message: TypeAlias = (
     | PreVote
     | PreVoteReply
 )
+
+NODE_FIELDS: dict[type, list[str]] = {
+    Entry: ["term", "command"],
+    Snapshot: ["last_included_index", "last_included_term", "data"],
+    RequestVote: ["term", "candidate_id", "last_log_index", "last_log_term"],
+    RequestVoteReply: ["term", "voter_id", "vote_granted"],
+    AppendEntries: [
+        "term",
+        "leader_id",
+        "prev_log_index",
+        "prev_log_term",
+        "entries",
+        "leader_commit",
+        "round",
+    ],
+    AppendEntriesReply: [
+        "term",
+        "follower_id",
+        "success",
+        "match_index",
+        "prev_log_index",
+        "conflict_term",
+        "conflict_index",
+        "round",
+    ],
+    InstallSnapshot: ["term", "leader_id", "last_included_index", "last_included_term", "data"],
+    InstallSnapshotReply: ["term", "follower_id", "last_included_index"],
+    PreVote: ["next_term", "candidate_id", "last_log_index", "last_log_term"],
+    PreVoteReply: ["term", "next_term", "voter_id", "vote_granted"],
+}
+"""The fields that a node reads and sets. For a node, all others keep their defaults."""
 
 
 # ---- inputs
@@ -302,16 +241,6 @@ class Output(_Value, frozen=True):
     send: list[Send] = []
     apply: list[Apply] = []
     timers: list[SetTimer] = []
-
-
-def json_schema() -> dict[str, object]:
-    """The JSON Schema of a line: an input or an output."""
-    lines, definitions = msgspec.json.schema_components([Input, Output])
-    return {
-        "$schema": "https://json-schema.org/draft/2020-12/schema",
-        "anyOf": list(lines),
-        "$defs": definitions,
-    }
 
 
 class RunningNode(Protocol):

@@ -16,20 +16,15 @@ from typing import Any
 import msgspec
 
 from raftcore.nodes.node import Node
-from raftcore.nodes.protocol import (
-    ELECTION,
-    HEARTBEAT,
+from raftcore.nodes.protocol import ELECTION, HEARTBEAT, ClientCommand, Message, Saved, State
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, Role, ServerId, Term
+from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
-    ClientCommand,
     Entry,
-    Message,
     RequestVote,
     RequestVoteReply,
-    Saved,
-    State,
 )
-from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, Role, ServerId, Term
 
 _ROLES = FOLLOWER, CANDIDATE, LEADER
 """By the library's numbers."""
@@ -43,7 +38,7 @@ _DEADLINES = {
 _NO_OP = b"\x01"
 """The library replicates what follows this byte, and leaves it to the lab's store."""
 
-_DECODER = msgspec.msgpack.Decoder(ClientCommand)
+_DECODER: msgspec.msgpack.Decoder[Any] = msgspec.msgpack.Decoder(ClientCommand)
 
 
 @cache
@@ -129,7 +124,7 @@ class PySyncObj(Node):
             self._private[_DEADLINES[name]] = -inf
         self._tick()
 
-    def on_command(self, command: ClientCommand) -> None:
+    def on_command(self, command: Any) -> None:
         """Append the command. The library sends it with its next heartbeats."""
         self._lend_clock()
         self._raft._applyCommand(_record(0, Entry(0, command))[0], None)  # noqa: SLF001
@@ -210,7 +205,7 @@ class PySyncObj(Node):
             case {"type": "append_entries", "entries": records, "prevLogIdx": index}:
                 # None if nextIndex is beyond its log; no entry has the term 0 that stands for it
                 at, term = (index - 1, sent["prevLogTerm"]) if index else (len(self._journal), 0)
-                entries = list(map(_entry, records))
+                entries = tuple(map(_entry, records))
                 return AppendEntries(
                     sent["term"], self.id, at, term, entries, sent["commit_index"] - 1
                 )

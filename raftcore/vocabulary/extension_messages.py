@@ -48,10 +48,10 @@ class InstallSnapshot(Struct, frozen=True, gc=False, array_like=True, tag=True):
     leader_id: ServerId
     last_included_index: Index
     last_included_term: Term
-    configuration: Configuration
-    offset: int
-    data: bytes
-    done: bool
+    configuration: Configuration = Configuration()
+    offset: int = 0
+    data: bytes = b""
+    done: bool = True
     round: int = 0
 
 
@@ -67,8 +67,8 @@ class InstallSnapshotReply(Struct, frozen=True, gc=False, array_like=True, tag=T
     term: Term
     follower_id: ServerId
     last_included_index: Index
-    offset: int
-    installed: bool
+    offset: int = 0
+    installed: bool = False
     round: int = 0
     reason: Reason | None = None
 

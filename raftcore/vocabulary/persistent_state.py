@@ -70,8 +70,8 @@ class Snapshot(Struct, frozen=True, array_like=True):
 
     last_included_index: Index
     last_included_term: Term
-    configuration: Configuration
-    data: bytes
+    configuration: Configuration = Configuration()
+    data: bytes = b""
 
 
 @final

@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from helpers.plain_raft import PlainRaft
-from raftcore.nodes import AppendEntries, AppendEntriesReply, ClientCommand, Entry, Saved, State
+from raftcore.nodes import AppendEntries, AppendEntriesReply, Entry, Saved, State
 
 
 class NoOpRaft(PlainRaft):
@@ -41,7 +41,7 @@ class BatchingRaft(PlainRaft):
             self.stop_timer(due)
             super().on_timer(due)
 
-    def on_command(self, command: ClientCommand | None) -> None:
+    def on_command(self, command: object) -> None:
         self.replace_from(self.last_index + 1, [Entry(self.current_term, command)])
         self.advance_commit_index()
         due_ms = min(self.deadlines_ms["heartbeat"], self.now_ms + self.TICK_MS)

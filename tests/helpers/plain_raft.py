@@ -3,7 +3,6 @@
 from raftcore.nodes import (
     AppendEntries,
     AppendEntriesReply,
-    ClientCommand,
     Entry,
     InstallSnapshot,
     InstallSnapshotReply,
@@ -17,7 +16,7 @@ from raftcore.nodes import (
     State,
 )
 
-NO_SNAPSHOT = Snapshot(0, 0, b"")
+NO_SNAPSHOT = Snapshot(0, 0)
 
 
 class PlainRaft(Node):
@@ -153,7 +152,7 @@ class PlainRaft(Node):
         self.stop_timer("election")
         self.broadcast()
 
-    def on_command(self, command: ClientCommand | None) -> None:
+    def on_command(self, command: object) -> None:
         self.replace_from(self.last_index + 1, [Entry(self.current_term, command)])
         self.advance_commit_index()
         self.broadcast()
@@ -167,7 +166,7 @@ class PlainRaft(Node):
         term, before = self.current_term, self.next_index[peer] - 1
         if before < self.base:
             last_term, data = self.snapshot.last_included_term, self.snapshot.data
-            self.send(peer, InstallSnapshot(term, self.id, self.base, last_term, data))
+            self.send(peer, InstallSnapshot(term, self.id, self.base, last_term, data=data))
             return
         entries, commit = self.log[before - self.base :], self.commit_index
         self.send(peer, AppendEntries(term, self.id, before, self.term_at(before), entries, commit))
@@ -230,6 +229,6 @@ class PlainRaft(Node):
         self.follow(request.leader_id)
         index = request.last_included_index
         if index > self.commit_index:
-            self.on_snapshot(Snapshot(index, request.last_included_term, request.data))
+            self.on_snapshot(Snapshot(index, request.last_included_term, data=request.data))
             self.commit_index = self.last_applied = index
         return InstallSnapshotReply(self.current_term, self.id, index)

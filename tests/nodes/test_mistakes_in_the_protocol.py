@@ -7,11 +7,11 @@ import pytest
 from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
-import raftcore
 from raftcore import Cluster, Config, IncompleteStepError, Rulebook, RuleError
 from raftcore.fuzz import hunt
-from raftcore.nodes import Entry, Node, RequestVote, Snapshot
+from raftcore.nodes import Entry, InstallSnapshot, Node, RequestVote, Snapshot
 from raftcore.vocabulary.events import Printed
+from raftcore.vocabulary.extension_messages import TimeoutNow
 
 
 def as_leader(mistake):
@@ -58,7 +58,18 @@ def applies_another(node):
         (as_leader(applies_another), "that its saved log does not have there"),
         (as_leader(lambda it: it.set_timer("x", -1)), r">= 0.0 - at `timers\[0\].after_ms"),
         (as_leader(lambda it: it.save_term_and_vote(1, "S9")), "gave voted_for as 'S9'"),
-        (as_leader(lambda it: it.save_snapshot(Snapshot(1, 1, b"x"), [])), "no store has made"),
+        (
+            as_leader(lambda it: it.save_snapshot(Snapshot(1, 1, data=b"x"), [])),
+            "no store has made",
+        ),
+        (
+            as_leader(lambda it: it.save_snapshot(Snapshot(1, 1, b"x"), [])),
+            "Snapshot.configuration",
+        ),
+        (
+            as_leader(lambda it: it.send("S1", InstallSnapshot(1, it.id, 1, 1, done=False))),
+            r"InstallSnapshot.done .* data",
+        ),
         (as_leader(lambda it: it.send(it.id, RequestVote(1, it.id, 0, 0))), "one of its peers"),
         (as_leader(lambda it: it.send("S1", RequestVote(1, "S3", 0, 0))), "in the name of 'S3'"),
         (
@@ -66,7 +77,7 @@ def applies_another(node):
             ">= 0 .*last_log_index",
         ),
         (
-            as_leader(lambda it: it.send("S1", raftcore.RequestVote(1, it.id, 0, 0))),
+            as_leader(lambda it: it.send("S1", TimeoutNow(1, it.id))),
             "is not a message of raftcore.nodes",
         ),
         (reporting(role="boss"), r"Invalid enum value 'boss' - at `report\(\).role`"),

@@ -219,7 +219,7 @@ class Figure13(PlainRaft):
     def answer_install_snapshot(self, request):
         index = request.last_included_index
         if request.term == self.current_term and self.base < index <= self.commit_index:
-            self.on_snapshot(Snapshot(index, request.last_included_term, request.data))
+            self.on_snapshot(Snapshot(index, request.last_included_term, data=request.data))
             return InstallSnapshotReply(self.current_term, self.id, index)
         return super().answer_install_snapshot(request)
 

@@ -17,7 +17,8 @@ from helpers.plain_raft import PlainRaft
 from raftcore import Cluster, ConfigError, RuleError
 from raftcore.nodes import Program
 from raftcore.nodes.node import step_node
-from raftcore.nodes.protocol import ELECTION, Input, Output, json_schema
+from raftcore.nodes.protocol import ELECTION, Output
+from raftcore.nodes.wire import input_from_json, json_schema, output_from_json, validated_copy
 from raftcore.vocabulary.errors import UnknownRulesError
 from raftcore.vocabulary.events import NodeStarted, Printed
 
@@ -173,8 +174,8 @@ def test_the_exchange_in_the_guide_is_that_of_a_correct_node_and_fits_the_schema
     for given, answer in exchanges:
         for line in (given, answer):
             jsonschema.validate(json.loads(line), json_schema())
-        output = step_node(node, msgspec.json.decode(given, type=Input))
-        assert comparable(output) == comparable(msgspec.json.decode(answer, type=Output))
+        output = validated_copy(step_node(node, input_from_json(given)))
+        assert comparable(output) == comparable(output_from_json(answer))
 
 
 def test_the_python_node_in_the_guide_runs():

@@ -16,10 +16,11 @@ from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import shortened
 
 NODE_MODULES = (
-    *("nodes/node", "nodes/protocol", "nodes/errors", "custom_rules/errors"),
+    *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "custom_rules/errors"),
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
     *("vocabulary/keywords", "vocabulary/link_state", "vocabulary/membership"),
     *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/source_lines"),
+    *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
     "course/submissions/project_runner",
 )
 """All that a Python server gets of the lab."""

@@ -18,7 +18,7 @@ import msgspec
 from raftcore.custom_rules.errors import error_at, raised_error, rule_wrapper, running_place
 from raftcore.nodes.errors import checked_output
 from raftcore.nodes.node import Node, step_node
-from raftcore.nodes.protocol import Input
+from raftcore.nodes.wire import input_from_json, to_json
 from raftcore.vocabulary.errors import RuleError
 
 STEP_S = 10.0
@@ -61,14 +61,14 @@ class Runner:
         self.title = kind.__name__
         if greets:
             self._answer(Loaded(self.title, bool(kind.has_pre_vote)))
-        node, decoder = None, msgspec.json.Decoder(Input)
+        node = None
         for line in self._inputs:
             signal.setitimer(signal.ITIMER_PROF, STEP_S)
             node = kind() if node is None else node
-            self._answer(checked_output(kind, step_node(node, decoder.decode(line))))
+            self._answer(checked_output(kind, step_node(node, input_from_json(line))))
 
     def _answer(self, value: object) -> None:
-        self._answers.write(msgspec.json.encode(value) + b"\n")
+        self._answers.write(to_json(value) + b"\n")
         self._answers.flush()
 
     def _stop_loop(self, _signal: int, innermost: FrameType | None) -> None:

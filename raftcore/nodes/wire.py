@@ -1,0 +1,133 @@
+"""Inputs and outputs by field name: the lines of a program, and the check of a Python node.
+
+Messages, entries and snapshots are encoded as arrays everywhere else. So each class that is or
+contains one gets a layout here: a class with the fields that a node knows, which msgspec encodes as
+an object and validates. Layouts never leave this module.
+"""
+
+from functools import cache, reduce
+from operator import or_
+from types import UnionType
+from typing import Any, NamedTuple, get_args, get_origin
+
+import msgspec
+from msgspec import Struct
+from msgspec.structs import asdict, fields
+
+from raftcore.nodes.protocol import NODE_FIELDS, ClientCommand, Input, Number, Output
+from raftcore.vocabulary.messages import Entry
+
+
+class _Conversion(NamedTuple):
+    """How to copy a value into its layout, or back.
+
+    nested: the fields that need a conversion too. unused: the defaults of those that are left out.
+    """
+
+    target: type[Struct]
+    nested: list[str]
+    unused: dict[str, object]
+
+
+_TO_LAYOUT: dict[type, _Conversion] = {}
+_FROM_LAYOUT: dict[type, _Conversion] = {}
+
+
+@cache
+def _layout(kind: Any) -> Any:
+    """The type with a layout in place of each class that needs one."""
+    origin = get_origin(kind)
+    if origin is UnionType:
+        return reduce(or_, map(_layout, get_args(kind)))
+    if origin in (list, tuple):
+        return origin[tuple(map(_layout, get_args(kind)))]
+    if not (isinstance(kind, type) and issubclass(kind, Struct)):
+        return kind
+    declared = {field.name: field for field in fields(kind)}
+    nested = [name for name, field in declared.items() if _layout(field.type) != field.type]
+    if kind not in NODE_FIELDS and not nested:
+        return kind
+    names = NODE_FIELDS.get(kind, [*declared])
+    layout = msgspec.defstruct(
+        kind.__name__,
+        [_layout_field(kind, declared[name]) for name in names],
+        # the docstring of a shared class also describes fields that a node does not have
+        namespace={"__doc__": None if kind in NODE_FIELDS else kind.__doc__},
+        tag=kind.__struct_config__.tag,
+        forbid_unknown_fields=True,
+        gc=False,
+    )
+    unused = {name: field.default for name, field in declared.items() if name not in names}
+    _TO_LAYOUT[kind] = _Conversion(layout, nested, unused)
+    _FROM_LAYOUT[layout] = _Conversion(kind, nested, {})
+    return layout
+
+
+def _layout_field(kind: type, field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
+    if kind is Entry and field.name == "command":
+        return field.name, ClientCommand | None, None
+    field_type = Number if kind in NODE_FIELDS and field.type is int else _layout(field.type)
+    if field.name == "data":  # it has a default only because it follows fields that have one
+        return field.name, field_type, msgspec.NODEFAULT
+    default = [] if field.default_factory is list else field.default
+    return field.name, field_type, default
+
+
+def _converted(value: Any, conversions: dict[type, _Conversion]) -> Any:
+    if conversion := conversions.get(type(value)):
+        target, nested, unused = conversion
+        values = asdict(value)
+        for name, default in unused.items():
+            if values.pop(name) != default:
+                raise ValueError(
+                    f"{target.__name__}.{name} is only for the built-in Raft; leave it out, and "
+                    "pass the fields after it by name. A node uses only "
+                    f"{', '.join(target.__struct_fields__)}"
+                )
+        for name in nested:
+            if values[name]:
+                values[name] = _converted(values[name], conversions)
+        return target(**values)
+    if isinstance(value, (list, tuple)):
+        items = [_converted(item, conversions) for item in value]
+        return items if isinstance(value, list) else tuple(items)
+    return value
+
+
+_JSON_INPUT = msgspec.json.Decoder(_layout(Input))
+_JSON_OUTPUT = msgspec.json.Decoder(_layout(Output))
+_PACKED_OUTPUT = msgspec.msgpack.Decoder(_layout(Output))
+
+
+def to_json(value: object) -> bytes:
+    """The value as JSON, without a newline."""
+    return msgspec.json.encode(_converted(value, _TO_LAYOUT))
+
+
+def input_from_json(line: bytes | str) -> Input:
+    """Raises msgspec's errors."""
+    given: Input = _converted(_JSON_INPUT.decode(line), _FROM_LAYOUT)
+    return given
+
+
+def output_from_json(line: bytes | str) -> Output:
+    """Raises msgspec's errors."""
+    output: Output = _converted(_JSON_OUTPUT.decode(line), _FROM_LAYOUT)
+    return output
+
+
+def validated_copy(output: Output) -> Output:
+    """Check a Python node's output like a program's. Raises ValueError and msgspec's errors."""
+    packed = msgspec.msgpack.encode(_converted(output, _TO_LAYOUT))
+    copy: Output = _converted(_PACKED_OUTPUT.decode(packed), _FROM_LAYOUT)
+    return copy
+
+
+def json_schema() -> dict[str, object]:
+    """The JSON Schema of a line: an input or an output."""
+    lines, definitions = msgspec.json.schema_components([_layout(Input), _layout(Output)])
+    return {
+        "$schema": "https://json-schema.org/draft/2020-12/schema",
+        "anyOf": list(lines),
+        "$defs": definitions,
+    }

@@ -118,7 +118,7 @@ class Timeline(View):
         elif frame.lab.playing and frame.number < self._next_number:
             return
         self._window.follow(frame.end_ms)
-        violations = tuple(it.violation for it in frame.check_report.visible_violations)
+        violations = tuple(broken.violation for broken in frame.check_report.visible_violations)
         if self._drawn != (drawn := (self._window, self._window.series.changes, violations)):
             self._drawn, self._next_number = drawn, frame.number + FRAMES_PER_DRAWING
             self._shapes = draw(self._window.series, violations)

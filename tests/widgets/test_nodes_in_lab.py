@@ -251,7 +251,7 @@ def test_the_lab_and_the_page_show_the_error_that_has_ended_a_run():
     cluster = eventful(HasTypo)
     with Lab(cluster, playing=False) as lab:
         assert "HasTypo raised ValueError: <typo>" in lab.notice
-    assert re.search("An error ends the run.*ValueError: &lt;typo&gt;", page_html(cluster))
+    assert re.search("An error .*ValueError: &lt;typo&gt;", page_html(cluster))
     assert "An error ends the run" not in page_html(Cluster(size=3, node=HasTypo))
 
 

@@ -26,15 +26,17 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
     """The lines and the faults between two moments, in simulated milliseconds."""
     return {
         "span_ms": SPAN_MS,
-        "lines": [server_line(name, it, begin_ms, end_ms) for name, it in series.servers.items()],
+        "lines": [
+            server_line(name, server, begin_ms, end_ms) for name, server in series.servers.items()
+        ],
         "faults": sorted(
             (
-                it
-                for it in faults(series)
-                if it["begin_ms"] <= end_ms
-                and begin_ms <= (inf if it["end_ms"] is None else it["end_ms"])
+                fault
+                for fault in faults(series)
+                if fault["begin_ms"] <= end_ms
+                and begin_ms <= (inf if fault["end_ms"] is None else fault["end_ms"])
             ),
-            key=lambda it: it["begin_ms"],
+            key=lambda fault: fault["begin_ms"],
         ),
     }
 
@@ -62,7 +64,7 @@ def server_line(
 def shorter_labels(label: str) -> list[str]:
     """What can stand for the label of faults of the network, of clocks and of disks.
 
-    >>> [shorter_labels(it) for it in ("S1 isolated", "S1 → S2 cut", "S1 clock 2×")]
+    >>> [shorter_labels(label) for label in ("S1 isolated", "S1 → S2 cut", "S1 clock 2×")]
     [['✂S1', '✂'], ['✂'], ['!']]
     """
     if label.startswith("partition"):

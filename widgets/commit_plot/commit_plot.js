@@ -135,7 +135,10 @@ class CommitPlot {
       (fault) => fault.begin_ms <= end && (fault.end_ms ?? end) >= this.time.begin,
     );
     const labels = placeFaultLabels(
-      faults.map((it) => ({ x: this.x(it.begin_ms), wordings: [it.label, ...it.shorter] })),
+      faults.map((fault) => ({
+        x: this.x(fault.begin_ms),
+        wordings: [fault.label, ...fault.shorter],
+      })),
       this.time.width + LABELS_PX,
     );
     reconcile(

@@ -75,10 +75,10 @@ class StaticPlot:
     def _faults(self) -> Iterator[str]:
         """The labels are placed as by placeFaultLabels in plot_geometry.js."""
         shown = [
-            (self._x(it["begin_ms"]), self._x(end_ms), it)
-            for it in self._lines["faults"]
-            for end_ms in [self._end_ms if it["end_ms"] is None else it["end_ms"]]
-            if it["begin_ms"] <= self._view.at_ms and end_ms >= self._begin_ms
+            (self._x(band["begin_ms"]), self._x(end_ms), band)
+            for band in self._lines["faults"]
+            for end_ms in [self._end_ms if band["end_ms"] is None else band["end_ms"]]
+            if band["begin_ms"] <= self._view.at_ms and end_ms >= self._begin_ms
         ]
         free = [0.0] * FAULT_ROWS
         for left, right, fault in shown:
@@ -88,7 +88,9 @@ class StaticPlot:
                 continue
             room = next((x for x, _, _ in shown if x >= left + SYMBOL_PX), WIDTH) - left
             *longer, symbol = fault["label"], *fault["shorter"]
-            words = next((it for it in longer if LETTER_PX * len(it) <= room), symbol)
+            words = next(
+                (wording for wording in longer if LETTER_PX * len(wording) <= room), symbol
+            )
             free[row] = left + max(SYMBOL_PX, LETTER_PX * len(words))
             yield text(left + 1, TOP - 4 + row * LABEL_PX, words, size=11, fill=BAD, anchor="start")
 

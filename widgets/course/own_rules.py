@@ -71,7 +71,9 @@ def _other_run(run: Cluster, rules: Rules) -> Cluster | None:
 
     None if they soon do so in this run, or in no random one.
     """
-    exercise = next((it for it in EXERCISES.values() if it.rule in rules.custom), None)
+    exercise = next(
+        (candidate for candidate in EXERCISES.values() if candidate.rule in rules.custom), None
+    )
     return (
         None if exercise is None or _differs_soon(run) else run_before_difference(exercise, rules)
     )
@@ -107,9 +109,9 @@ def _open_lab() -> Lab:
     Without one, dock the latest whose pane was closed, or else a new one.
     """
     labs = [
-        it
-        for it in reversed(cell_outputs.all_outputs())
-        if isinstance(it, Lab) and not it.is_closed and isinstance(it.run, Cluster)
+        output
+        for output in reversed(cell_outputs.all_outputs())
+        if isinstance(output, Lab) and not output.is_closed and isinstance(output.run, Cluster)
     ]
     if not labs:
         return Lab(Cluster(config=FIGURE_2), playing=False).dock()

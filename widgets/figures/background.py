@@ -53,8 +53,10 @@ def fault_bars(faults: tuple[Fault, ...], window: Span, names: Span, foot: float
     """A pale band for each fault, and its name. On the y axis, the names lie between the two values
     of `names`, and the bands reach from the first of them to `foot`.
     """
-    begins = [max(it.begin_ms, window[0]) for it in faults]
-    lengths = [min(it.end_ms, window[1]) - begin for it, begin in zip(faults, begins, strict=True)]
+    begins = [max(fault.begin_ms, window[0]) for fault in faults]
+    lengths = [
+        min(fault.end_ms, window[1]) - begin for fault, begin in zip(faults, begins, strict=True)
+    ]
 
     def bars(name: str, top: float, bottom: float) -> go.Bar:
         y, width = [(top + bottom) / 2] * len(faults), abs(top - bottom)
@@ -69,10 +71,11 @@ def fault_bars(faults: tuple[Fault, ...], window: Span, names: Span, foot: float
         bars("fault labels", *names).update(
             BAR_LABEL,
             marker={"color": CLEAR, "line_width": 0},
-            text=[plain(it.label) for it in faults],
+            text=[plain(fault.label) for fault in faults],
             textfont={"color": RED},
             hovertext=[
-                f"{plain(it.label)}<br>{span_text(it.begin_ms, it.end_ms)}" for it in faults
+                f"{plain(fault.label)}<br>{span_text(fault.begin_ms, fault.end_ms)}"
+                for fault in faults
             ],
         ),
     ]

@@ -66,10 +66,10 @@ class CommitIndexes(Lines):
         lines = {name: _corners(line) for name, line in sampled.items()}
         from_ms, to_ms = (zoom[0], min(zoom[1], now_ms)) if zoom else (0.0, now_ms)
         values = [
-            it
+            index
             for line in sampled.values()
-            for at_ms, it in line
-            if from_ms <= at_ms <= to_ms and not isnan(it)
+            for at_ms, index in line
+            if from_ms <= at_ms <= to_ms and not isnan(index)
         ]
         low = min(values, default=0)
         high = max([low + 4, *values])
@@ -124,10 +124,14 @@ class CommitIndexes(Lines):
     ) -> list[Sequence[LeadershipPeriod | Fault]]:
         """The lanes from top to bottom. A band without a label stands for all that is left out."""
         series = self._series(frame)
-        leaders = [it for it in leadership_periods(series) if _overlaps(it, from_ms, to_ms)]
-        faults = [it for it in _faults(series) if _overlaps(it, from_ms, to_ms)]
+        leaders = [
+            leadership
+            for leadership in leadership_periods(series)
+            if _overlaps(leadership, from_ms, to_ms)
+        ]
+        faults = [fault for fault in _faults(series) if _overlaps(fault, from_ms, to_ms)]
         left_out: list[LeadershipPeriod | Fault] = [*leaders[:-MOST_BANDS], *faults[:-MOST_BANDS]]
-        since_ms = max([series.since_ms, *(it.begin_ms for it in left_out)])
+        since_ms = max([series.since_ms, *(band.begin_ms for band in left_out)])
         return [
             *(in_lanes(_latest(leaders, since_ms)) or [()]),
             *in_lanes(_latest(faults, since_ms)),
@@ -145,7 +149,9 @@ def _latest(bands: list[Period], since_ms: float) -> list[Period]:
 
 def _faults(series: TimelineSeries) -> list[Fault]:
     """All faults in the order in which they began, each after its symbol."""
-    faults = [Fault(it.begin_ms, it.end_ms, f"⚠\ufe0e {it.label}") for it in series.faults.bands]
+    faults = [
+        Fault(band.begin_ms, band.end_ms, f"⚠\ufe0e {band.label}") for band in series.faults.bands
+    ]
     stopped: dict[tuple[float, float, Condition], list[str]] = {}
     for name, server in series.servers.items():
         for condition, group in groupby(server.bands, key=lambda band: band.condition):
@@ -182,7 +188,7 @@ def _band_traces(
         elif band.label:
             fill, ink = pale(RED, 0.22), GREY
             symbol, word, *rest = plain(band.label).split(" ", 2)
-            parts = [symbol, *(f" {it}" for it in (word, *rest))]
+            parts = [symbol, *(f" {later_word}" for later_word in (word, *rest))]
         else:
             fill, ink, parts = SHADE, GREY, ["…", " earlier leaders and faults are not shown"]
         until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
@@ -217,18 +223,18 @@ def restart_rings(lines: dict[str, Line]) -> Trace:
     marks = [
         (at_ms, value, f"{name} has restarted")
         for name, line in lines.items()
-        for (_, before), (at_ms, value) in pairwise(dropwhile(lambda it: isnan(it[1]), line))
+        for (_, before), (at_ms, value) in pairwise(dropwhile(lambda point: isnan(point[1]), line))
         if isnan(before) and not isnan(value)
     ]
     marker = {"symbol": "circle-open", "size": 7, "color": GREY, "line": {"width": 1.5}}
     style = {"type": "scatter", "mode": "markers", "marker": marker, "hoverinfo": "text"}
     paths = enumerate(("x", "y", "hovertext"))
-    data = {path: [it[place] for it in marks] for place, path in paths}
+    data = {path: [mark[place] for mark in marks] for place, path in paths}
     return Trace("restarts", {**style, "cliponaxis": False}, data)
 
 
 def _ticks(low: float, high: float) -> list[int]:
     """Up to five round numbers. Plotly's own would go on into the lanes."""
     power = 10 ** int(log10((high - low) / 4))
-    step = next(power * it for it in (1, 2, 5, 10) if 4 * power * it >= high - low)
+    step = next(power * factor for factor in (1, 2, 5, 10) if 4 * power * factor >= high - low)
     return list(range(ceil(low / step) * step, int(high) + 1, step))

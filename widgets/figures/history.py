@@ -119,13 +119,21 @@ class _HistoryPlot:
     ) -> None:
         self._result, self._background = result, background
         self._operations = shown = _part(operations, result)
-        last = max((at for it in shown for at in (it.began, it.ended) if isfinite(at)), default=0.0)
+        last = max(
+            (
+                at
+                for operation in shown
+                for at in (operation.began, operation.ended)
+                if isfinite(at)
+            ),
+            default=0.0,
+        )
         self._end = (
             (background.end_ms or last + 1) if shown[-1:] == operations[-1:] else self._at(last)
         )
         self._begin = self._at(shown[0].began) if shown else 0.0
         self._lanes = len(background.lanes)
-        clients = dict.fromkeys(it.client for it in shown)
+        clients = dict.fromkeys(operation.client for operation in shown)
         self._row_of = {client: self._lanes + row for row, client in enumerate(clients)}
         self._rows = self._lanes + len(clients)
         self._top = -FAULT_NAMES if background.faults else 0.0
@@ -170,17 +178,17 @@ class _HistoryPlot:
 
     def _contradiction(self) -> list[dict[str, Any]]:
         """The contradicting operation in words, beside its bar, which may be too short for them."""
-        it = self._result.cannot_follow
-        if it is None:
+        operation = self._result.cannot_follow
+        if operation is None:
             return []
-        begin, end = self._at(it.began), self._at(it.ended)
+        begin, end = self._at(operation.began), self._at(operation.ended)
         is_late = begin + end > self._begin + self._end
         place = {"x": begin, "xanchor": "right"} if is_late else {"x": end, "xanchor": "left"}
         return [
             {
                 **place,
-                "y": self._middle(it),
-                "text": _words(it),
+                "y": self._middle(operation),
+                "text": _words(operation),
                 "font": {"size": 11, "color": RED},
                 "showarrow": False,
             }
@@ -225,17 +233,19 @@ class _HistoryPlot:
 
     def _operation_bars(self) -> list[Any]:
         shown = self._operations
-        colours = [RED if it == self._result.cannot_follow else SLATE for it in shown]
+        colours = [RED if operation == self._result.cannot_follow else SLATE for operation in shown]
         hollow = [
-            colour != RED and (isinstance(it.command, Get) or it.ok is False)
-            for it, colour in zip(shown, colours, strict=True)
+            colour != RED and (isinstance(operation.command, Get) or operation.ok is False)
+            for operation, colour in zip(shown, colours, strict=True)
         ]
         texts = {
             "text": [
-                "" if it.ok is None or it == self._result.cannot_follow else _words(it)
-                for it in shown
+                ""
+                if operation.ok is None or operation == self._result.cannot_follow
+                else _words(operation)
+                for operation in shown
             ],
-            "hovertext": [self._hover(it) for it in shown],
+            "hovertext": [self._hover(operation) for operation in shown],
             "insidetextfont": {"size": 11, "color": [GREY if empty else PAPER for empty in hollow]},
         }
         marker = {
@@ -243,11 +253,13 @@ class _HistoryPlot:
                 CLEAR if empty else colour for empty, colour in zip(hollow, colours, strict=True)
             ],
             "line": {"color": colours, "width": 1.5},
-            "opacity": [1.0 if self._counts(it) else PALE for it in shown],
+            "opacity": [1.0 if self._counts(operation) else PALE for operation in shown],
         }
-        place = self._spans((self._at(it.began), self._at(it.ended)) for it in shown)
-        width = [OPEN_BAR if it.ok is None else BAR for it in shown]
-        y = [self._middle(it) for it in shown]
+        place = self._spans(
+            (self._at(operation.began), self._at(operation.ended)) for operation in shown
+        )
+        width = [OPEN_BAR if operation.ok is None else BAR for operation in shown]
+        y = [self._middle(operation) for operation in shown]
         return [
             go.Bar(
                 name="operations",
@@ -264,10 +276,17 @@ class _HistoryPlot:
         """The linearization points, and a line through them."""
         shown = set(self._operations)
         order = [
-            (place, it) for place, it in enumerate(self._result.longest_prefix, 1) if it in shown
+            (place, operation)
+            for place, operation in enumerate(self._result.longest_prefix, 1)
+            if operation in shown
         ]
-        x = moments([(self._at(it.began), self._at(it.ended)) for _, it in order])
-        y = [self._middle(it) + (DISC if it.ok is not None else 0) for _, it in order]
+        x = moments(
+            [(self._at(operation.began), self._at(operation.ended)) for _, operation in order]
+        )
+        y = [
+            self._middle(operation) + (DISC if operation.ok is not None else 0)
+            for _, operation in order
+        ]
         numbered = len(order) <= NUMBERED
         look = {
             "size": 13 if numbered else 6,
@@ -277,7 +296,7 @@ class _HistoryPlot:
         texts = {
             "text": [str(place) for place, _ in order],
             "textfont": {"size": 9, "color": INK},
-            "hovertext": [f"{place}. {self._hover(it)}" for place, it in order],
+            "hovertext": [f"{place}. {self._hover(operation)}" for place, operation in order],
         }
         mode = "markers+text" if numbered else "markers"
         return [

@@ -78,9 +78,15 @@ class Stores(Panel):
         if any(box.fill != SHADE for box in shown):
             remarks.append(f"orange: differs from {ahead.id}")
         shown += [
-            Box(row, -0.49, width - 0.51, "empty" if it.alive else "no store while crashed", it.id)
-            for row, it in enumerate(view.servers.values())
-            if not (it.alive and keys)
+            Box(
+                row,
+                -0.49,
+                width - 0.51,
+                "empty" if server.alive else "no store while crashed",
+                server.id,
+            )
+            for row, server in enumerate(view.servers.values())
+            if not (server.alive and keys)
         ]
         return Drawing(
             title=f"<b>kvStore</b>   {'; '.join(remarks)}",

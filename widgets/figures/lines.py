@@ -53,7 +53,7 @@ class Lines(Panel):
 
     def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
         lines, servers = self._sample(frame, zoom), frame.view.servers
-        values = [0.0, *(it for line in lines.values() for _, it in line if not isnan(it))]
+        values = [0.0, *(value for line in lines.values() for _, value in line if not isnan(value))]
         height_px = max(HEIGHT_PX, LABEL_PX * len(lines))
         distance = (max(values) - min(values) or 2) * LABEL_PX / height_px
         names = ", ".join(lines)
@@ -77,7 +77,7 @@ class Lines(Panel):
         )
 
     def table(self, _view: ClusterView) -> pd.DataFrame:
-        columns = {name: [it for _, it in line] for name, line in self._lines().items()}
+        columns = {name: [value for _, value in line] for name, line in self._lines().items()}
         return pd.DataFrame({"at_ms": [sample.at_ms for sample in self._samples]} | columns)
 
     def forget(self) -> None:
@@ -131,9 +131,11 @@ def end_labels(lines: dict[str, Line], servers: Container[str], distance: float)
     }
     data: Props = {"x": [], "y": [], "text": []}
     floor = inf
-    for (at_ms, value, _), names in sorted(groups.items(), key=lambda it: -it[0][1]):
+    for (at_ms, value, _), names in sorted(groups.items(), key=lambda item: -item[0][1]):
         rows = [
-            "".join(f"\N{NO-BREAK SPACE}{painted[it]}" for it in names[at : at + SERVERS_IN_ROW])
+            "".join(
+                f"\N{NO-BREAK SPACE}{painted[server]}" for server in names[at : at + SERVERS_IN_ROW]
+            )
             for at in range(0, len(names), SERVERS_IN_ROW)
         ]
         y = value - 0.6 * distance  # of a line that has ended earlier, and others may go on

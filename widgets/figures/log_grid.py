@@ -99,12 +99,12 @@ class Logs(Panel):
         commands = [
             Box(
                 row + 0.2,
-                it.index - 0.56,
-                it.index + 0.56,
-                plain(clip(it.command, 16)),
+                cell.index - 0.56,
+                cell.index + 0.56,
+                plain(clip(cell.command, 16)),
                 ink=box.ink,
             )
-            for (row, it), box in zip(cells, entries, strict=True)
+            for (row, cell), box in zip(cells, entries, strict=True)
         ]
         notes = [box for row, server in enumerate(servers) for box in _notes(row, server, columns)]
         ticks = columns[:: 1 if columns.stop <= 1_000 else 3]

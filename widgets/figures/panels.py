@@ -134,7 +134,7 @@ class PanelFigure:
             number = self._numbers[place]
             layout[f"annotations[{place}].text"] = drawing.title
             for axis, props in (("xaxis", drawing.xaxis), ("yaxis", drawing.yaxis)):
-                layout |= {f"{axis}{number}.{path}": it for path, it in props.items()}
+                layout |= {f"{axis}{number}.{path}": value for path, value in props.items()}
             for trace in drawing.traces:
                 traces[f"{OWN} {panel.name} {trace.name}"] = number, trace
         self.figure.plotly_relayout(self._changes("layout", layout))
@@ -163,10 +163,10 @@ class PanelFigure:
 
     def _arrange(self, drawings: list[Drawing]) -> Props:
         """The size of the figure and the places of the panels. One without height has no axes."""
-        gaps = [TITLE_PX + AXIS_PX * bool(it.height_px) for it in drawings]
-        heights = [max(it.height_px, 1) for it in drawings]
+        gaps = [TITLE_PX + AXIS_PX * bool(drawing.height_px) for drawing in drawings]
+        heights = [max(drawing.height_px, 1) for drawing in drawings]
         top = total = sum(heights) + sum(gaps[:-1])
-        layout: Props = {"margin.r": max(it.right_px for it in drawings)}
+        layout: Props = {"margin.r": max(drawing.right_px for drawing in drawings)}
         margin_px = TITLE_PX + HEADING_PX * bool(self.figure.layout.title.text)
         if self.figure.layout.margin.t in (TITLE_PX, TITLE_PX + HEADING_PX):  # not the user's own
             layout["margin.t"] = margin_px
@@ -180,11 +180,15 @@ class PanelFigure:
     def _put_traces(self, wanted: dict[str, tuple[str, Trace]]) -> None:
         """Add, remove and fill the figure's own traces, which are known by their `meta`."""
         figure = self.figure
-        kept = [it for it in figure.data if it.meta in wanted or not str(it.meta).startswith(OWN)]
+        kept = [
+            existing
+            for existing in figure.data
+            if existing.meta in wanted or not str(existing.meta).startswith(OWN)
+        ]
         if len(kept) < len(figure.data):
             figure.data = kept
             self._latest = {
-                key: it for key, it in self._latest.items() if key in (*wanted, "layout")
+                key: value for key, value in self._latest.items() if key in (*wanted, "layout")
             }
         places = {drawn.meta: place for place, drawn in enumerate(kept)}
         for mark, (number, trace) in wanted.items():
@@ -194,7 +198,9 @@ class PanelFigure:
                 figure.add_trace({**trace.style, **axes, "name": trace.name, "meta": mark})
                 self._latest[mark] = {}
             if changes := self._changes(mark, trace.data):
-                figure.plotly_restyle({path: [it] for path, it in changes.items()}, places[mark])
+                figure.plotly_restyle(
+                    {path: [value] for path, value in changes.items()}, places[mark]
+                )
 
     def _changes(self, owner: str, props: Props) -> Props:
         """What differs from the update before.

@@ -105,9 +105,24 @@ def traces(scene: Scene, chosen: MessageFlight | None) -> Iterator[go.Scatter]:
             yield lane(begin_ms, scene.to_ms, row[name], ORANGE)
         related = cone.past | cone.future | {chosen.id}
         for name, colour, width, flights in (
-            ("concurrent", FAINT, 1, [it for it in scene.flights if it.id not in related]),
-            ("causal past", BLUE, 1.5, [it for it in scene.flights if it.id in cone.past]),
-            ("causal future", ORANGE, 1.5, [it for it in scene.flights if it.id in cone.future]),
+            (
+                "concurrent",
+                FAINT,
+                1,
+                [flight for flight in scene.flights if flight.id not in related],
+            ),
+            (
+                "causal past",
+                BLUE,
+                1.5,
+                [flight for flight in scene.flights if flight.id in cone.past],
+            ),
+            (
+                "causal future",
+                ORANGE,
+                1.5,
+                [flight for flight in scene.flights if flight.id in cone.future],
+            ),
             ("selected", PINK, 4, [chosen]),
         ):
             yield arrows(flights, row, width).update(name=name, line_color=colour)
@@ -152,11 +167,13 @@ def arrows(
     after it. Only one that arrived has an arrowhead.
     """
     points = [(flight, share) for flight in flights for share in (0, 0.5, 1, np.nan)]
-    heads = [8 + 2 * width if it.arrived and share == 1 else 0 for it, share in points]
+    heads = [8 + 2 * width if flight.arrived and share == 1 else 0 for flight, share in points]
     return go.Scatter(
         mode="lines+markers",
-        x=np.array([it.sent_ms * (1 - share) + it.end_ms * share for it, share in points]),
-        y=np.array([height(it, share, row) for it, share in points]),
+        x=np.array(
+            [flight.sent_ms * (1 - share) + flight.end_ms * share for flight, share in points]
+        ),
+        y=np.array([height(flight, share, row) for flight, share in points]),
         line={"width": width},
         marker={
             "symbol": "arrow",
@@ -166,7 +183,7 @@ def arrows(
             "line_width": 0,
         },
         hoverinfo="text",
-        hovertext=[hover_text(it) for it, _ in points],
+        hovertext=[hover_text(flight) for flight, _ in points],
     )
 
 

@@ -171,7 +171,9 @@ def point_trace(points: Iterable[Point]) -> go.Scatter:
 def commit_traces(series: TimelineSeries, end_ms: float) -> Iterator[go.Scatter]:
     """Each server's commit index, drawn like that of `commit_index`."""
     lines = {name: _line(server, end_ms) for name, server in series.servers.items()}
-    highest = max(it or 0 for server in series.servers.values() for _, it in server.commits.steps)
+    highest = max(
+        index or 0 for server in series.servers.values() for _, index in server.commits.steps
+    )
     labels = end_labels(lines, series.servers, max(highest, 1) * LABEL_PX / PANEL_PX)
     rings = restart_rings(lines)
     for trace in (*line_traces(lines, hovertemplate=HOVER), rings, labels):
@@ -183,7 +185,7 @@ def commit_traces(series: TimelineSeries, end_ms: float) -> Iterator[go.Scatter]
 def _line(server: ServerSeries, end_ms: float) -> Line:
     """A server's commit index, with a gap before each restart."""
     # the steps are thinned out, and may have lost a restart
-    restarts = [(at_ms, it) for at_ms, index, _ in server.restarts for it in (None, index)]
+    restarts = [(at_ms, value) for at_ms, index, _ in server.restarts for value in (None, index)]
     steps = sorted([*restarts, *server.commits.steps], key=itemgetter(0))
     line: Line = []
     for at_ms, index in (*steps, (end_ms, steps[-1][1])):
@@ -196,11 +198,13 @@ def _line(server: ServerSeries, end_ms: float) -> Line:
 def wait_traces(operations: list[Operation], end_ms: float) -> Iterator[go.Scatter]:
     """A line for each command, which rises while its client waits, and its outcome at the top."""
     outcomes: dict[str, list[Operation]] = {}
-    for it in operations:
-        outcomes.setdefault("waiting" if it.end_ms == inf else OUTCOMES[it.ok], []).append(it)
+    for operation in operations:
+        outcomes.setdefault(
+            "waiting" if operation.end_ms == inf else OUTCOMES[operation.ok], []
+        ).append(operation)
     for name, shown in outcomes.items():
-        begins = np.array([it.begin_ms for it in shown])
-        ends = np.minimum([it.end_ms for it in shown], end_ms)
+        begins = np.array([operation.begin_ms for operation in shown])
+        ends = np.minimum([operation.end_ms for operation in shown], end_ms)
         gaps = np.full(len(shown), np.nan)
         yield go.Scatter(
             mode="lines",
@@ -220,7 +224,7 @@ def wait_traces(operations: list[Operation], end_ms: float) -> Iterator[go.Scatt
             marker=MARKERS[name],
             cliponaxis=False,
             hoverinfo="text",
-            hovertext=[hover_text(operation_title(it)) for it in shown],
+            hovertext=[hover_text(operation_title(operation)) for operation in shown],
         )
 
 

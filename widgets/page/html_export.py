@@ -91,7 +91,7 @@ def page_html(run: Run) -> str:
         else f"A Raft run: {servers}, seed {run.scenario.seed}"
     )
     checked = RunChecker(run).report_at(len(run.trace), paused=False, view=run.view)
-    broken = tuple(it.violation for it in checked.first_violations)
+    broken = tuple(first.violation for first in checked.first_violations)
     notable = NotableEvents(run.trace)
     notable.update(run.trace.position_at(run.now_ms), checked.first_violations)
     series = series_of(run, MAX_STEPS)
@@ -100,10 +100,12 @@ def page_html(run: Run) -> str:
         "overview": overview_of(run, notable, checked),
     }
     lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
-    failures = [(it.at_ms, it.headline(), it.sentence) for it in broken]
+    failures = [(violation.at_ms, violation.headline(), violation.sentence) for violation in broken]
     if error := adapt_run(run).ending_error:
         failures.append((run.now_ms, "An error ends the run", error))
-    start_ms = max(min((it[0] for it in failures), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0)
+    start_ms = max(
+        min((failure[0] for failure in failures), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0
+    )
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
     replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments}
     return PAGE.format(
@@ -111,7 +113,7 @@ def page_html(run: Run) -> str:
         title=escape(title),
         style=style(),
         facts=escape(" · ".join(run_facts(run))),
-        broken="".join(failure_html(*it) for it in failures),
+        broken="".join(failure_html(*failure) for failure in failures),
         invariants=escape(invariants_text(checked)),
         left_out=escape(left_out(replay_data) + coarse_steps(run)),
         again=escape(
@@ -141,10 +143,12 @@ def invariants_text(checked: CheckReport) -> str:
     """
     if not checked.has_invariants:
         return "The invariants were not checked."
-    broken = {it.violation.property for it in checked.first_violations}
-    whole = [it for it in INVARIANTS if it.name not in broken]
+    broken = {first.violation.property for first in checked.first_violations}
+    whole = [invariant for invariant in INVARIANTS if invariant.name not in broken]
     hold = exercised(whole, checked.situations)
-    idle = ", ".join(it.name for it in whole if it.name not in (*hold, *checked.not_checked))
+    idle = ", ".join(
+        invariant.name for invariant in whole if invariant.name not in (*hold, *checked.not_checked)
+    )
     skipped = ", ".join(checked.not_checked)
     missing = overdue_state(checked.overdue) if checked.overdue else None
     late = f" {missing['title']}: {missing['sentence']}" if missing else ""
@@ -177,11 +181,11 @@ def run_facts(run: Run) -> Iterator[str]:
         ", ".join(f"{name}={value_text(value)}" for name, value in changed.items())
         or "default configuration"
     )
-    if rules := [it.rule for it in run.scenario.rules if it.rule != NODE]:
+    if rules := [custom.rule for custom in run.scenario.rules if custom.rule != NODE]:
         yield "with custom rules: " + ", ".join(rules)
-    for it in run.scenario.rules:
-        if it.rule == NODE:
-            yield f"{it.server or 'every server'} runs {it.display_name}"
+    for custom in run.scenario.rules:
+        if custom.rule == NODE:
+            yield f"{custom.server or 'every server'} runs {custom.display_name}"
 
 
 def value_text(value: object) -> str:

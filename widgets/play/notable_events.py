@@ -89,8 +89,8 @@ class NotableEvents:
         with Uninterrupted():  # otherwise some events would be read twice
             self._read_up_to(end)
         found = (
-            NotableEvent(it.detected_at_position, it.violation.at_ms, "violation")
-            for it in violations
+            NotableEvent(violation.detected_at_position, violation.violation.at_ms, "violation")
+            for violation in violations
         )
         self._found["violation"] = sorted(found, key=_position)
 

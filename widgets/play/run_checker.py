@@ -98,21 +98,27 @@ class CheckReport(Struct, frozen=True):
     @property
     def visible_violations(self) -> tuple[ViolationReport, ...]:
         """The first violations whose evidence has begun."""
-        return tuple(it for it in self.first_violations if it.violation.evidence[0] < self.position)
+        return tuple(
+            broken
+            for broken in self.first_violations
+            if broken.violation.evidence[0] < self.position
+        )
 
     @property
     def later_violations(self) -> dict[str, float]:
         """The properties that hold up to here, and when each is violated later."""
         return {
-            it.violation.property: it.violation.at_ms
-            for it in self.first_violations
-            if it.detected_at_position >= self.position
+            broken.violation.property: broken.violation.at_ms
+            for broken in self.first_violations
+            if broken.detected_at_position >= self.position
         }
 
     @property
     def servers(self) -> frozenset[ServerId]:
         """The servers of the visible violations."""
-        return frozenset(name for it in self.visible_violations for name in it.violation.servers)
+        return frozenset(
+            name for broken in self.visible_violations for name in broken.violation.servers
+        )
 
 
 class HistoryChecker:
@@ -135,7 +141,7 @@ class RunChecker:
     def __init__(self, run: Run) -> None:
         self.run = run
         self._adapter = adapt_run(run)
-        self._has_nodes = any(it.rule == NODE for it in run.scenario.rules)
+        self._has_nodes = any(custom.rule == NODE for custom in run.scenario.rules)
         self._violations: list[ViolationReport] = []  # of invariants
         self._first_violations: dict[str, ViolationReport] = {}  # by property
         self._situations: Mapping[str, int] = {}
@@ -151,7 +157,9 @@ class RunChecker:
     def violations_at(self, position: int) -> tuple[ViolationReport, ...]:
         """The violations of invariants up to this position."""
         self._catch_up()
-        return tuple(it for it in self._violations if it.detected_at_position < position)
+        return tuple(
+            broken for broken in self._violations if broken.detected_at_position < position
+        )
 
     @property
     def first_violations(self) -> tuple[ViolationReport, ...]:
@@ -178,9 +186,9 @@ class RunChecker:
             has_invariants=has_invariants,
             position=position,
             violations=tuple(
-                it
-                for it in (*self._violations, *contradictions)
-                if it.detected_at_position < position
+                broken
+                for broken in (*self._violations, *contradictions)
+                if broken.detected_at_position < position
             ),
             first_violations=(*self._first_violations.values(), *contradictions),
             operation_count=begun,
@@ -227,8 +235,10 @@ class RunChecker:
         if position >= self._position:
             return operations
         return tuple(
-            it if it.ended < position else replace(it, ended=inf, ok=None, value=UNSET)
-            for it in operations
+            operation
+            if operation.ended < position
+            else replace(operation, ended=inf, ok=None, value=UNSET)
+            for operation in operations
         )
 
     def _check_history(
@@ -261,10 +271,10 @@ class RunChecker:
         self, reads: int, operations: tuple[Operation, ...]
     ) -> ViolationReport | None:
         """The violation if this many of the first exempt reads had to be linearizable too."""
-        exempt = {it.number for it in self._history.exempt_reads[:reads]}
+        exempt = {read.number for read in self._history.exempt_reads[:reads]}
         strict = (
-            replace(it, stale=False) if number in exempt else it
-            for number, it in enumerate(operations)
+            replace(operation, stale=False) if number in exempt else operation
+            for number, operation in enumerate(operations)
         )
         result = self._strict_history_checker.check(tuple(strict))
         return self._contradiction(result, result.cannot_follow) if result.cannot_follow else None

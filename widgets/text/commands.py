@@ -121,11 +121,11 @@ def command_text(command: Command) -> str:
 def entry_text(entry: Entry) -> str:
     """A log entry in full."""
     whose = f", {entry.client_id}'s command {entry.sequence_num}" if entry.client_id else ""
-    it = entry.command
+    command = entry.command
     what = (
-        f"configuration: {describe_configuration(it)}"
-        if isinstance(it, Configuration)
-        else command_label(it, LONGEST)
+        f"configuration: {describe_configuration(command)}"
+        if isinstance(command, Configuration)
+        else command_label(command, LONGEST)
     )
     return f"{what} — term {entry.term}{whose}"
 

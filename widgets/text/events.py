@@ -135,7 +135,9 @@ def timer_set(event: events.TimerSet) -> str:
 
 def printed(event: events.Printed) -> str:
     """Control characters become spaces, since an SVG picture can't hold them."""
-    text = "".join(it if it.isprintable() else " " for it in clip(event.text, 200))
+    text = "".join(
+        character if character.isprintable() else " " for character in clip(event.text, 200)
+    )
     return f"{event.server} prints: {text}"
 
 

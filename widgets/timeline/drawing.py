@@ -141,19 +141,26 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
             ),
             *(voter_bar(band, voters + 1) for band in configurations),
             *(
-                Bar("operation", it.begin_ms, ended(it.end_ms), y - 0.75, 1.5, operation_title(it))
-                for y, it in operations
+                Bar(
+                    "operation",
+                    operation.begin_ms,
+                    ended(operation.end_ms),
+                    y - 0.75,
+                    1.5,
+                    operation_title(operation),
+                )
+                for y, operation in operations
             ),
             *(
                 Bar(
                     "violation",
-                    it.at_ms,
-                    it.at_ms,
+                    violation.at_ms,
+                    violation.at_ms,
                     0,
                     height,
-                    f"{it.property} is violated\n{it.at_ms:,.0f} ms",
+                    f"{violation.property} is violated\n{violation.at_ms:,.0f} ms",
                 )
-                for it in violations
+                for violation in violations
             ),
         ],
         points=[
@@ -165,14 +172,14 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
             *(
                 Point(
                     "mark",
-                    it.glyph,
-                    it.at_ms,
-                    rows[it.server] + 3,
-                    f"{it.server} {it.text}\n{it.at_ms:,.0f} ms",
+                    marker.glyph,
+                    marker.at_ms,
+                    rows[marker.server] + 3,
+                    f"{marker.server} {marker.text}\n{marker.at_ms:,.0f} ms",
                 )
-                for it in series.markers
+                for marker in series.markers
             ),
-            *(operation_point(y, it) for y, it in operations),
+            *(operation_point(y, operation) for y, operation in operations),
         ],
     )
 
@@ -196,7 +203,7 @@ def browser_data(drawing: Drawing, begin_ms: float) -> dict[str, Any]:
     begin_ms: the moment from which it shows the run.
     """
     looks = {
-        look: [{key: browser_colour(it) for key, it in shape.items()}, browser_colour(ink)]
+        look: [{key: browser_colour(value) for key, value in shape.items()}, browser_colour(ink)]
         for look, (shape, ink) in LOOKS.items()
     }
     return {

@@ -137,7 +137,7 @@ def _describe(error: Exception) -> str:
     called = traceback.extract_tb(error.__traceback__)[1:]
     if not called or called[0].filename == __file__:
         return clip(str(error))
-    place = [it for it in called if it.filename == called[0].filename][-1]
+    place = [sample for sample in called if sample.filename == called[0].filename][-1]
     return clip(f"{type(error).__name__}: {error}") + (
         f", in line {place.lineno}: {clip(place.line)}" if place.line else ""
     )

@@ -258,7 +258,9 @@ class FaultSeries:
         group_of = {server: number for number, group in enumerate(groups) for server in group}
         texts = {
             (source, target): ", ".join(
-                it for it in faults if it != CUT or group_of.get(source) == group_of.get(target)
+                fault
+                for fault in faults
+                if fault != CUT or group_of.get(source) == group_of.get(target)
             )
             for (source, target), faults in self._link_faults.items()
         }

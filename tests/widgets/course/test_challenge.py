@@ -60,8 +60,8 @@ def test_it_begins_paused_with_the_goal_and_the_hints(lab: Challenge) -> None:
     shown = panel(lab)
     assert not lab.playing
     assert (shown["goal"], shown["status"]) == (
-        "Get two servers to lead at the same time.",
-        "No more than one leader so far",
+        Mentions("two servers … lead"),
+        Mentions("one leader"),
     )
     assert shown["hints"][2].startswith("Isolate S4, and wait")
     assert status(lab) == ("open", "0 of 4 actions", "")

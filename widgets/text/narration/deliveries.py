@@ -95,7 +95,7 @@ def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
 
 
 def _restarts_timer(context: EventContext, server: str) -> bool:
-    return any(it.deadline_ms < inf for it in context.later(events.TimerSet, server))
+    return any(timer.deadline_ms < inf for timer in context.later(events.TimerSet, server))
 
 
 def _follower_reply(event: events.MessageDelivered, context: EventContext) -> str:
@@ -105,7 +105,11 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
         refuses = isinstance(reply, AppendEntriesReply) and not reply.success
         return f"{follower}'s {'refusal' if refuses else 'reply'} reaches {leader}."
     progress = next(
-        (it for it in context.later(events.ProgressChanged, leader) if it.follower == follower),
+        (
+            change
+            for change in context.later(events.ProgressChanged, leader)
+            if change.follower == follower
+        ),
         None,
     )
     match reply:

@@ -91,7 +91,9 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
         return Narration(
             f"{vote.voter}'s pre-vote reaches {name}: {count}. {name} {becomes}", (name, vote.voter)
         )
-    rivals = context.same_kind(lambda it: it.role is Role.CANDIDATE and it.term == event.term)
+    rivals = context.same_kind(
+        lambda change: change.role is Role.CANDIDATE and change.term == event.term
+    )
     if not _have_timed_out(rivals, context):
         return Narration(f"{name} {becomes}", (name,))
     if len(rivals) > 1:
@@ -107,9 +109,10 @@ def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
     """Whether that is known of all these servers. A node may keep its timeout to itself."""
     before = context.moment.trace.view_after(context.moment.first)
     return all(
-        not it.node or (it.timer_ms is not None and it.timer_ms[1] <= context.after.at_ms)
-        for it in before.servers.values()
-        if it.id in names
+        not server.node
+        or (server.timer_ms is not None and server.timer_ms[1] <= context.after.at_ms)
+        for server in before.servers.values()
+        if server.id in names
     )
 
 
@@ -121,9 +124,9 @@ def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
     is_early = timer_ms is not None and timer_ms[1] > now_ms
     return next(
         (
-            it.id
-            for it in context.before.leaders
-            if is_early and it.transfer and it.transfer.target == name
+            leader.id
+            for leader in context.before.leaders
+            if is_early and leader.transfer and leader.transfer.target == name
         ),
         "",
     )
@@ -178,7 +181,7 @@ def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration 
 
 def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Narration:
     """A server asks the others whether it would win."""
-    rivals = context.same_kind(lambda it: it.term == event.term)
+    rivals = context.same_kind(lambda pre_vote: pre_vote.term == event.term)
     if not _have_timed_out(rivals, context):
         text = f"{event.server} asks who would vote for it in term {event.term}. Thesis 9.6"
         return Narration(text, (event.server,))

@@ -47,7 +47,7 @@ class ChecksPanel(View):
 
     def view_state(self, frame: Frame) -> ChecksState:
         checked = frame.check_report
-        broken = {it.violation.property for it in checked.first_violations}
+        broken = {first.violation.property for first in checked.first_violations}
         ahead = checked.later_violations
         return {
             "invariants": [
@@ -56,7 +56,9 @@ class ChecksPanel(View):
             ]
             + ([PRIVATE_STATE] if checked.has_nodes else []),
             "history": with_later_violation(linearizability_row(checked), ahead.get(LINEARIZABLE)),
-            "broken": [violation_state(it) for it in checked.visible_violations[:MAX_SHOWN]],
+            "broken": [
+                violation_state(visible) for visible in checked.visible_violations[:MAX_SHOWN]
+            ],
             "overdue": overdue_state(checked.overdue) if checked.overdue else None,
             "unchecked": unchecked_reads_state(checked.unchecked_lease_reads)
             if checked.unchecked_lease_reads
@@ -144,11 +146,11 @@ def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
 
 
 def violation_state(broken: ViolationReport) -> ViolationState:
-    it = broken.violation
+    violation = broken.violation
     return {
-        "property": it.property,
-        "at_ms": it.at_ms,
-        "sentence": clip(it.sentence, 400),
+        "property": violation.property,
+        "at_ms": violation.at_ms,
+        "sentence": clip(violation.sentence, 400),
         "events": evidence_events(broken),
     }
 
@@ -162,26 +164,32 @@ def evidence_events(broken: ViolationReport) -> list[EvidenceState]:
     ]
 
 
-def overdue_state(it: NotConverged) -> FindingState:
+def overdue_state(overdue: NotConverged) -> FindingState:
     """A liveness property whose time has run out."""
-    title = "The run has not converged" if it.property == CONVERGENCE else "A client gets no answer"
-    return {"title": title, "sentence": clip(it.sentence, 400) + ".", "events": []}
+    title = (
+        "The run has not converged"
+        if overdue.property == CONVERGENCE
+        else "A client gets no answer"
+    )
+    return {"title": title, "sentence": clip(overdue.sentence, 400) + ".", "events": []}
 
 
-def unchecked_reads_state(it: UncheckedLeaseReads) -> FindingState:
+def unchecked_reads_state(unchecked: UncheckedLeaseReads) -> FindingState:
     """Lease reads that are not checked, with the reason, and a contradiction among them if there is
     one.
     """
-    title = f"{it.reads:,} lease read{' is' if it.reads == 1 else 's are'} not checked"
-    sentence = f"{it.why} (thesis 6.4.1)."
-    if it.contradiction is None:
+    title = (
+        f"{unchecked.reads:,} lease read{' is' if unchecked.reads == 1 else 's are'} not checked"
+    )
+    sentence = f"{unchecked.why} (thesis 6.4.1)."
+    if unchecked.contradiction is None:
         return {"title": title, "sentence": sentence, "events": []}
     shown = (
-        f"{sentence} {'It' if it.reads == 1 else 'They'} would violate {LINEARIZABLE}: "
-        f"{it.contradiction.violation.sentence}."
+        f"{sentence} {'It' if unchecked.reads == 1 else 'They'} would violate {LINEARIZABLE}: "
+        f"{unchecked.contradiction.violation.sentence}."
     )
     return {
         "title": title,
         "sentence": clip(shown, 500),
-        "events": evidence_events(it.contradiction),
+        "events": evidence_events(unchecked.contradiction),
     }

@@ -32,7 +32,8 @@ class CommandBar(View):
             "clients": sorted({*CLIENTS, *view.pending}),
             "reads": read_mode_options(view.config.reads, view.has_nodes),
             "pending": [
-                {"client": it.client, "text": pending_text(it, view.at_ms)} for it in view.waiting
+                {"client": operation.client, "text": pending_text(operation, view.at_ms)}
+                for operation in view.waiting
             ],
             "outcomes": [{"text": outcome_text(done), "ok": done.ok} for done in reversed(latest)],
         }

@@ -32,11 +32,15 @@ def checks_note(frame: Frame) -> tuple[str, bool]:
     """How many properties are violated; if none is, how many hold although the run could have
     violated them.
     """
-    violated = len({it.violation.property for it in frame.check_report.visible_violations})
+    violated = len(
+        {visible.violation.property for visible in frame.check_report.visible_violations}
+    )
     if violated:
         return f"{violated} violated", True
     properties = checked_properties(frame.check_report)
-    exercised = sum(it.premise.name in frame.check_report.situations for it in properties)
+    exercised = sum(
+        invariant.premise.name in frame.check_report.situations for invariant in properties
+    )
     return f"✓ {exercised}" if properties else "", False
 
 

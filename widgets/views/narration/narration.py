@@ -68,9 +68,9 @@ def narration_of(frame: Frame) -> Narration:
     begin = frame.trace.position_before(frame.trace[position - 1].at_ms)
     violated = next(
         (
-            it
-            for it in frame.check_report.first_violations
-            if begin <= it.detected_at_position < position
+            broken
+            for broken in frame.check_report.first_violations
+            if begin <= broken.detected_at_position < position
         ),
         None,
     )

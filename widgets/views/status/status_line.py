@@ -53,9 +53,9 @@ def finding_text(checked: CheckReport) -> str:
     evidence.
     """
     broken = [
-        it.violation.property
-        for it in checked.visible_violations
-        if it.detected_at_position < checked.position
+        visible.violation.property
+        for visible in checked.visible_violations
+        if visible.detected_at_position < checked.position
     ]
     if broken:
         return (

@@ -186,12 +186,12 @@ def overview_state(
         ],
         "marks": [
             *(
-                (it.at_ms, "fault", event_text(cast("AnyEvent", trace[it.position])))
-                for it in faults
+                (fault.at_ms, "fault", event_text(cast("AnyEvent", trace[fault.position])))
+                for fault in faults
             ),
             *(
-                (it.violation.at_ms, "violation", f"{it.violation.property} is violated")
-                for it in checked.first_violations
+                (broken.violation.at_ms, "violation", f"{broken.violation.property} is violated")
+                for broken in checked.first_violations
             ),
         ],
     }

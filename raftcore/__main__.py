@@ -46,7 +46,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         sys.stdout.reconfigure(errors="backslashreplace")
     try:
         return _run(sys.argv[1:] if arguments is None else arguments)
-    except BrokenPipeError:  # who read the output has read enough, as `head` does
+    except BrokenPipeError:  # the reader of the output has read enough, as `head` does
         return 0
     except (RaftLabError, OSError) as error:
         sys.stderr.write(f"{error}\n")

@@ -1,5 +1,5 @@
-"""Situations worth watching: clusters that stand just before the interesting moment, and continue
-from there.
+"""Situations worth watching: clusters that are paused just before the interesting moment, and
+continue from there.
 
 from raftcore import RECIPES
 
@@ -26,7 +26,7 @@ from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 from raftcore.vocabulary.messages import AppendEntries
 
 LEAD_MS = 20.0
-"""Simulated time before an election timeout: enough to see that it comes."""
+"""Simulated time before an election timeout: enough to see it coming."""
 
 Group: TypeAlias = Literal[
     "Elections", "Partitions", "Replication", "Clients", "Membership", "Disks"
@@ -36,7 +36,7 @@ Group: TypeAlias = Literal[
 class Recipe(Struct, frozen=True):
     """A situation.
 
-    watch: what to watch, in a sentence with its section. cluster: makes the same cluster at each
+    watch: what to watch, in a sentence with its section. cluster: makes the same cluster on every
     call.
     """
 

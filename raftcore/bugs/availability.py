@@ -62,7 +62,7 @@ def refuse_everything(me: NodeState, request: ClientRequest) -> ClientReply:
 
 
 def ignore_repeated_request(me: NodeState, request: ClientRequest) -> ClientReply | None:
-    """Append the command, unless it is the last entry of the log already."""
+    """Append the command, unless it is already the last entry of the log."""
     last = me.log.entries[-1] if me.role is LEADER and me.log.entries else None
     if last and (last.client_id, last.sequence_num) == (request.client_id, request.sequence_num):
         # wrong: the entry may have been applied and its reply lost, so the client needs another

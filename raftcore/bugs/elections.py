@@ -62,13 +62,13 @@ def prefer_longer_log(me: NodeState, request: RequestVote) -> RequestVoteReply:
 
 def never_hear_leader(me: NodeState, request: RequestVote | PreVote) -> bool:
     """Whether this server hears from a leader, and therefore does not vote."""
-    return False  # wrong: a removed server hears no leader and campaigns for ever
+    return False  # wrong: a removed server hears from no leader and campaigns forever
 
 
 def ignore_earlier_pre_votes(me: NodeState, request: PreVote) -> PreVoteReply | None:
     """Answer a pre-vote, but not one of an earlier term."""
     if request.next_term <= me.current_term:
-        return None  # wrong: it must learn of the later term, or it asks for ever
+        return None  # wrong: it must learn of the later term, or it asks forever
     return pre_vote.answer_pre_vote(me, request)
 
 

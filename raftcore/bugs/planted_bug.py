@@ -66,12 +66,12 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     ) -> Counterexample | None:
         """Find the bug by random testing: `hunt(bug.rules)`, without any hint.
 
-        The first check that fails may be another than `property`, which the bug violates later.
+        The first check that fails may not be `property`, which the bug violates later.
         """
         return hunt(self.rules, cores=cores, on_progress=on_progress)
 
     def symptom(self, cluster: Cluster) -> str:
-        """A sentence that says how the run violates the property; "" where it does not."""
+        """A sentence that says how the run violates the property; "" if it does not."""
         if self.property == "Convergence":
             return why_not_converged(cluster.view)
         if self.property == "Answered":

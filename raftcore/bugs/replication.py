@@ -132,7 +132,7 @@ def delay_heartbeat(cluster: Cluster) -> None:
 
 
 def overwrite_conflict_before_tail(cluster: Cluster) -> None:
-    """S2 and S4 have entries of the terms 1 1 1 2 2.
+    """S2 and S4 have entries with the terms 1 1 1 2 2.
 
     The leader of term 3 has a different fourth entry.
     """

@@ -118,7 +118,7 @@ class WritesCommitIndexEarly(Server):
         """Store the commit index, and hold back what must wait for the sync."""
         if ready.apply:
             committed = ready.apply_from + len(ready.apply) - 1
-            # wrong: the entries are not on the disk yet
+            # wrong: the entries are not on disk yet
             self._wal.disk.append(f"{COMMIT}.{committed}", b"\0")
         super().hold(ready)
 

@@ -1,4 +1,4 @@
-"""The command `python -m raftcore test`, which tests a whole Raft of anyone."""
+"""The command `python -m raftcore test`, which tests any complete Raft."""
 
 import argparse
 import re
@@ -47,7 +47,7 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
 
 
 def run(wanted: argparse.Namespace) -> int:
-    """Run the command. Returns 0 where everything passed, and otherwise 1."""
+    """Run the command. Returns 0 if everything passed, and 1 otherwise."""
     if wanted.node is not None and wanted.pre_vote:
         raise ConfigError("--pre-vote is for a program; in a class, set has_pre_vote = True")
     node = (

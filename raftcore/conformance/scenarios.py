@@ -1,6 +1,6 @@
 """The named scenarios, in the order in which a Raft is usually written.
 
-A part needs nothing of a later one: elections have no commands, nothing restarts or starts with a
+A part needs nothing from a later one: elections have no commands, nothing restarts or starts with a
 log before persistence, and the store offers snapshots only in the last part.
 """
 

@@ -1,7 +1,7 @@
-"""What named scenarios are written with: faults, commands and expectations.
+"""The building blocks of named scenarios: faults, commands and expectations.
 
-An expectation is only what every correct Raft does, within a time that bad luck does not reach. So
-none says who wins an election, or at which index a command is.
+An expectation is only what every correct Raft does, within a limit that even bad luck does not
+exceed. So none says who wins an election, or at which index a command is.
 """
 
 from collections.abc import Callable, Sequence
@@ -140,7 +140,7 @@ class Script:
     # ---- commands
 
     def submit(self, clients: int = 1, through: ServerId | None = None, padding: int = 0) -> None:
-        """Give so many clients one command each. Every fifth is a read, unless it is padded."""
+        """Give this many clients one command each. Every fifth is a read, unless it is padded."""
         for client in range(1, clients + 1):
             number = len(self._submitted) + 1
             key = f"k{number % 3}"
@@ -179,7 +179,7 @@ class Script:
     # ---- limits
 
     def expect_messages(self, limit: float, before: int, when: str) -> None:
-        """Expect at most so many messages between servers, apart from the first `before`."""
+        """Expect at most this many messages between servers, apart from the first `before`."""
         if (sent := self.cluster.totals.messages - before) > limit:
             raise node_error(
                 f"the servers sent {sent:,} messages {when}, but the limit is {limit:,.0f}",

@@ -35,10 +35,10 @@ RANDOM = "random"
 PARTS = (*dict.fromkeys(it.part for it in SCENARIOS.values()), RANDOM)
 
 RUNS = 30
-"""Random runs, unless another number is given."""
+"""The default number of random runs."""
 
 MAX_SHRUNK, MAX_REPLAYS = 4, 150
-"""So many kinds of failures are shrunk, with so many replays each. Others are only cut."""
+"""The maximum number of failures to shrink, and of replays for each. Others are only cut."""
 
 CONFIG = Config(snapshot_every=0, client_limit_ms=600_000, session_timeout_ms=6_000_000)
 """No client gives up, so each command must get an answer."""
@@ -51,7 +51,8 @@ class ScenarioResult(Struct, frozen=True):
 
     sentence: why it has not passed, or "". was_run: False if the node hung in an earlier one.
     found: the failure, with the actions that repeat it; None if the run can't be shown.
-    like: the title of the first result that has violated the same property, if that is another one.
+    like: the title of the first result that has violated the same property, if that is a different
+    result.
     """
 
     part: str
@@ -111,7 +112,7 @@ def check_node(
 
     - only: names of PARTS and of SCENARIOS
     - seed: of each scenario, and of the first random run
-    - runs: how many the part "random" has
+    - runs: the number of runs in the part "random"
     - shrink: whether the first failure of each property is shrunk
     - cores, on_progress: as for `hunt`
 

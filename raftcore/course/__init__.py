@@ -1,8 +1,8 @@
 """The course: challenges, predictions, exercises and the project, with their points.
 
-CHALLENGES, QUESTIONS and EXERCISES list what there is. `grade` gives points for a rule,
+CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives points for a rule,
 `verify` for a challenge, `score` for predictions, and `grade_project` for a whole Raft, which
-`load_raft` reads from a file. The other names serve to write new ones.
+`load_raft` reads from a file. The other names are for writing new ones.
 """
 
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify

@@ -1,5 +1,5 @@
 """The command `python -m raftcore labs FOLDER`, which copies the notebooks and the project's
-starters. It replaces no file.
+starters. It never overwrites a file.
 """
 
 import argparse

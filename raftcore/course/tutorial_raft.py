@@ -1,4 +1,4 @@
-"""A Raft as tutorials write it, with four of their mistakes, on purpose. Lab 14 finds them.
+"""A Raft as tutorials write it, with four typical mistakes left in on purpose. Lab 14 finds them.
 
 It has no snapshots. Each mistake is in a short method, so that a small subclass can correct it.
 """
@@ -22,7 +22,7 @@ from raftcore.nodes import (
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 
 BATCH = 2
-"""The most entries in one message. It is small, so that short runs reach it."""
+"""The maximum number of entries per message. It is small, so that short runs reach it."""
 
 
 class Tutorial(Node):

@@ -1,7 +1,7 @@
 """Random testing of custom rules, and of Raft itself.
 
 `hunt(rules)` runs random clusters with faults until a check fails, and shrinks the failure to a few
-actions. `FaultMix` sets how often each kind of fault occurs. Every run follows from its seed.
+actions. `FaultMix` sets how often each kind of fault occurs. Every run is determined by its seed.
 """
 
 from raftcore.fuzz.fault_mix import FaultMix

@@ -15,8 +15,8 @@ from raftcore.vocabulary.basic_types import Role
 class AbstractState(NamedTuple):
     """One server, and how it relates to another.
 
-    roles: of both; None for a server that is down. term, log_length: -1, 0 or 1 where those of the
-    first are less, equal or greater.
+    roles: of both; None for a server that is down. term, log_length: -1, 0 or 1 if the first
+    server's is less, equal or greater.
     """
 
     roles: tuple[Role | None, Role | None]

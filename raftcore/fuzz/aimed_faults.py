@@ -1,5 +1,5 @@
 """Faults that lead to a moment of the protocol, such as an election, a first commit or a snapshot,
-and disturb it. Single faults at random times seldom do.
+and disturb it. Single faults at random times rarely do.
 """
 
 from collections.abc import Callable
@@ -25,7 +25,7 @@ class AimedFaults(SplitBrainNemesis):
         self._mix = mix
 
     def replace_leader(self) -> None:
-        """Let a majority without the leader elect another one, which is mostly cut off soon and
+        """Let a majority without the leader elect another one, which is usually cut off soon and
         gets requests. Several times in a row, this leaves logs that conflict (Figures 7 and 8).
         """
         cluster, random, mix = self.cluster, self.random, self._mix

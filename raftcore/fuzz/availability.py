@@ -70,7 +70,7 @@ NOT_APPLICABLE = LivenessResult()
 def check_while_connected(cluster: Cluster) -> LivenessResult:
     """Check that clients are answered while some quorum stays connected.
 
-    Not applicable where no quorum stays connected for long enough, or where the configuration turns
+    Not applicable if no quorum stays connected for long enough, or if the configuration turns
     off what guarantees a leader:
     pre-vote, check-quorum and the leader guard.
     """
@@ -90,8 +90,8 @@ def check_clients_answered(
 ) -> LivenessResult:
     """Run until every probe client has an answer.
 
-    `reason_to_answer` returns why the cluster must be able to answer now, or "" where it need not.
-    The check is not applicable unless there is a reason for as long as an answer may take, nor
+    `reason_to_answer` returns why the cluster must be able to answer now, or "" if it does not have
+    to. The check is not applicable unless there is a reason for as long as an answer may take, nor
     while a backlog is worked off.
     """
     if not cluster.config.has_extensions:  # Figure 2 has no no-op, so a read may wait for a write
@@ -201,7 +201,7 @@ class ProbeClients:
         self._waiting.append((client, command, self._cluster.submit(client, command)))
 
     def all_answered(self) -> bool:
-        """Whether every command has an answer. Submits those again whose client has given up."""
+        """Whether every command has an answer. Resubmits those whose client has given up."""
         waiting, self._waiting = self._waiting, []
         for client, command, operation in waiting:
             if operation.answer is None:

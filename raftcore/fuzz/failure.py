@@ -47,7 +47,7 @@ class Failure(Struct, frozen=True):
     @property
     def is_timeout(self) -> bool:
         """Whether a custom rule did not return or caused an endless run, so that each such run
-        takes until it reaches a limit.
+        lasts until it hits a limit.
         """
         return isinstance(self.violation, RuleFailure) and is_endless(self.violation.property)
 

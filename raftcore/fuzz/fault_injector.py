@@ -1,6 +1,6 @@
 """Random client operations and link faults on one cluster.
 
-Random runs and nemeses are made of them.
+Random runs and nemeses are built from them.
 """
 
 from random import Random
@@ -42,7 +42,7 @@ class FaultInjector:
         return self.random.choice(self.cluster.server_ids)
 
     def any_leader(self) -> ServerId:
-        """A leader, or any server where there is none."""
+        """A leader, or any server if there is none."""
         leaders = [server.id for server in self.cluster.view.leaders]
         return self.random.choice(leaders or self.cluster.server_ids)
 
@@ -83,7 +83,7 @@ class FaultInjector:
             self.cluster.run_for(2 * self.round_ms / times)
 
     def _idle(self, clients: tuple[ClientId, ...]) -> ClientId:
-        """One of these clients that waits for nothing, or any of them where all wait."""
+        """An idle one of these clients, or any of them if all are busy."""
         pending = self.cluster.view.pending
         return self.random.choice(
             [client for client in clients if client not in pending] or clients

@@ -19,15 +19,15 @@ RECOVERIES = ("rejoins", "lost_entries", "promotions", "long_snapshots")
 
 
 class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
-    """The weight of each kind of fault: 0 never, 1 as often as usual, 3 three times as often.
+    """The weight of each kind of fault: 0 for never, 1 as usual, 3 for three times as often.
 
     - commands: clients write and read
     - links: messages are lost, duplicated, delayed or reordered, or a link is cut in one direction
       - crashes, pauses: servers stop, and continue later
-    - timeouts: election timers expire early, also so that two servers lead in turn
+    - timeouts: election timers expire early, sometimes so that two servers lead in turn
     - partitions: the network is partitioned and healed
     - membership: servers are added and removed
-    - transfers: leadership is transferred, also to a server that learns of it late, or that no
+    - transfers: leadership is transferred, sometimes to a server that learns of it late, or that no
       other server hears
     - snapshots: servers take snapshots
     - clocks: clocks drift, by at most `Config.max_clock_drift`
@@ -35,13 +35,13 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     - disks: disks are slow or full, or fail to sync
     - bit_flips: bits on disks are flipped
     - leader_faults: a fault hits the leader, often right after its election or a command
-    - reads: clients read from leaders, also from new ones and from deposed ones that do not know it
+    - reads: clients read from leaders, including new ones and deposed ones that do not know it
       yet
     - split_brains: candidates on both sides of a partition start elections in the same term
     - messages: single messages are lost, duplicated, delayed, or held and released later
-    - timers: election timers are set, also so that several run out together
+    - timers: election timers are set, sometimes so that several run out together
     - initial_logs: the run starts with logs that former leaders have left
-    - partial_partitions: at the end, links are cut for good so that one quorum stays connected
+    - partial_partitions: at the end, links are cut permanently so that one quorum stays connected
 
     Most runs whose mix has some of the following kinds end with one of them. Only the built-in Raft
     has them. The last two need three servers, the others two.
@@ -104,7 +104,7 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     @classmethod
     def only(cls, kinds: Iterable[str]) -> "FaultMix":
-        """These kinds with weight 1, beside the commands of clients.
+        """These kinds with weight 1, in addition to client commands.
 
         Raises ConfigError for an unknown kind.
         """

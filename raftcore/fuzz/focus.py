@@ -23,8 +23,9 @@ ENDINGS = ("partial_partitions", *RECOVERIES)
 """Kinds of faults that come last, in a healed cluster."""
 
 CUSTOM_SHARE = 0.85
-"""So many runs focus on a part with a custom rule, by the share of its rules that are custom. A
-rule may also break another part.
+"""The share of runs that focus on a part with a custom rule, weighted by how many of its rules are
+custom.
+A rule may also break another part.
 """
 
 
@@ -141,7 +142,7 @@ def draw_focused(
     settings |= {
         name: random.choice(values) for name, values in {**other.settings, **main.settings}.items()
     }
-    if mix.partial_partitions or mix.promotions:  # else Raft promises no leader after them
+    if mix.partial_partitions or mix.promotions:  # otherwise Raft promises no leader after them
         settings |= dict.fromkeys(SWITCHES, True)
     return random.choice(main.sizes), _economical_config(random, settings), mix
 
@@ -149,8 +150,8 @@ def draw_focused(
 def _economical_config(random: Random, settings: Mapping[str, object]) -> Config:
     """A configuration with these settings, in which few events are heartbeats.
 
-    Delays are mostly constant. A failure is then easier to shrink, since no message arrives at
-    another time when an action before it is left out.
+    Delays are mostly constant. A failure is then easier to shrink, since no message arrives at a
+    different time when an action before it is left out.
     """
     config = replace(
         random_config(random),

@@ -1,7 +1,7 @@
 """The runs of a hunt: short, focused on a part of Raft, and with faults at chosen moments.
 
-Each follows from its seed alone, so that a hunt gives the same result on any number of cores.
-docs/decisions/0016-guided-search.md has what each technique gains, and those that gained nothing.
+Each is determined by its seed alone, so that a hunt gives the same result on any number of cores.
+docs/decisions/0016-guided-search.md says what each technique gains, and which ones gained nothing.
 """
 
 from collections.abc import Callable, Collection
@@ -19,7 +19,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached
 
 ROUNDS, ROUNDS_BEFORE_ENDING = (4, 8, 16, 32), (1, 2, 4, 16)
-"""The numbers of random actions in a run. Most bugs need few, and a short run is soon shrunk."""
+"""The numbers of random actions in a run. Most bugs need few, and a short run shrinks fast."""
 
 
 class GuidedRun(RandomRun):

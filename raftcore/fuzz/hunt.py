@@ -105,7 +105,7 @@ class Counterexample(Struct, frozen=True):
         return f"{self._code(self.scenario, self.violation.at_ms)}# {self.violation}\n"
 
     def as_test(self) -> str:
-        """A test for pytest that fails until the rules are corrected."""
+        """A pytest test that fails until the rules are corrected."""
         # The assertion makes its own requests. Corrected rules may refuse the recorded ones, such
         # as a second transfer to the same server.
         scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
@@ -126,7 +126,7 @@ class Counterexample(Struct, frozen=True):
 
 
 def _refused_by_raft(scenario: Scenario) -> Refused:
-    """The errors of the actions that are not possible with Raft's own rules, by their places."""
+    """The errors of the actions that are not possible with Raft's own rules, by position."""
     cluster = Cluster.from_scenario(replace(scenario, actions=()), Rulebook())
     refused: dict[int, type[Exception]] = {}
     for place, action in enumerate(scenario.actions):
@@ -162,7 +162,7 @@ _ASSERTIONS = {
 
 
 SHORT_ENOUGH = 15
-"""A failure with at most so many actions is returned at once.
+"""A failure with at most this many actions is returned at once.
 
 Otherwise other runs may lead to a shorter one.
 """
@@ -170,7 +170,7 @@ Otherwise other runs may lead to a shorter one.
 DEFAULT_RUNS = 1_000
 
 MAX_SHRUNK, EXTRA_RUNS = 4, 100
-"""At most so many failures are shrunk.
+"""At most this many failures are shrunk.
 
 For that, up to EXTRA_RUNS more runs are tried.
 """
@@ -193,13 +193,13 @@ def hunt(
 ) -> Counterexample | None:
     """Run random clusters until a check fails, and shrink the failure.
 
-    Returns None where no check fails. Each run focuses on a part of Raft, mostly one with a custom
-    rule. Where the shrunk failure is still long, a few more failures are shrunk, and the shortest
+    Returns None if no check fails. Each run focuses on a part of Raft, usually one with a custom
+    rule. If the shrunk failure is still long, a few more failures are shrunk, and the shortest
     is returned. The result does not depend on the number of cores.
 
     - rules: the rules to test; None for correct Raft
     - faults: a FaultMix, or the names of its kinds; None lets each seed draw its own
-    - seeds: how many, or which; they may have no end. None for 1,000, or for no end if `seconds` is
+    - seeds: how many, or which; they may be endless. None means 1,000, or no limit if `seconds` is
       given
     - wanted: the property to look for; None for any
     - cores: worker processes; None for all cores. Each has a copy of the rules. Rules that cannot
@@ -214,13 +214,13 @@ def hunt(
       things are expected beyond the paper: that a leader repairs a follower that lost synced
       entries, and that it keeps the entries after a snapshot that it is sending
     - node: another Raft to test, as for Cluster
-    - seconds: wall-clock time after which no more runs are awaited. A failure is still shrunk. How
-      many runs there are then depends on the machine
+    - seconds: wall-clock time after which no more runs are awaited. A failure is still shrunk. The
+      number of runs then depends on the machine
     - keep_going: run all seeds before shrinking, and report how many runs violate each property.
       A rule that does not return or causes an endless run still ends the hunt
 
     An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while
-    another property is wanted, or if servers go on answering each other in an idle cluster.
+    another property is wanted, or if servers keep answering each other in an idle cluster.
     """
     book, mix, limit_s = Rulebook.of(rules, node), FaultMix.of(faults), _check_seconds(seconds)
     if seeds is None:

@@ -61,7 +61,7 @@ class HuntProgress:
 def hunt_progress(
     counts: RunStatistics, on_progress: Callable[[str], object] | None
 ) -> Iterator[Callable[[str], object]]:
-    """The given callback. Where there is none: the curve in a notebook, else a progress line."""
+    """The given callback. By default, the curve in a notebook, and a progress line elsewhere."""
     # IPython puts these among the built-in names, so raftcore need not import it
     names: dict[str, Any] = vars(builtins)
     if on_progress or not hasattr(names.get("get_ipython", object)(), "kernel"):

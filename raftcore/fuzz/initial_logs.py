@@ -1,4 +1,4 @@
-"""Random logs to which elections and partitions can lead."""
+"""Random logs that elections and partitions can produce."""
 
 from random import Random
 

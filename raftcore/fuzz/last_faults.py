@@ -1,6 +1,6 @@
 """Faults that interrupt an operation of several steps at the end of a random run.
 
-Earlier in a run, the next election would start the operation anew, and hide that it can't continue.
+Earlier in a run, the next election would restart the operation, and hide that it can't continue.
 """
 
 from contextlib import suppress
@@ -20,7 +20,7 @@ It keeps up to half of its log each time.
 
 
 class LastFaults(FaultInjector):
-    """Each method heals the cluster first, and gives up where the cluster does not reach the state
+    """Each method heals the cluster first, and gives up if the cluster does not reach the state
     that it needs.
     """
 

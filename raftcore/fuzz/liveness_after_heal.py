@@ -81,14 +81,14 @@ def reconnect_all(cluster: Cluster) -> None:
 def why_not_live(cluster: Cluster) -> NotConverged | None:
     """Check liveness while a quorum stays connected, and then after a heal.
 
-    None where both hold.
+    None if both hold.
     """
     return check_while_connected(cluster).not_live or why_not_live_after_heal(cluster)
 
 
 def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
     """Heal the cluster, and check that it converges under a stable leader and answers clients
-    (§9.3), and that no follower has needed one snapshot after another. None where all that holds.
+    (§9.3), and that no follower has needed one snapshot after another. None if all that holds.
     """
     if not_live := check_after_heal(cluster).not_live:
         return not_live
@@ -99,9 +99,9 @@ def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
 def check_after_heal(cluster: Cluster, ask_clients: bool = True) -> LivenessResult:
     """Heal the cluster and check that it converges, and with `ask_clients` that it answers.
 
-    Not applicable where corrupted logs leave no majority of intact ones; nor while servers still
-    catch up; nor where servers were removed, and neither pre-vote nor the leader guard keeps them
-    from disrupting every leader (thesis 4.2.3); nor where healthy links lose messages or are too
+    Not applicable if corrupted logs leave no majority of intact ones; nor while servers still
+    catch up; nor if servers were removed, and neither pre-vote nor the leader guard keeps them
+    from disrupting every leader (thesis 4.2.3); nor if healthy links lose messages or are too
     slow (§5.6).
     """
     heal_all(cluster)

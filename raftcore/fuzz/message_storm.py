@@ -19,10 +19,10 @@ Only longer runs are examined.
 """
 
 IDLE_HEARTBEATS = 10
-"""For so many heartbeat intervals the messages are counted."""
+"""The number of heartbeat intervals over which messages are counted."""
 
 STORM_FACTOR = 10
-"""A storm has so many times the messages of a heartbeat and a reply for each server."""
+"""A storm has this many times the messages of a heartbeat and a reply for each server."""
 
 
 def check_message_storm(cluster: Cluster, custom_rules: Collection[str]) -> None:

@@ -63,11 +63,11 @@ def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
 
 
 def _check_failed_transfers(cluster: Cluster) -> NotConverged | None:
-    """Crash a follower for good and transfer leadership to it.
+    """Crash a follower permanently and transfer leadership to it.
 
     The leader must give up and answer clients again (thesis 3.10).
 
-    Random runs seldom end with such a leader, since the next election ends the transfer too.
+    Random runs rarely end with such a leader, since the next election ends the transfer too.
     """
     view = cluster.view
     voters = view.configuration.voters

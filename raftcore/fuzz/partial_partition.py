@@ -1,4 +1,4 @@
-"""Partial partitions: some links are cut for good, many in one direction, and one quorum stays
+"""Partial partitions: some links are cut permanently, many in one direction, and one quorum stays
 connected.
 
 In most of them the leader is not part of that quorum. Omni-Paxos (EuroSys 2023) names three such
@@ -20,7 +20,7 @@ from raftcore.vocabulary.errors import ConditionNotReached
 
 
 def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
-    """Heal everything, and then cut links for good so that one server stays connected to a quorum.
+    """Heal everything, then cut links permanently so that one server stays connected to a quorum.
 
     The logs of that quorum are not ahead of the server's own, so that it can be elected.
     """
@@ -46,9 +46,9 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
 
 
 def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
-    """A server that could lead, followed by the others of its quorum, mostly without the leader.
+    """A server that could lead, followed by the others of its quorum, usually without the leader.
 
-    [] where no server could lead.
+    [] if no server could lead.
     """
     names = [name for name, server in view.servers.items() if server.alive]
     random.shuffle(names)

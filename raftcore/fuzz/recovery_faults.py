@@ -17,7 +17,7 @@ from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.events import Completed, ProgressChanged, Synced
 
 SHARE = 0.85
-"""Of the runs whose mix has these faults, so many end with one, and the rest with another fault."""
+"""The share of runs with these faults in their mix that end with one, not another fault."""
 
 HEARTBEATS_TO_FORGET = 12
 """How long to wait until a removed server's name is free."""
@@ -27,9 +27,9 @@ class RecoveryFaults(LastFaults):
     """Each fault starts from a converged cluster whose running servers are voters."""
 
     def end_run(self, mix: FaultMix) -> bool:
-        """Mostly apply one of the faults that the mix has, and return whether one was tried.
+        """Usually apply one of the faults that the mix has, and return whether one was tried.
 
-        It is given up where the cluster does not reach the state that it needs.
+        It is abandoned if the cluster does not reach the state that it needs.
         """
         kinds: dict[str, Callable[[ServerId, ServerId], None]] = {
             "rejoins": self._rejoin_with_empty_disk,
@@ -91,7 +91,8 @@ class RecoveryFaults(LastFaults):
     def _promote_unheard(self, leader: ServerId, follower: ServerId) -> None:
         """Make a learner the third voter without its knowledge, and take the leader away.
 
-        The second voter then needs the vote of a server that believes to have none (thesis 4.1).
+        The second voter then needs the vote of a server that believes that it has none (thesis
+        4.1).
         """
         cluster = self.cluster
         rest = [name for name in self._followers(leader) if name != follower]

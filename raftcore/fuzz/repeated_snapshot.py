@@ -1,8 +1,8 @@
 """Checks that a follower that has installed a snapshot can continue with entries (§7).
 
-A leader that compacts them in the meantime must send another snapshot. Under load that repeats for
-ever, but a run that ends converges all the same. So the first repetition counts. A leader may give
-up on a follower that lacks more entries than could have been sent in place of the snapshot.
+A leader that compacts them in the meantime must send another snapshot. Under load that repeats
+forever, but a run that ends converges anyway. So the first repetition counts. A leader may give up
+on a follower that lacks more entries than could have been sent in place of the snapshot.
 """
 
 from msgspec import Struct

@@ -72,7 +72,7 @@ REPLAY_SLICE_MS = 100.0
 class RunResult(Struct, frozen=True):
     """The result of one random run.
 
-    failure: the first violation; None where there is none. undecided: whether the linearizability
+    failure: the first violation; None if there is none. undecided: whether the linearizability
     check ran out of steps. situations, properties: the names of the situations that occurred, and
     of the properties that were exercised, in the order of the catalogues. states: the
     abstract states that a guided run has reached.
@@ -111,7 +111,7 @@ def run_seed(
     wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted`
     needs. run_type: GuidedRun for the runs of a hunt.
 
-    Raises RuleError, with the seed, where a custom rule has a mistake that makes every verdict
+    Raises RuleError, with the seed, if a custom rule has a mistake that makes every verdict
     meaningless, causes a message storm, or fails in a run in which another property is wanted.
     """
     try:
@@ -202,7 +202,7 @@ def run_and_check(
 ) -> RunResult:
     """Call `run` with a function that says when to stop, and check the cluster.
 
-    check_end: whether it is then healed, and checked for liveness and linearizability. Where
+    check_end: whether it is then healed, and checked for liveness and linearizability. If
     linearizability is wanted, it is checked in any case.
     """
     lost_writes = LostWrites(cluster.trace)
@@ -248,9 +248,9 @@ def run_and_check(
 def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> bool:
     """Whether the error must be raised, because the result of the run would not show it.
 
-    A mistake in a rule's signature or result is no violation. While another property is wanted, a
-    failed rule would count as "no violation". It is ignored only if it may follow from an earlier
-    violation, and did not take until a limit.
+    A mistake in a rule's signature or result is not a violation. While another property is wanted,
+    a failed rule would count as "no violation". It is ignored only if it may follow from an earlier
+    violation, and did not run into a limit.
     """
     if not error.finding:
         return True
@@ -299,7 +299,7 @@ def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) ->
     """Check that clients are answered while a quorum stays connected, and that the cluster
     converges and answers after a heal.
 
-    Where only convergence is wanted, no client asks, so that the scenario has no commands that do
+    If only convergence is wanted, no client asks, so that the scenario has no commands that do
     not matter.
     """
     checks: tuple[Callable[[Cluster], LivenessResult], ...] = (

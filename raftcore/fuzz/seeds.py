@@ -11,7 +11,7 @@ from raftcore.workers import LocalProcesses, WorkerLostError, pack, unpack
 Result = TypeVar("Result")
 
 SEEDS_AHEAD = 8
-"""Seeds that wait for each core, so that one slow run seldom leaves the other cores idle."""
+"""Seeds that wait for each core, so that one slow run rarely leaves the other cores idle."""
 
 
 def map_seeds(
@@ -19,7 +19,7 @@ def map_seeds(
 ) -> Generator[tuple[int, Result], None, None]:
     """Yield each seed with its result. Exceptions of `work` are raised here.
 
-    Works in this process where `cores` is 1 or `work` cannot be pickled. Closing the generator ends
+    Works in this process if `cores` is 1 or `work` cannot be pickled. Closing the generator ends
     all workers, whatever they are doing.
     """
     packed = pack(work) if cores > 1 else None
@@ -39,7 +39,7 @@ def map_seeds(
 
 def single_core_note(work: object, cores: int) -> str:
     """The remark for progress messages that `map_seeds` uses one core, since `work` cannot be
-    pickled; "" where it can.
+    pickled; "" if it can.
     """
     return (
         " (on one core: the rules hold an object that cannot be pickled)"
@@ -51,7 +51,7 @@ def single_core_note(work: object, cores: int) -> str:
 def _map_in_order(
     executor: Executor, packed: bytes, seeds: Iterable[int], ahead: int
 ) -> Iterator[tuple[int, Any]]:
-    """Unlike `Executor.map`, it takes only so many seeds ahead, since they may be endless."""
+    """Unlike `Executor.map`, it reads only a few seeds ahead, since they may be endless."""
     submitted = ((seed, executor.submit(_call, packed, seed)) for seed in seeds)
     waiting: deque[tuple[int, Future[Any]]] = deque(islice(submitted, ahead))
     while waiting:

@@ -31,13 +31,13 @@ from raftcore.vocabulary.validation import TIMING, names_in_action
 DEFAULTS = Config()
 
 Simplification: TypeAlias = Callable[[Scenario], Scenario]
-"""Returns a simpler scenario, or the same one where it does not apply."""
+"""Returns a simpler scenario, or the same one if it does not apply."""
 
 MAX_EVENTS = 1_000_000
 """Simulated events of the candidates' replays, after which shrinking ends with what it has."""
 
 MAX_ACTIONS_OF_ONE_ATTEMPT = 5
-"""A result with at most so many actions is not worth a second attempt."""
+"""A result with at most this many actions is not worth a second attempt."""
 
 ROUND_TIMES_MS = (1.0, 10.0, 100.0)
 """Times are rounded to multiples of these."""
@@ -70,11 +70,12 @@ def shrink(
     Shrinking ends with what it has after max_replays candidates or MAX_EVENTS. If it ends before,
     `Shrinker.try_scenario` would refuse the result without any single one of its actions.
 
-    The first attempt makes timeouts explicit, and asks correct rules only about its result. Where
-    that is long, or fails with correct rules unlike the given scenario, a second attempt takes
-    other steps and asks them about each. It often ends in another local minimum.
+    The first attempt makes timeouts explicit, and asks correct rules only about its result. If that
+    is long, or fails with correct rules unlike the given scenario, a second attempt takes other
+    steps and asks them about each. It often ends in another local minimum.
 
-    usual: the configuration whose settings are tried in place of the scenario's; else the default.
+    usual: the configuration whose settings are tried in place of the scenario's; otherwise the
+    default.
     """
     shrinking = Shrinker(failure, rules, on_progress, max_replays)
     shrinking.make_timeouts_explicit()
@@ -159,7 +160,7 @@ class Shrinker:
 
     @property
     def scenario(self) -> Scenario:
-        """That of the failure, without the actions after the violation."""
+        """The failure's scenario, without the actions after the violation."""
         return self.failure.scenario.until(self.failure.violation.at_ms)
 
     @property
@@ -217,7 +218,7 @@ class Shrinker:
         """Then the delay of a message does not depend on how many messages were sent before it.
 
         A failure of liveness gets no less than the mean delay. It may be a livelock, whose replay
-        takes as much longer as messages are faster.
+        takes longer the faster messages are.
         """
         for share in DELAY_SHARES:
             shortest_ms, longest_ms = self.scenario.config.delay_ms
@@ -299,7 +300,7 @@ class Shrinker:
             self._try_halves([simplify])
 
     def try_together(self, simplifications: Callable[[Scenario], Iterator[Simplification]]) -> None:
-        """Try all simplifications at once; where that fails, each half of them, and so on."""
+        """Try all simplifications at once; if that fails, each half of them, and so on."""
         scenario = self.scenario
         self._try_halves([it for it in simplifications(scenario) if it(scenario) != scenario])
 
@@ -405,7 +406,7 @@ def _with_rounder_times(grid_ms: float, scenario: Scenario) -> Iterator[Simplifi
 
 
 def _rounded(place: int, grid_ms: float, scenario: Scenario) -> Scenario:
-    """Round the time of one action, and move those with it that it would pass."""
+    """Round the time of one action, and also move those that it would pass."""
     if place >= len(scenario.actions):
         return scenario
     at_ms = round(scenario.actions[place].at_ms / grid_ms) * grid_ms

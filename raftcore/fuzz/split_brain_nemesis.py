@@ -1,7 +1,7 @@
 """Nemeses that produce two leaders, or two candidates of one term, that do not hear from each
 other.
 
-Most safety bugs show only then, and random faults seldom lead there. So these nemeses look at the
+Most safety bugs show only then, and random faults rarely lead there. So these nemeses look at the
 state of the cluster first.
 """
 
@@ -26,7 +26,7 @@ class SplitBrainNemesis(FaultInjector):
     # ---- competing elections
 
     def hold_competing_elections(self) -> None:
-        """Partition the network so that a server on each side believes to have a majority, and let
+        """Partition the network so that a server on each side thinks it has a majority, and let
         both campaign in the same term.
         """
         self._restart_some()
@@ -47,7 +47,7 @@ class SplitBrainNemesis(FaultInjector):
                 self.cluster.restart(server.id)
 
     def _partition_candidates(self) -> list[ServerView]:
-        """Partition the cluster and return one candidate for each side; [] where no partition has a
+        """Partition the cluster and return one candidate for each side; [] if no partition has a
         possible winner on both sides.
         """
         view, names = self.cluster.view, list(self.cluster.server_ids)
@@ -144,7 +144,7 @@ class SplitBrainNemesis(FaultInjector):
             if not self.cluster.view.leader:
                 reconnect_all(self.cluster)
                 self._run_until(lambda view: view.leader)
-            if self.random.random() < 0.7:  # else the next candidate is left to chance
+            if self.random.random() < 0.7:  # otherwise the next candidate is left to chance
                 with suppress(ControlError):
                     self.random.choice([self._transfer_leadership, self._isolate_leader])()
             self._run_until(_has_candidate)
@@ -173,9 +173,7 @@ class SplitBrainNemesis(FaultInjector):
             self.read(self.oldest_leader(), key, mode)
 
     def crash_leader_after_write(self) -> None:
-        """Crash a leader shortly after a write, and read from its successor at once, over links of
-        which some are cut.
-        """
+        """Crash a leader just after a write; read from its successor at once, with links cut."""
         if not self.cluster.view.leaders:
             return
         key, leader = self.random.choice("xyz"), self.oldest_leader()
@@ -193,7 +191,7 @@ class SplitBrainNemesis(FaultInjector):
     # ---- late messages and slow clocks
 
     def reelect_former_leader(self) -> None:
-        """Delay a message of a leader for long, let another server lead for a while, and then the
+        """Hold back a leader's message, let another server lead for a while, and then the
         first one again.
         """
         leader, other = self._leader_and_other()
@@ -220,7 +218,7 @@ class SplitBrainNemesis(FaultInjector):
             self.cluster.run_for(self.cluster.config.heartbeat_ms + 2 * self.round_ms)
 
     def _leader_and_other(self) -> tuple[ServerId, ServerId]:
-        """The latest leader and any other server; "" and "" where there are none."""
+        """The latest leader and any other server; "" and "" if there are none."""
         if not self.cluster.view.leaders:
             return "", ""
         leader = self.latest_leader()

@@ -43,7 +43,7 @@ BUILT_IN_ONLY = ("membership", "transfers", "split_brains", "timing", *RECOVERIE
 class RandomRun(FaultInjector):
     """One random run, determined by the seed and the arguments.
 
-    Where `faults`, `size` or `config` is None, the seed draws it. With a configuration that has no
+    If `faults`, `size` or `config` is None, the seed draws it. With a configuration that has no
     extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft.
 
     states: the abstract states between its actions; only a GuidedRun collects them.
@@ -220,7 +220,7 @@ class RandomRun(FaultInjector):
             action(self.random.choice(sorted(messages)))
 
     def _set_timers(self) -> None:
-        """Let the election timers of some servers run out together, or each at another time."""
+        """Let the election timers of some servers run out together, or at different times."""
         longest_ms = self.random.random() * self.cluster.config.election_timeout_ms[1] / 2
         together = self.random.random() < 0.5
         servers = [
@@ -343,7 +343,7 @@ class RandomRun(FaultInjector):
 
     def _transfer_over_slow_link(self) -> None:
         """Transfer leadership over a slow link and stop the leader, so that TimeoutNow arrives
-        after the transfer was given up.
+        after the transfer was abandoned.
         """
         leader, target = self.any_leader(), self.random_server()
         if leader != target:
@@ -386,7 +386,7 @@ def random_config(random: Random) -> Config:
         max_bytes_per_message=random.choice([1, 3, 1_000]),
         pre_vote=(pre_vote := random.random() < 0.5),
         check_quorum=random.random() < 0.7,
-        # without both, a removed server disrupts the cluster for ever (thesis 4.2.3)
+        # without both, a removed server disrupts the cluster forever (thesis 4.2.3)
         leader_guard=not pre_vote or random.random() < 0.7,
         snapshot_every=random.choice([0, 3, 10, 50]),
         snapshot_chunk_bytes=random.choice([7, 50, 10_000]),

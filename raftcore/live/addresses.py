@@ -14,7 +14,7 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 
 CLIENT = "client"
-"""The name in the certificate that all clients share. That of a server has the server's name."""
+"""The name in the certificate that all clients share. A server's has its own name."""
 
 AUTHORITY_FILE = "authority.pem"
 
@@ -27,7 +27,7 @@ Protocol: TypeAlias = Callable[[], asyncio.Protocol]
 
 
 class UnixAddress(Struct, frozen=True):
-    """A Unix socket. Who may enter its directory may use it."""
+    """A Unix socket. Anyone with access to its directory can use it."""
 
     path: Path
 
@@ -75,7 +75,7 @@ class TlsAddress(Struct, frozen=True):
                 )
 
     async def connect(self, protocol: Protocol) -> None:
-        """Open a connection. Raises OSError, also if a certificate is not accepted."""
+        """Open a connection. Raises OSError, including when a certificate is not accepted."""
         context, name = self._context(ssl.Purpose.SERVER_AUTH), self.server.lower()
         async with asyncio.timeout(SILENCE_LIMIT_S):
             transport, _ = await asyncio.get_running_loop().create_connection(

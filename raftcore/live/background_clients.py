@@ -13,7 +13,7 @@ from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import ClientId
 
 LEADER_LIMIT_MS = 2_000.0
-"""How long an action waits for the election of a leader. Meanwhile a lab stands still."""
+"""How long an action waits for the election of a leader. Meanwhile a lab is blocked."""
 
 
 class BackgroundClients:

@@ -1,6 +1,4 @@
-"""Measures a live cluster: commands a second, how long each takes, and how many share a sync of the
-disk.
-"""
+"""Measures a live cluster: commands per second, their latency, and how many share a disk sync."""
 
 import asyncio
 from contextlib import AsyncExitStack
@@ -20,7 +18,7 @@ class Measurement(Struct, frozen=True):
 
     A client submits nothing while it waits, so a stall of the cluster delays only one command of
     each client. The percentiles can miss it, and `slowest_ms` shows it. A command without an answer
-    has the time until its client gave up.
+    counts with the time until its client gave up.
 
     per_second: answered commands. commands_per_sync: answered commands, at the server that has
     synced most often. unanswered: commands without an answer.
@@ -47,7 +45,7 @@ class Measurement(Struct, frozen=True):
 async def measure(
     data: Path, clients: int, seconds: float, limit_ms: float | None = None
 ) -> Measurement:
-    """Let some clients set keys, each one command after another.
+    """Let some clients set keys, one command at a time each.
 
     limit_ms: how long each waits for an answer.
     """

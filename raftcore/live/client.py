@@ -58,10 +58,10 @@ STATUS_LIMIT_S = 1.0
 """How long a server may take to report its status."""
 
 POLL_S = 0.02
-"""The time between two questions whether something has happened."""
+"""The polling interval while waiting for something to happen."""
 
 CHECK_S = 0.5
-"""The time between two checks whether the server of a watch keeps up.
+"""The time between checks of whether the server of a watch keeps up.
 
 They also wake the event loop: in a notebook, an interrupt has no effect before that.
 """
@@ -136,7 +136,7 @@ class Client:
         self._address_of = directory.address
         self._trace = trace_file(directory, "clients")
         self._post = Post(self.id, clock, self._trace)
-        # other clients of this name send fewer commands than one in each microsecond
+        # other clients of this name send fewer commands than one per microsecond
         before = int(clock.now_ms * 1_000)
         self._client = SimClient(
             self.id,
@@ -183,7 +183,7 @@ class Client:
     def close(self) -> None:
         """Close all connections.
 
-        The outcome of a command without an answer is unknown. Whatever waits or follows raises
+        The outcome of a command without an answer is unknown. Pending and later calls raise
         ControlError.
         """
         if not self._why_closed:
@@ -191,7 +191,7 @@ class Client:
             self._close(ControlError(CLOSED))
 
     def _close(self, error: Exception) -> None:
-        """Close, and raise this error for whatever waits or follows."""
+        """Close, and raise this error in pending and later calls."""
         if self._why_closed:
             return
         self._why_closed = error
@@ -201,7 +201,7 @@ class Client:
         for link in self._links.values():
             link.close()
         if self._trace:
-            # the error says it already
+            # the error already says so
             with suppress(OSError) if isinstance(error, OSError) else nullcontext():
                 self._trace.close()
 
@@ -230,7 +230,7 @@ class Client:
                 raise
 
     def _give_up(self) -> None:
-        """Send the current command no more, also where it waits for a connection."""
+        """Stop sending the current command, even if it is waiting for a connection."""
         self._client.stop()
         for server, link in self._links.items():
             for parcel in link.take_back():
@@ -262,8 +262,9 @@ class Client:
         """The value of the key now, and then each new one; None while it is absent.
 
         If the server that reports the changes fails or falls behind, values may be missing. Then
-        `on_gap` is called with a sentence, and the watch goes on at another server with the current
-        value. A timeout around `anext` ends the watch, as it ends every asynchronous generator.
+        `on_gap` is called with a sentence, and the watch continues at another server with the
+        current value. A timeout around `anext` ends the watch, as it ends every asynchronous
+        generator.
 
         Raises CommandError, and ControlError if this client is closed.
         """
@@ -296,7 +297,7 @@ class Client:
             self._watches.remove(watch)
 
     async def _start_watch(self, watch: _Watch) -> None:
-        """Let a server report changes that answers and receives the log."""
+        """Get changes reported by a server that answers and receives the log."""
         while True:
             if reporters := watch.possible_reporters(await self.status()):
                 watch.reporter, watch.changes = reporters[0], asyncio.Queue()
@@ -339,7 +340,7 @@ class Client:
         """Ask a server for a snapshot, or the leader for a membership change or a transfer of its
         leadership.
 
-        force: change the membership also if no majority of the new voters can be reached.
+        force: change the membership even if no majority of the new voters can be reached.
 
         Returns the state of this server. Raises UnknownOutcomeError if it does not answer. Any
         other ControlError, ServerNotFound and ConfigError mean that nothing was done.
@@ -368,7 +369,8 @@ class Client:
     ) -> None:
         """Make these servers the voters, and these the learners (§6).
 
-        Returns when that is committed. If the leader changes before, the next one is asked again.
+        Returns when that is committed. If the leader changes before then, the next one is asked
+        again.
 
         Raises ControlError if the leader refuses, if a new server does not catch up, or if no
         majority of these voters can be reached and `force` is not set. Raises UnknownOutcomeError
@@ -429,7 +431,7 @@ class Client:
         return first.server
 
     async def _leader(self) -> Status:
-        """The state of the leader, once it has committed an entry: before, it changes nothing else.
+        """The state of the leader, once it has committed an entry, which any change needs.
 
         Waits for an election.
 

@@ -2,7 +2,7 @@
 configuration.
 
 The directory also has a folder for each server on this machine, and its socket or its certificate.
-Only its owner may enter it, which protects these.
+Only its owner has access to it, which protects them.
 """
 
 import json
@@ -35,13 +35,13 @@ from raftcore.vocabulary.validation import check_path
 FILE_NAME = "cluster.json"
 VERSION = 2
 LONGEST_HEAD_BYTES = 1_000
-"""More than a message or an entry takes without its values and its snapshot."""
+"""An upper bound on the size of a message or entry without its values and its snapshot."""
 
 LONGEST_HEADER_BYTES = 100
-"""More than the first line of a trace file takes."""
+"""An upper bound on the size of a trace file's first line."""
 
 NEW = ".new"
-"""The ending of a file that each server has until it starts with a log.
+"""The extension of a file that each server has until it starts with a log.
 
 Without this file, a server that has no log has lost it.
 """
@@ -79,9 +79,9 @@ class ClusterFile(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     created_at_s: in seconds since 1970.
     servers: the address of each server: the name of its socket in the data directory, or HOST:PORT
         for TCP with mutual TLS.
-    voters: how many of them are members at first, S1, S2 … The log has every later change of the
+    voters: how many of them are members initially, S1, S2 … The log has every later change of the
         membership.
-    traced: whether all processes record their events from the beginning on.
+    traced: whether all processes record their events from the beginning.
     """
 
     version: int = VERSION
@@ -94,8 +94,8 @@ class ClusterFile(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
 
     @property
     def first_voters(self) -> tuple[ServerId, ...]:
-        """The members at first."""
-        # also if somebody has removed a server from the file
+        """The initial members."""
+        # even if somebody has removed a server from the file
         return tuple(f"S{number}" for number in range(1, self.voters + 1))
 
     @property
@@ -222,7 +222,7 @@ def new_client_name(data: DataDirectory) -> ClientId:
 
     Recordings need C1, C2 … C9999; in a traced cluster, a file that grows by a byte counts them.
 
-    C1 … C9 are left for clients that are given a name, as those of a lab.
+    C1 … C9 are left for clients that are given a name, such as those of a lab.
     """
     if data.why_untraced:
         return f"C-{token_hex(8)}"
@@ -242,7 +242,7 @@ def create_cluster(
     """Make a data directory for a new cluster.
 
     addresses: HOST:PORT of each server; by default, they use Unix sockets. voters: how many are
-    members at first; by default all.
+    members initially; by default all.
 
     Raises ConfigError or OSError.
     """
@@ -283,7 +283,7 @@ def create_cluster(
 
 
 def _check_addresses(addresses: Sequence[str]) -> None:
-    """Raise ConfigError unless these are different ones of the form HOST:PORT."""
+    """Raise ConfigError unless these are distinct addresses of the form HOST:PORT."""
     for address in addresses:
         if isinstance(parse_address(address, "", CLIENT, Path()), UnixAddress):
             raise ConfigError(f"{short_repr(address)} is not an address; write it as HOST:PORT")
@@ -316,7 +316,7 @@ def _make_directory(folder: Path) -> None:
     missing = [place for place in (folder, *folder.parents) if not place.exists()]
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     for place in missing:
-        sync_directory(place.parent)  # else a power failure could remove the whole cluster
+        sync_directory(place.parent)  # otherwise a power failure could remove the whole cluster
     _check_access(folder)
 
 

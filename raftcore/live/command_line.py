@@ -44,7 +44,7 @@ SHORTEST_S, LONGEST_S = 0.001, 1e6
 """Limits for times on the command line."""
 
 POLL_S = 0.2
-"""The time between two looks whether all servers run."""
+"""The time between checks that all servers are running."""
 
 Commands = argparse._SubParsersAction  # noqa: SLF001  argparse has no public name for it
 
@@ -264,7 +264,7 @@ def _serve(wanted: argparse.Namespace) -> int:
 
 
 def _report_ends(cluster: "LiveCluster") -> None:
-    """Report each server that ends, until none runs."""
+    """Report each server that exits, until none is running."""
     running = [*filter(cluster.is_running, cluster.server_ids)]
     while running:
         time.sleep(POLL_S)
@@ -300,7 +300,7 @@ def _server(wanted: argparse.Namespace) -> int:
 
 
 def _fastest_loop() -> Callable[[], asyncio.AbstractEventLoop] | None:
-    """That of uvloop if it is installed. None: that of asyncio."""
+    """The event loop of uvloop if it is installed; None for asyncio's own."""
     try:
         import uvloop  # noqa: PLC0415  optional
     except ImportError:
@@ -431,7 +431,7 @@ def _change_membership(wanted: argparse.Namespace) -> int:
         _print_error(why_not)
         return NO_ANSWER
     _status(wanted)
-    return DONE  # also if a leader that removed itself has no successor yet
+    return DONE  # even if a leader that removed itself has no successor yet
 
 
 async def _members(wanted: argparse.Namespace) -> str:

@@ -1,7 +1,7 @@
 """The server as it runs behind a socket, where any message can arrive.
 
-Raft trusts its servers (§2), so a message that is possible and false can destroy data. One that no
-server can have sent is ignored, because the rules would fail on it.
+Raft trusts its servers (§2), so a message that is plausible but false can destroy data. One that no
+server could have sent is ignored, because the rules would fail on it.
 """
 
 import logging
@@ -62,7 +62,7 @@ class GuardedServer(Server):
 
 
 def why_impossible(me: NodeState, message: Rpc) -> str:
-    """Why no server can have sent this message; "" if one can."""
+    """Why no server could have sent this message; "" if one could."""
     if any(type(field) is int and not 0 <= field <= MAX_NUMBER for field in astuple(message)):
         return "it contains a number that is negative or too large"
     term = getattr(message, "term", 0)

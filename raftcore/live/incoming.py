@@ -43,7 +43,7 @@ from raftcore.vocabulary.validation import check_command, names_in_action
 LOG = logging.getLogger("raftcore.live")
 
 MAX_UNREAD_BYTES = 16 * MAX_FRAME_BYTES
-"""Replies that may wait for all clients together. Then the connections with the most end."""
+"""The limit for replies that wait for all clients. Beyond it, the fullest connections close."""
 
 WRITE_BYTES = 1 << 16
 """Replies are collected up to this size. TLS counts as unread only what follows a full buffer."""
@@ -57,7 +57,7 @@ MAX_CONNECTIONS = 500
 """Connections of clients to one server."""
 
 FOR_SERVERS = 20
-"""Further connections, so that clients can't keep the servers from each other."""
+"""Further connections, so that clients can't keep the servers from connecting to each other."""
 
 TOO_MANY = f"this server already has {MAX_CONNECTIONS} connections"
 

@@ -1,4 +1,4 @@
-"""Log messages as JSON, one object a line, for people and for programs that collect them."""
+"""Log messages as JSON, one object per line, for people and for programs that collect them."""
 
 import json
 import logging
@@ -17,7 +17,7 @@ class JsonLines(logging.Formatter):
         self._server = server
 
     def format(self, record: logging.LogRecord) -> str:
-        """The line, without its end."""
+        """The line, without its newline."""
         at = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
         line = {
             "time": at,
@@ -31,8 +31,7 @@ class JsonLines(logging.Formatter):
 
 
 def last_error(text: str) -> str:
-    r"""The message of the last error in a log; the line itself if it is no JSON, such as the end of
-    a traceback.
+    r"""The last error in a log: its message, or the line if it is not JSON, as in a traceback.
 
     >>> error = '{"level": "error", "message": "S1 does not start"}'
     >>> last_error(error + '\n{"level": "info", "message": "of another process"}')

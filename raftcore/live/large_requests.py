@@ -21,7 +21,7 @@ MAX_WAITING_BYTES = 128 << 20
 
 
 class ReadingTurns:
-    """Of the clients that send much, only one is read in each turn of the event loop.
+    """Of the clients that send a lot, only one is read in each turn of the event loop.
 
     A turn also sends only a part of a large AppendEntries, and heartbeats wait behind the rest.
     """

@@ -1,4 +1,4 @@
-"""Starts, stops and disturbs the server processes of a live cluster."""
+"""Starts, stops and injects faults into the server processes of a live cluster."""
 
 import os
 import select
@@ -57,14 +57,14 @@ class LiveCluster(LiveRun):
 
     They end with this object, with its `with` block, or with this process.
 
-    size: 1 to 9 servers, S1 … Sn; by default 3, or those that `data` has already.
-    data: their directory, which stays; by default a temporary one.
+    size: 1 to 9 servers, S1 … Sn; by default 3, or those already in `data`.
+    data: their directory, which is kept; by default a temporary one.
 
     For a new cluster:
 
     config: its links are simulated ones, and `set_link` changes the real ones.
-    trace: whether to record the run, which takes time and space on the disk.
-    voters: how many servers are members at first, by default all; the others can become members by
+    trace: whether to record the run, which takes time and disk space.
+    voters: how many servers are members initially, by default all; the others can become members by
         `change_membership`.
 
     rules, node: as for Cluster, but without a server class or a reference. They apply to the
@@ -94,7 +94,7 @@ class LiveCluster(LiveRun):
         if data is None:
             temporary = TemporaryFolder()
             data = temporary.path
-        # also if nobody closes it, and at the end of this process
+        # even if nobody closes it, and at the end of this process
         self._remove = finalize(self, _remove_all, self._processes, temporary)
         fitted = partial(book.fitted, snapshot_bytes=MAX_SNAPSHOT_OF_NODES)
         self._data = open_or_create(check_path(data), size, config, trace, voters, fitted)
@@ -131,7 +131,7 @@ class LiveCluster(LiveRun):
         return self._data.path
 
     def start(self, *servers: ServerId) -> None:
-        """Start these servers, by default all that don't run, and wait until they accept
+        """Start these servers, by default all that are not running, and wait until they accept
         connections. Raises ControlError.
         """
         self._refuse_if_closed()
@@ -185,7 +185,7 @@ class LiveCluster(LiveRun):
         self.start(server)
 
     def kill(self, *servers: ServerId) -> None:
-        """End these servers, by default all, without a warning (SIGKILL)."""
+        """Kill these servers, by default all, without warning (SIGKILL)."""
         running = [server for server in servers or self.server_ids if self.is_running(server)]
         for server in running:
             self._processes[server].kill()
@@ -194,7 +194,7 @@ class LiveCluster(LiveRun):
             self.record(Crashed(self.now_ms, server, power_loss=False))
 
     def stop(self, *servers: ServerId) -> None:
-        """End these servers, by default all, in good order (SIGTERM)."""
+        """Shut down these servers, by default all, gracefully (SIGTERM)."""
         running = [server for server in servers or self.server_ids if self.is_running(server)]
         for server in running:
             self._processes[server].terminate()
@@ -207,10 +207,7 @@ class LiveCluster(LiveRun):
                 self.kill(server)
 
     def rolling_restart(self, *servers: ServerId) -> None:
-        """Restart these servers, by default all, one after the other and in good order.
-
-        Clients lose no command.
-        """
+        """Restart these servers, by default all, gracefully and in turn. No command is lost."""
         for server in servers or self.server_ids:
             self.stop(server)
             self.start(server)
@@ -330,7 +327,7 @@ class LiveCluster(LiveRun):
         """Change one direction of a link: up=False cuts it, loss=0.1 loses every tenth message, and
         delay_ms=(5, 20) delays them.
 
-        What isn't named stays as it is, also after a restart of the servers. Raises ConfigError,
+        What isn't named stays as it is, even after a restart of the servers. Raises ConfigError,
         ServerNotFound and ControlError.
         """
         if unknown := without_none(duplication=duplication, reordering=reordering):
@@ -376,7 +373,7 @@ class LiveCluster(LiveRun):
         )
 
     def _change_links(self, changes: Mapping[tuple[ServerId, ServerId], Mapping[str, Any]]) -> None:
-        """Change these links. A server that is down or paused learns of it when it continues."""
+        """Change these links. A server that is down or paused learns of it when it resumes."""
         self._links |= {
             ends: replace(self._links.get(ends, HEALTHY), **changed)
             for ends, changed in changes.items()
@@ -450,7 +447,7 @@ class LiveCluster(LiveRun):
             for server in self.server_ids:
                 self._release(server)
             self.end()
-        finally:  # above all if the disk is full
+        finally:  # especially if the disk is full
             self._remove()
 
     def _running(self, server: ServerId) -> "subprocess.Popen[bytes]":
@@ -530,7 +527,7 @@ def _remove_all(
 
 
 def _for_each(servers: Iterable[ServerId], act: Callable[[ServerId], None]) -> None:
-    """Do this for each server, also after it has failed for another one.
+    """Do this for each server, even after it has failed for another one.
 
     Raises ControlError with all reasons.
     """

@@ -107,7 +107,7 @@ class LiveRun:
     @property
     def recording(self) -> "Recording":
         """This run as tables and as a file. It grows with the run."""
-        # imports pandas, which takes long
+        # imports pandas, which is slow
         from raftcore.recording import Recording  # noqa: PLC0415
 
         if self._recording is None:
@@ -130,8 +130,8 @@ class LiveRun:
             self._has_ended = True
 
     def _read_new_events(self) -> None:
-        """Add what the processes have recorded since the last time."""
-        with self._lock, Uninterrupted():  # a step of a live run; else events would be lost
+        """Add what the processes have recorded since the last call."""
+        with self._lock, Uninterrupted():  # a step of a live run; otherwise events would be lost
             if not self._has_ended:
                 for event in self._merger.take(self.now_ms):
                     self._trace.emit(event)

@@ -15,7 +15,7 @@ _FULL = {ENOSPC, EDQUOT, EFBIG}
 
 LOCK_LIMIT_S = 5.0
 """A server whose parent process was killed hands over its leadership before it ends, and the next
-one may start already.
+one may already be starting.
 """
 
 
@@ -32,7 +32,7 @@ class OsDisk:
         self.owner = owner
         self._folder = folder
         folder.mkdir(mode=0o700, exist_ok=True)
-        # else a power failure could remove the folder with everything in it
+        # otherwise a power failure could remove the folder with everything in it
         sync_directory(folder.parent)
         self._directory = os.open(folder, os.O_RDONLY)
         if not self._lock():
@@ -105,7 +105,7 @@ class OsDisk:
         self._names_changed = True
 
     def truncate(self, name: str, length: int) -> None:
-        """Shorten the file, for good. Raises OSError if the disk fails."""
+        """Shorten the file, permanently. Raises OSError if the disk fails."""
         file = self._file(name)
         # Zeros first: a power failure may undo the truncation, or show freed sectors in a file.
         self._overwrite(name, length, bytes(os.fstat(file).st_size - length))

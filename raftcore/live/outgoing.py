@@ -21,16 +21,14 @@ MAX_WAITING_MESSAGES = 1_000
 
 FIRST_PAUSE_S = 0.02
 LONGEST_PAUSE_S = 0.5
-"""A connection that has lasted as long was accepted: a server refuses one at once."""
+"""A connection that has lasted this long was accepted: a server refuses one at once."""
 
 
 class Outgoing(asyncio.Protocol):
     """A connection to one server.
 
-    It is opened when there is something to send; after a failure not before a pause, which then
-    doubles.
-
-    Also if the server refuses it, since it does so each time.
+    It is opened when there is something to send; after a failure, only after a pause that doubles
+    each time. A refusal counts as a failure, since the server would refuse again.
 
     receive: called with the body of each frame that comes back. lose: called with each message that
     was certainly not sent. end: called when the connection has ended.
@@ -87,7 +85,7 @@ class Outgoing(asyncio.Protocol):
             self._complaint = reason
 
     def retry_now(self) -> None:
-        """End the pause: the server is known to run."""
+        """End the pause: the server is known to be running."""
         self._pause_s, self._retry_at_s = FIRST_PAUSE_S, 0.0
 
     def close(self) -> None:

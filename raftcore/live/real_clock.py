@@ -5,15 +5,15 @@ from asyncio import get_running_loop
 from collections.abc import Callable
 
 CLOCK: int = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
-"""A monotonic clock that goes on while the machine sleeps, on Linux and on macOS. Event loops use
+"""A monotonic clock that runs while the machine sleeps, on Linux and on macOS. Event loops use
 others, with which a leader would believe in a lease that has long expired.
 """
 
 
 class RealClock:
-    """Milliseconds since the cluster was created, on all machines, as well as their clocks agree.
+    """Milliseconds since the cluster was created, on all machines, as far as their clocks agree.
 
-    now_ms: what it shows at first.
+    now_ms: what it shows initially.
 
     Within a process it never goes back, since it follows CLOCK and not the machine's date.
     """

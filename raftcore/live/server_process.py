@@ -172,7 +172,7 @@ class ServerProcess:
         self._server.start()
         self._listener = await self._address.listen(lambda: Incoming(self))
         if self._trace:
-            self._trace.flush()  # who waits for this server then finds its start in the run
+            self._trace.flush()  # whoever waits for this server then finds its start in the run
         LOG.info("%s listens on %s", self.id, self._address_text)
 
     async def run(self) -> int:
@@ -206,7 +206,7 @@ class ServerProcess:
 
     async def _hand_over(self) -> None:
         """If this server leads, let the follower with the longest log take over, so that clients
-        wait for no election timeout.
+        do not have to wait for an election timeout.
         """
         state = self._server.node.state
         followers = [peer for peer in state.configuration.all_voters if peer in state.progress]
@@ -339,7 +339,7 @@ class ServerProcess:
         return ""
 
     def heard_from(self, server: ServerId) -> None:
-        """Connect to this server at once when there is something to send: it runs."""
+        """Connect to this server at once when there is something to send: it is running."""
         self._links[server].retry_now()
 
     def receive(self, source: Address, parcel: Parcel[Any]) -> None:

@@ -1,4 +1,4 @@
-"""The folder of a live cluster whose data need not stay."""
+"""The folder of a live cluster whose data does not need to be kept."""
 
 import fcntl
 import os
@@ -28,7 +28,7 @@ class TemporaryFolder:
         fcntl.flock(self._lock, fcntl.LOCK_EX)
 
     def remove(self) -> None:
-        """Remove the folder with all that it has."""
+        """Remove the folder and everything in it."""
         shutil.rmtree(self.path, ignore_errors=True)
         os.close(self._lock)
 

@@ -22,7 +22,7 @@ from raftcore.vocabulary.events import (
 from raftcore.vocabulary.reasons import Reason
 
 LONGEST_WAIT_MS = 1_000
-"""How long the arrival of a message waits for its sending.
+"""How long the arrival of a message waits for the record of its sending.
 
 Then the sender records nothing, and the message is left out.
 """

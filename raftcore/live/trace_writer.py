@@ -3,7 +3,7 @@ whole run.
 
 The first line has the cluster and the version of the format. Each further one is an event as
 MessagePack, in which line breaks and escape characters are escaped. `kill -9` can end a process in
-the middle of a line, also with a few hundred bytes. Every writer begins with a new line, so only
+the middle of a line, even one of a few hundred bytes. Every writer begins with a new line, so only
 that event is lost.
 """
 
@@ -38,7 +38,7 @@ VERSION = 1
 M = TypeVar("M", bound=Message)
 
 END_BYTES = 1 << 16
-"""More than a heartbeat takes in a trace. A running server records one several times a second."""
+"""An upper bound on a heartbeat's size in a trace. A server records several per second."""
 
 _DECODER: msgspec.msgpack.Decoder[AnyEvent] = msgspec.msgpack.Decoder(AnyEvent)
 
@@ -122,7 +122,7 @@ class TraceWriter:
     def flush(self) -> None:
         """Write the events so far.
 
-        Those after `close` are lost: the number of the file may now be that of another one.
+        Those after `close` are lost: the descriptor may now belong to another file.
 
         Raises DiskFullError and OSError.
         """

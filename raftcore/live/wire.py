@@ -32,7 +32,7 @@ T = TypeVar("T")
 
 
 class FrameError(RaftLabError, ValueError):
-    """Received bytes that are no frame, or a frame that is no expected message."""
+    """Received bytes that are not a frame, or a frame that is not an expected message."""
 
 
 class Hello(Struct, frozen=True, tag=True):
@@ -49,7 +49,7 @@ class Hello(Struct, frozen=True, tag=True):
 
 
 class Refused(Struct, frozen=True, tag=True):
-    """Why the receiver ends the connection. It is a sentence."""
+    """Why the receiver ends the connection. The reason is a sentence."""
 
     reason: str
 
@@ -69,7 +69,7 @@ class StatusRequest(Struct, frozen=True, tag=True):
 
 
 class LinkRequest(Struct, frozen=True, tag=True):
-    """The server shall treat its messages to `target` as this link would.
+    """Asks the server to treat its messages to `target` as this link would.
 
     It answers with its Status.
     """
@@ -145,7 +145,7 @@ ToServer: TypeAlias = (
 ToClient: TypeAlias = Parcel[ClientReply] | Status | Changed | Refused
 """What a client may receive. Servers receive only a Refused on a connection that they opened."""
 
-# numpy.random.choice(cluster.server_ids) is no str of Python's own
+# numpy.random.choice(cluster.server_ids) is not a plain Python str
 ENCODER = msgspec.msgpack.Encoder(enc_hook=as_plain_str)
 
 HELLO = msgspec.msgpack.Decoder(Hello)
@@ -180,11 +180,11 @@ class FrameReader:
 
     def __init__(self) -> None:
         self._buffer = bytearray()
-        self._complete_bytes = 0  # so many are needed for the next frame
+        self._complete_bytes = 0  # this many are needed for the next frame
 
     @property
     def is_within_frame(self) -> bool:
-        """Whether a frame has arrived in part."""
+        """Whether a frame has partly arrived."""
         return bool(self._buffer)
 
     def feed(self, data: bytes) -> list[bytes]:

@@ -1,9 +1,9 @@
 """Breadth-first search over all states of a model, so that the first violation is found on a
 shortest path.
 
-States are merged that no rule and no invariant can tell apart, or that differ only in the names of
-servers. Deliveries without any effect are skipped, since a packet that is never delivered has the
-same effect.
+States are merged if no rule or invariant can tell them apart, or if they differ only in the names
+of servers. Deliveries without any effect are skipped, since a packet that is never delivered has
+the same effect.
 """
 
 from array import array
@@ -41,9 +41,9 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
     - seconds: wall-clock time
     - complete: whether every reachable state was visited
     - violation, path: the first violation, and the shortest path to it, which begins with `start`
-    - reached, missed: what should happen in some state, and did or did not, among it a call of each
-      custom rule
-    - asymmetry: why the symmetry reduction was off; "" where it was on
+    - reached, missed: what should happen in some state, and did or did not, including a call of
+      each custom rule
+    - asymmetry: why the symmetry reduction was off; "" if it was on
     """
 
     bounds: Bounds
@@ -72,7 +72,7 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
         return self.complete and self.violation is None and not self.missed
 
     def model_path(self) -> ModelPath:
-        """The path to the violation; where there is none, the path that the search started from."""
+        """The path to the violation; if there is none, the path that the search started from."""
         return ModelPath(self.bounds, self.path or self.start)
 
     def __str__(self) -> str:
@@ -112,7 +112,7 @@ def explore(
     """Search all states within the bounds, until an invariant is violated or `limit` distinct
     states are known.
 
-    Given a ModelPath, the search starts at its end. Where a rule depends on server names, the
+    Given a ModelPath, the search starts at its end. If a rule depends on server names, the
     search starts again without symmetry reduction. `on_progress` is called with the result so far,
     and may raise to end the search. Raises ConfigError.
     """
@@ -159,7 +159,7 @@ def _run_search(
 class BreadthFirstSearch:
     """A breadth-first search that keeps only a fingerprint and the predecessor of each state.
 
-    asymmetry: why the symmetry reduction is off. Where it is "", the reduction is on, and
+    asymmetry: why the symmetry reduction is off. If it is "", the reduction is on, and
     SymmetryBroken is raised if it is invalid.
     """
 

@@ -1,7 +1,7 @@
 """Canonical form of a server's state: immutable data, equal for two states exactly if no rule and
 no invariant can tell them apart.
 
-It leaves out time and random numbers, and keeps everything else, also the fields of a server
+It leaves out time and random numbers, and keeps everything else, including the fields of a server
 subclass. Of the write-ahead log it keeps what a recovery would read, not the overwritten records.
 """
 

@@ -111,7 +111,7 @@ class ModelPath:
         )
 
     def back(self) -> None:
-        """Take the latest step back. ControlError if there is none."""
+        """Undo the latest step. ControlError if there is none."""
         if not self.path:
             raise ControlError("this path has no step to take back")
         self._begin(self.path[:-1])
@@ -187,7 +187,7 @@ class ModelPath:
     def trace(self) -> Trace:
         """All events so far.
 
-        It is built anew after each step, since only a delivery determines when its message arrives.
+        It is rebuilt after each step, since only a delivery determines when its message arrives.
         """
         if self._trace is None:
             self._trace = Trace(self.server_ids, self._path_trace.events, self.config)

@@ -51,7 +51,7 @@ class Permutation(dict[int, int]):
 
 
 def sorted_orders(keys: tuple[int, ...]) -> list[tuple[int, ...]]:
-    """All ways to sort servers by their keys: several where keys are equal.
+    """All ways to sort servers by their keys: several if keys are equal.
 
     Each way lists the positions of the servers.
 
@@ -122,7 +122,7 @@ class SymmetryBroken(Exception):
 class SymmetricTransitions(TransitionTable):
     """A TransitionTable that checks that transitions do not depend on server names.
 
-    Raises SymmetryBroken where they do.
+    Raises SymmetryBroken if they do.
     """
 
     def __init__(self, bounds: Bounds, interner: Interner) -> None:
@@ -138,7 +138,7 @@ class SymmetricTransitions(TransitionTable):
 
         Swaps of neighbouring names are enough, since every permutation is a sequence of them, and
         each transition that a swap leads to is swapped in turn. All states and packets that a swap
-        leads to are known already: what produced them was computed under all names too.
+        leads to are already known: what produced them was computed under all names too.
         """
         first = super()._compute(server_state, stimulus)
         computed = [(server_state, stimulus, first)]

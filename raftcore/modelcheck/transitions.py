@@ -40,7 +40,7 @@ class ReplayKey(NamedTuple):
 
 
 class ServerState(NamedTuple):
-    """The state of one server, and what the invariants often read of it.
+    """The state of one server, and what the invariants often read from it.
 
     replay_key: None while it is down.
     synced_files, synced_entries, synced_term, synced_vote: what a crash leaves.

@@ -52,7 +52,7 @@ class JobQueue:
         self._size = 1
 
     def results(self, jobs: Iterable[Job]) -> Iterator[Row]:
-        """Yield the row of each job as soon as it is there.
+        """Yield the row of each job as soon as it is ready.
 
         Raises ConfigError and BrokenExecutor.
         """

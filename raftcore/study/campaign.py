@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 NO_PARAMETERS: Sequence[Point] = ({},)
 
 FIRST_RUNS = 20
-"""If so many runs at the beginning all raise an exception, the campaign ends.
+"""If this many initial runs all raise an exception, the campaign ends.
 
 With more points than that, each point gets one run.
 """
@@ -53,7 +53,7 @@ def campaign(
     run: `run(seed)` returns a cluster that has run. It and `measure` may be functions of a notebook
         cell.
     seeds: a number, or an iterable.
-    measure: `measure(cluster)` returns a dictionary of numbers, texts and booleans, with the same
+    measure: `measure(cluster)` returns a dictionary of numbers, strings and booleans, with the same
         names for each run.
     parameters: points from `grid` or `draws`. Then `run(seed, **point)` is called, and the table
         has a column for each parameter.
@@ -180,7 +180,7 @@ def check_points(parameters: object) -> list[dict[str, Value]]:
 def check_tables(names: object, parameters: Iterable[str], has_path: bool) -> tuple[str, ...]:
     """The names of tables, each once.
 
-    Raises ConfigError, also if a parameter has the name of one of their columns.
+    Raises ConfigError, including when a parameter has the name of one of their columns.
     """
     from raftcore.recording.table_schemas import TABLES  # noqa: PLC0415  # imports pandas
 
@@ -203,7 +203,7 @@ def check_tables(names: object, parameters: Iterable[str], has_path: bool) -> tu
 def open_table(
     cells: list[dict[str, Value]], path: str | Path | None, sources: Mapping[str, str]
 ) -> "ResultTable":
-    """The table with the rows that are in this folder already.
+    """The table with the rows that are already in this folder.
 
     Raises ConfigError, FileError and OSError.
     """

@@ -12,7 +12,7 @@ from raftcore.vocabulary.scalars import as_float, check_count
 
 
 def earliest_timeout(servers: int) -> float:
-    """The mean of the first of so many timeouts, beyond the shortest possible one (thesis 9.2).
+    """The mean of the first of this many timeouts, beyond the shortest possible one (thesis 9.2).
 
     Raises ConfigError.
 
@@ -27,7 +27,7 @@ def split_vote_rate(size: int, alive: int, latency: float) -> float:
     (thesis 9.3).
 
     Too many other servers become candidates before the request of the first one arrives. Raises
-    ConfigError for another latency, as in milliseconds, and unless a majority is alive.
+    ConfigError for any other latency, such as one in milliseconds, and unless a majority is alive.
 
     >>> [round(split_vote_rate(5, 4, latency), 3) for latency in (0.01, 0.1, 0.2)]
     [0.001, 0.052, 0.181]

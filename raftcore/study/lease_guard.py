@@ -139,7 +139,7 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
 def answered(cluster: Cluster) -> dict[str, Value]:
     """The shares of reads and of writes that have been answered since the crash.
 
-    All that were submitted in that time count, also if they still wait at their client, except for
+    All that were submitted in that time count, even if they still wait at their client, except for
     those of its last tenth.
     """
     operations = cluster.recording.operations

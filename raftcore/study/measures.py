@@ -28,7 +28,7 @@ PERCENTILES = (50, 95, 99)
 
 
 def require_cluster(value: object) -> None:
-    """Raise ConfigError if the value is no cluster."""
+    """Raise ConfigError if the value is not a cluster."""
     if not isinstance(value, Cluster):
         raise ConfigError(f"{short_repr(value)} is not a cluster; give one that has run")
 
@@ -64,7 +64,7 @@ def elections(run: Run) -> Measures:
     """The elections of a run (run.elections).
 
     elections: the number of terms with a candidate. split_votes: those with several candidates and
-    no leader (§5.2), also if the run ends before the election does.
+    no leader (§5.2), even if the run ends before the election does.
     election_p50_ms …: from the first candidate of a term to its leader. The paper's time begins
     with the crash (§9.3): see `failovers`.
     """
@@ -80,8 +80,8 @@ def failovers(run: Run) -> Measures:
     """The elections after crashes of leaders, by the paper's definition (§9.3; run.leaderships).
 
     failovers: their number. failover_p50_ms …: from the crash until the next leader sends its first
-    heartbeats. Left out are a leader that had been replaced before it crashed, and one that has no
-    successor when the run ends. `availability` counts that last outage too.
+    heartbeats. A leader is left out if it had been replaced before it crashed, or has no successor
+    when the run ends. `availability` counts that last outage too.
     """
     leaders = recording_of(run).leaderships
     gaps_ms = leaders["from_ms"].shift(-1) - leaders["to_ms"]
@@ -106,8 +106,8 @@ def commit_latency(run: Run) -> Measures:
 def client_latency(run: Run) -> Measures:
     """What clients see (run.operations).
 
-    answered_per_s: commands with an answer, for each simulated second of the run. unanswered: the
-        share of the others, of all submitted commands, also of those that still wait at their
+    answered_per_s: commands with an answer, per simulated second of the run. unanswered: the
+        share of the others, of all submitted commands, including those that still wait at their
         client. latency_p50_ms …: from submitting a command to its answer, with the time that it
         waits for its client's earlier commands. Only answered commands have a latency, so read it
         together with `unanswered`.
@@ -124,8 +124,8 @@ def client_latency(run: Run) -> Measures:
 def throughput(cluster: Cluster) -> Measures:
     """How much a cluster commits, and for how many messages (Cluster.totals). It needs no trace.
 
-    committed_per_s, messages_per_s: log entries, also those that open sessions, and messages
-    between servers, for each simulated second of the run. terms: the latest term.
+    committed_per_s, messages_per_s: log entries, including those that open sessions, and messages
+    between servers, per simulated second of the run. terms: the latest term.
     """
     require_cluster(cluster)
     totals, seconds = cluster.totals, cluster.now_ms / 1_000
@@ -137,7 +137,7 @@ def throughput(cluster: Cluster) -> Measures:
 
 
 def traffic(run: Run) -> Measures:
-    """Messages between servers, also lost ones and the copies that the network made (run.messages).
+    """Messages between servers, including lost and duplicated ones (run.messages).
 
     messages, bytes: their number and size, as MessagePack. messages_per_commit: for each log index
     that was committed.
@@ -164,7 +164,7 @@ def overwritten_entries(run: Run) -> Measures:
 def age_of_reads(run: Run) -> Measures:
     """How old the state is that reads return.
 
-    Linearizable reads have the age 0 (thesis 6.4); `ReadMode.STALE` allows others.
+    Linearizable reads have age 0 (thesis 6.4); `ReadMode.STALE` allows others.
 
     read_age_p50_ms …: how long before the read was sent the first entry had been committed that it
     did not see.

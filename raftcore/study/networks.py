@@ -40,7 +40,7 @@ Delays = dict[str, Any]
 
 
 def normal(mean_ms: float, deviation_ms: float) -> Delays:
-    """Normally distributed delays, of which negative ones are drawn again (Raft Refloated: 5 and
+    """Normally distributed delays, with negative ones drawn again (Raft Refloated: 5 and
     3 ms).
 
     >>> normal(5, 3)["delay_ms"]
@@ -96,7 +96,7 @@ def late_replies(delays: Delays) -> Delays:
     """These delays for replies alone, beyond those of requests: `Config(**normal(20, 5),
     **late_replies(lognormal(50, 0.5)))`.
 
-    A reply takes as long as a request, and so much longer. Later messages overtake it. Raises
+    A reply takes as long as a request, plus this delay. Later messages overtake it. Raises
     ConfigError.
 
     >>> late_replies(empirical([5, 5, 30]))["late_replies_ms"][::50]
@@ -106,7 +106,7 @@ def late_replies(delays: Delays) -> Delays:
 
 
 def _quantiles_ms(delays: Delays) -> tuple[float, ...]:
-    """Raises ConfigError if this is no distribution."""
+    """Raises ConfigError if this is not a distribution."""
     given: object = delays
     if not isinstance(given, Mapping) or given.keys() != {"delay_ms", "delay_quantiles"}:
         raise ConfigError(

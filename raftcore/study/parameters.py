@@ -64,8 +64,8 @@ def _choices(name: str, some: object) -> list[Any]:
 def draws(
     count: int, seed: int = 1, **values: Iterable[Any] | Mapping[str, Any] | Callable[[Random], Any]
 ) -> list[Point]:
-    """So many random points, or fewer if some are equal. Each value is drawn from those that `grid`
-    would take, or returned by a function of a random generator.
+    """This many random points, or fewer if some are equal. Each value is drawn from those that
+    `grid` would take, or returned by a function of a random generator.
 
     >>> draws(2, loss=lambda random: round(random.uniform(0, 0.5), 2), size=[3, 5])
     [{'loss': 0.07, 'size': 3}, {'loss': 0.13, 'size': 5}]

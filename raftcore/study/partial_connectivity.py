@@ -49,8 +49,8 @@ def lose_links(
     """A cluster of five servers, `run_ms` after some of its links have failed, for
     `campaign(lose_links, measure=availability)`.
 
-    pre_vote: as in the thesis (9.6), where a server that hears a leader refuses; so leader_guard is
-    switched on too. Raises ConfigError.
+    pre_vote: as in the thesis (9.6), where a server that hears from a leader refuses; so
+    leader_guard is switched on too. Raises ConfigError.
     """
     if not isinstance(what, Failure):
         raise ConfigError(f"what={short_repr(what)} must be a Failure, such as NO_MAJORITY")

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class Line(Struct, frozen=True):
-    """One line of a figure: the time in milliseconds within which so many percent of the runs had a
+    """One line of a figure: the time in milliseconds within which each percentage of the runs had a
     leader.
     """
 
@@ -83,7 +83,7 @@ REFLOATED = _lines(
 
 
 def check_columns(table: "pd.DataFrame", *names: object) -> None:
-    """Raise ConfigError if this is no table, or if it has no such columns."""
+    """Raise ConfigError if this is not a table, or if it lacks these columns."""
     if not hasattr(table, "groupby") or not hasattr(table, "columns"):
         raise ConfigError(f"{short_repr(table)} is not a table; give one returned by a campaign")
     for name in names:

@@ -22,7 +22,7 @@ from raftcore.vocabulary.messages import RequestVote
 from raftcore.vocabulary.scalars import check_range
 
 NETWORK = replace(FIGURE_2, sync_ms=0.0, **normal(5, 3))
-"""Delays are normally distributed, with 5 and 3 ms, and disks are free."""
+"""Delays are normally distributed, with mean 5 ms and deviation 3 ms; disks take no time."""
 
 SHORT_MS = 23.0
 """The shortest timeout of a candidate in the variants "fixed" and "both".
@@ -53,8 +53,8 @@ def elect_leader(
 def election_time(run: Run) -> dict[str, Value]:
     """The time without a leader, in simulated milliseconds.
 
-    As in the paper, a random part of a heartbeat interval is subtracted: the leader crashed so long
-    after its last heartbeats.
+    As in the paper, a random part of a heartbeat interval is subtracted: the leader crashed that
+    long after its last heartbeats.
     """
     require_run(run)
     crashed_ms = Random(f"{run.scenario.seed} crash").uniform(0, run.config.heartbeat_ms)

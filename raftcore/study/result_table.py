@@ -107,7 +107,7 @@ class ResultTable:
         ]
 
     def _check_kinds(self, what: str, cells: Mapping[str, Value]) -> None:
-        """Raise ConfigError if a value is of another kind than those before: no column could hold
+        """Raise ConfigError if a value differs in kind from the earlier ones: no column could hold
         both.
         """
         for name, value in cells.items():
@@ -164,7 +164,7 @@ class ResultTable:
         campaign that was killed.
         """
         with Uninterrupted():
-            self.flush()  # also after an interrupt
+            self.flush()  # even after an interrupt
             self._unify_files()
 
     def _unify_files(self) -> None:
@@ -176,7 +176,8 @@ class ResultTable:
     def add(self, row: Row) -> None:
         """Add a row.
 
-        Raises ConfigError if it has other measures than the rows before, or other kinds of values.
+        Raises ConfigError if it has different measures from the earlier rows, or different kinds of
+        values.
         """
         if row.measures is not None:
             self._measures = list(row.measures) if self._measures is None else self._measures
@@ -203,7 +204,7 @@ class ResultTable:
         """
         if not self._rows:
             return
-        with Uninterrupted():  # else rows that are in a file already would be written again
+        with Uninterrupted():  # otherwise rows that are already in a file would be written again
             part = self._to_columns(self._rows)
             if self._path is not None and self._measures is not None:
                 # another campaign may write there too

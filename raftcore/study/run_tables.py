@@ -22,7 +22,7 @@ _FILE = "(file)"
 def tables_folder(folder: Path) -> Path:
     """Where a campaign with this folder has its tables: `runs-tables` for `runs`.
 
-    It is not inside, since Dask, polars and DuckDB take all files there for rows of the campaign.
+    It is not inside, since Dask, polars and DuckDB treat all files there as rows of the campaign.
     """
     absolute = folder.resolve()
     return absolute.parent / f"{absolute.name}-tables"
@@ -69,7 +69,7 @@ def read_parquet(file: Path) -> pa.Table:
 def concatenated(parts: Sequence[pa.Table]) -> pa.Table:
     """The rows of all parts.
 
-    Whole numbers beside fractions become fractions, also those that are too large to stay exact.
+    Whole numbers beside fractions become fractions, even those that are too large to stay exact.
     """
     common = pa.unify_schemas([part.schema for part in parts], promote_options="permissive")
     typed = (
@@ -96,7 +96,7 @@ def read_table(path: str | Path, name: str) -> pd.DataFrame:
     files = [
         file
         for file in sorted((tables_folder(folder) / name).glob("*.parquet"))
-        if (folder / file.name).exists()  # else its runs were deleted, or never written
+        if (folder / file.name).exists()  # otherwise its runs were deleted, or never written
     ]
     if not files:
         raise FileError(

@@ -39,7 +39,7 @@ class Job(Struct, frozen=True):
 class Row(Struct, frozen=True):
     """The result of a job.
 
-    measures: None where an exception left none. failure: an exception or a violation.
+    measures: None if an exception left none. failure: an exception or a violation.
     """
 
     job: Job
@@ -64,7 +64,7 @@ class Trial(Struct, frozen=True):
     def __call__(self, job: Job) -> Row:
         """Run a cluster, measure it, and close it.
 
-        Raises ConfigError where `run` or `measure` returns something else than it should.
+        Raises ConfigError if `run` or `measure` returns the wrong kind of value.
         """
         point = arguments(self.points[job.point])
         cluster: Cluster | None = None
@@ -172,7 +172,7 @@ def run_batch(packed: bytes, jobs: tuple[Job, ...], _unique: str) -> BatchResult
     """Run these jobs with a packed Trial.
 
     _unique: differs in each call. Dask answers a call that equals an earlier one with that one's
-    result, also if it was lost or cancelled.
+    result, even if it was lost or cancelled.
     """
     trial, watch = unpack(packed), Stopwatch()
     return BatchResult([trial(job) for job in jobs], watch.seconds)

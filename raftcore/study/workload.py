@@ -39,7 +39,7 @@ def under_load(
     rules, node: as for Cluster. run_ms: simulated time after the first election.
     clients, commands_per_s: the commands of all clients together come at random times (a Poisson
         process). A client sends one command at a time, and the next ones wait.
-    read_share: how many of the commands are reads, from 0 to 1.
+    read_share: the fraction of commands that are reads, from 0 to 1.
     crash_every_ms: how often the leader crashes. It restarts after half of this time.
     duplication, reordering: of all links between servers, as in Link.
     trace: False is faster, and enough for the measure `throughput`. config: any options of Config.

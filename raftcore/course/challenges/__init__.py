@@ -1,4 +1,4 @@
-"""Challenges: situations with a goal that a student reaches by few actions, judged from the trace.
+"""Challenges: situations with a goal to reach in a few actions, judged from the trace.
 
 from raftcore.course.challenges import CHALLENGES, verify
 

@@ -30,7 +30,7 @@ class Judgement(Struct, frozen=True):
     points: int = 0
     actions: int = 0
     over: bool = False
-    """Whether this run can't solve the challenge any more."""
+    """Whether this run can no longer solve the challenge."""
 
     @property
     def max_points(self) -> int:
@@ -49,7 +49,7 @@ class Attempt:
         self._judgements = [(0, Judgement(next(self._judge)))]
 
     def judgement_at(self, position: int) -> Judgement:
-        """The judgement on the first so many events."""
+        """The judgement after the given number of events."""
         if position > self._position and not self._is_over:
             self._read(position)
         place = bisect_right(self._judgements, position, key=lambda judged: judged[0])
@@ -61,7 +61,7 @@ class Attempt:
         return latest.solved or latest.over
 
     def _read(self, until: int) -> None:
-        """Judge the events up to there, or until the attempt is over."""
+        """Judge the events up to this position, or until the attempt is over."""
         if self._position == self._start.position and (
             why := why_other_start(self._start, self._run.scenario)
         ):
@@ -117,13 +117,13 @@ class Attempt:
 
 
 def refuse(action: Action, judged: Judgement) -> Judgement:
-    """The end of an attempt by an action that is not allowed in it."""
+    """The judgement when an action is not allowed, which ends the attempt."""
     text = f"Not allowed here: {name_action(type(action))}. Undo it, or start again."
     return replace(judged, text=text, over=True)
 
 
 def is_other_direction(one: Action, other: Action) -> bool:
-    """Whether these actions, one right after the other, change both directions of a link alike.
+    """Whether these actions, taken in a row, change both directions of a link alike.
 
     That counts as one action.
     """

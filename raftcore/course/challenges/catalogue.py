@@ -1,4 +1,4 @@
-"""All challenges by name, in the order of the labs."""
+"""All challenges by name, in lab order."""
 
 from raftcore.course.challenges.challenge import ChallengeSpec
 from raftcore.course.challenges.clients import CLIENTS
@@ -31,7 +31,7 @@ CHALLENGES: dict[str, ChallengeSpec] = {
 
 
 def find_challenge(name: str) -> ChallengeSpec:
-    """The challenge of this name. Raises ConfigError."""
+    """The challenge with this name. Raises ConfigError."""
     challenge = CHALLENGES.get(str(name))
     if challenge is None:
         raise ConfigError(

@@ -2,7 +2,7 @@
 
 Its judge is a generator: it receives each event with the cluster's view after it, yields the status
 in words, and returns a sentence once the goal is reached, or raises GoalMissed. It must not look
-back over the run, so that its cost does not grow.
+back over the run, or its cost would grow.
 """
 
 from collections.abc import Callable, Generator, Mapping
@@ -30,7 +30,7 @@ Judge: TypeAlias = Generator[str, tuple[Event, ClusterView], str]
 
 
 class GoalMissed(Exception):
-    """Raised by a judge when this run can't reach the goal any more. The message says why."""
+    """Raised by a judge when this run can no longer reach the goal. The message says why."""
 
 
 MAX_POINTS = 10
@@ -42,19 +42,19 @@ LIMIT_MS = 60_000.0
 
 
 class ChallengeSpec(Struct, frozen=True, kw_only=True):
-    """A situation, and a goal to reach in it by few actions.
+    """A situation, and a goal to reach in it in a few actions.
 
     - goal, hints: may contain {leader}, the leader at the start, and {other}, the server after it
       in the ring; without a leader, S1 and S2
     - start: makes the cluster from a seed, by ordinary actions. Each seed must be solvable, and
       none may solve itself.
     - allowed: the kinds of actions that count towards the goal; any other one ends the attempt
-    - budget: the highest number of actions. par: how many the solution needs; nobody gets more
+    - budget: the maximum number of actions. par: how many the solution needs; nobody gets more
       points for fewer
     - judge: receives the view at the start
-    - solution: solves the challenge from its start; where an election may be split by chance, with
+    - solution: solves the challenge from its start; where an election may be split by chance, for
       98 of 100 seeds
-    - section: of the paper or the thesis. teaches: what one knows afterwards, in a sentence
+    - section: of the paper or the thesis. teaches: the lesson, in one sentence
     """
 
     name: str
@@ -99,7 +99,7 @@ def name_action(kind: type[Action]) -> str:
 
 
 class Start:
-    """The beginning of a challenge for one seed, as `challenge.start` has made it.
+    """The beginning of a challenge for one seed, as `challenge.start` made it.
 
     position: how many events there are by then.
     """
@@ -118,9 +118,7 @@ class Start:
 
 
 def in_ring_order(view: ClusterView) -> list[ServerId]:
-    """The leader, or without one the first server, and the others after it in the order of the
-    ring.
-    """
+    """The leader, or the first server if there is none, and then the others in ring order."""
     names = list(view.servers)
     first = names.index(view.leader) if view.leader else 0
     return names[first:] + names[:first]

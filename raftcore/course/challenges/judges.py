@@ -9,9 +9,7 @@ from raftcore.vocabulary.messages import Entry
 
 
 def judge_lost_write(start: ClusterView) -> Judge:
-    """Solved when a leader lacks a write that a client was told is done, of an earlier term than
-    the leader's.
-    """
+    """Solved when a leader lacks an acknowledged write from an earlier term."""
     acknowledged: dict[Index, Entry] = {}
     while True:
         (

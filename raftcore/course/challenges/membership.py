@@ -58,7 +58,7 @@ def solve_halfway(cluster: Cluster) -> None:
 
 
 def judge_all_replaced(start: ClusterView) -> Judge:
-    # the clients that have asked since the old servers are down
+    # the clients that have asked since the old servers went down
     view, waiting = start, set[ClientId]()
     while True:
         event, view = yield f"The voters are {', '.join(view.configuration.voters)}"

@@ -1,6 +1,6 @@
 """Checks whether a run solves a challenge, by repeating it from its scenario.
 
-So the events that a file contains do not matter.
+The events in a file are therefore ignored.
 """
 
 from raftcore.cluster.cluster import Cluster
@@ -11,14 +11,14 @@ from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import RaftLabError
 
 SLICE_MS = 100.0
-"""Simulated time between two looks at whether the challenge is solved."""
+"""Simulated time between checks of whether the challenge is solved."""
 
 
 def verify(run: Run, name: str, seed: int | None = None) -> Judgement:
     """Whether a cluster or a recording solves the challenge of this name, with its points, or why
     not.
 
-    seed: the one that the run must have, as for the variant of a student; None accepts any. Raises
+    seed: the seed that the run must have, such as a student's own; None accepts any. Raises
     ConfigError.
     """
     require_run(run)

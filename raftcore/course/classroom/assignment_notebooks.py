@@ -60,7 +60,7 @@ def _nbgrader_cell(name: str, *, solution: bool) -> dict[str, Any]:
 
 
 def _with_solution_region(text: str, rule: str) -> str:
-    """The cell with nbgrader's marks around the function's body, which students get empty."""
+    """The cell with nbgrader's marks around the function's body, which students receive blank."""
     function = next(node for node in ast.parse(text).body if _defines(node, rule))
     assert isinstance(function, ast.FunctionDef)
     has_docstring = ast.get_docstring(function) is not None
@@ -196,7 +196,7 @@ def new_cell(kind: str, text: str) -> dict[str, Any]:
 
 
 def _with_cell_ids(notebook: dict[str, Any]) -> dict[str, Any]:
-    """The notebook with an id for each new cell, which its format demands from 4.5 on."""
+    """The notebook with an id for each new cell, which its format requires since 4.5."""
     if (notebook["nbformat"], notebook["nbformat_minor"]) >= (4, 5):
         for position, cell in enumerate(notebook["cells"]):
             cell.setdefault("id", f"assignment-{position}")

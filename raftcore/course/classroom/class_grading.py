@@ -29,7 +29,7 @@ LAB = Path(__file__).parents[3]
 
 
 class NotGraded(Struct, frozen=True):
-    """There are no points yet, and not zero. why: for the teacher only."""
+    """No points have been given yet, which is not the same as zero. why: for the teacher only."""
 
     why: str
 
@@ -61,7 +61,7 @@ class Grader:
         )
 
     def grade(self, jobs: Iterable[Job]) -> Generator[tuple[Job, Mark], None, None]:
-        """Yield the mark for each job as soon as it is there."""
+        """Yield the mark for each job as soon as it is ready."""
         with TemporaryDirectory(prefix="raft-grading-") as copies:
             workers = LocalProcesses(self._cores)
             running: dict[Future[Outcome], Job] = {}
@@ -83,7 +83,7 @@ class Grader:
                 workers.shutdown(cancel_futures=True)
 
     def _key(self, job: Job) -> str:
-        """Differs if anything differs on which the outcome depends."""
+        """A key that changes whenever anything that the outcome depends on changes."""
         inputs = (self._common, job.student, job.task, _digests(job.files))
         return sha256(repr(inputs).encode()).hexdigest()
 
@@ -125,7 +125,7 @@ def lab_digest() -> str:
 
 
 def _work(job: Job, settings: Settings, kept: Path, copies: str) -> Outcome:
-    """Grade, and save the outcome at once, so that an interrupt loses none that is complete."""
+    """Grade, and save the outcome at once, so that an interrupt loses no finished work."""
     load_modules(settings.modules)
     with TemporaryDirectory(dir=copies) as folder:
         outcome = job.task.grade(job.student, _copy(job.files, Path(folder)), settings)
@@ -136,7 +136,7 @@ def _work(job: Job, settings: Settings, kept: Path, copies: str) -> Outcome:
 
 
 def _copy(files: Files, folder: Path) -> tuple[Path, ...]:
-    """Give the files their own names again, by which they import each other."""
+    """Restore the files' original names, which they use to import each other."""
     for name, file in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(file, folder / name)

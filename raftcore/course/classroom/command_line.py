@@ -107,7 +107,7 @@ def handout(wanted: argparse.Namespace) -> int:
 
 
 def write_assignment(wanted: argparse.Namespace) -> int:
-    """Write the teacher's notebook. Returns 2 if the given one is none that can be graded."""
+    """Write the teacher's notebook. Returns 2 if the given one can't be graded."""
     try:
         made = NOTEBOOKS[wanted.system](json.loads(wanted.notebook.read_text(encoding="utf-8")))
         write_notebook(wanted.output, made)
@@ -153,7 +153,7 @@ def _settings(wanted: argparse.Namespace, course: Course) -> Settings:
 
 
 def _grade_one(wanted: argparse.Namespace, course: Course) -> int:
-    """Print nothing if the grader fails, since the platform would take anything for points."""
+    """Print nothing if the grader fails, since the platform would read any output as points."""
     course = course.only(wanted.assignment)
     if not wanted.submissions.exists():
         raise ConfigError(f"{wanted.submissions} does not exist; name a student's folder or file")

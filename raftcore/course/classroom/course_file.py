@@ -68,7 +68,7 @@ class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
         return sum(map(max_points, self.tasks))
 
     def weighted(self, points: int) -> float:
-        """What so many points of this assignment add to the total."""
+        """What this many points in the assignment add to the total."""
         return points if self.weight is None else round(self.weight * points / self.max_points, 2)
 
 
@@ -86,7 +86,7 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
         return sum(it.weighted(it.max_points) for it in self.assignments)
 
     def only(self, name: str | None) -> "Course":
-        """The course with only this assignment, or for None with all. Raises ConfigError."""
+        """The course with only this assignment, or all for None. Raises ConfigError."""
         if name is None:
             return self
         _check_known("assignment", [name], [it.name for it in self.assignments])

@@ -1,4 +1,4 @@
-"""The marks of a class, and what follows from them: totals, tables and frequent mistakes.
+"""The marks of a class, and what is derived from them: totals, tables and frequent mistakes.
 
 Rows and columns come from the course alone.
 """
@@ -18,7 +18,7 @@ NO_POINTS = "No points at all"
 
 
 class Mistake(Struct, frozen=True):
-    """A criterion in which students have lost points. example: what most of them were told."""
+    """A criterion on which students lost points. example: what most of them were told."""
 
     task: str
     criterion: str
@@ -119,7 +119,7 @@ class Gradebook(Struct, frozen=True):
 
 
 def _losses(outcome: Outcome) -> list[tuple[str, str]]:
-    """Code that does not even run is one mistake, and not one in each criterion."""
+    """Code that does not even run counts as one mistake, not one per criterion."""
     grade = outcome.grade
     if not grade.points and len(grade.criteria) > 1:
         return [(NO_POINTS, grade.first_difference)]

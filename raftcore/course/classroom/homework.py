@@ -1,7 +1,7 @@
-"""Grades questions and challenges. No code of a student runs for them.
+"""Grades questions and challenges. No student code is run.
 
 The id in the roster decides a student's situation. An answer or a run counts only if it is about
-that situation, whichever name the file has or contains.
+that situation, whatever name the file has or contains.
 """
 
 from pathlib import Path
@@ -32,7 +32,7 @@ def _grade(title: str, result: Result) -> Grade:
 
 
 def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outcome:
-    """The point for this student's answer. Of several answers, a wrong one counts."""
+    """The point for this student's answer. If there are several, any wrong one counts."""
     saved, unread = list[tuple[Path, SavedAnswer]](), list[str]()
     for file in (file for file in files if file.suffix == ".json"):
         try:
@@ -67,7 +67,7 @@ def _judge_answer(asked: Prediction, saved: SavedAnswer) -> Grade:
 
 
 def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Outcome:
-    """The points for this student's run. Of several runs, the best one counts."""
+    """The points for this student's run. If there are several, the best one counts."""
     # imports pandas, which the other kinds of work do not need
     from raftcore.recording import Recording  # noqa: PLC0415
 

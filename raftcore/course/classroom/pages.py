@@ -1,4 +1,4 @@
-"""The teacher's page, and the page of each student. All that a submission says is escaped."""
+"""The teacher's page, and the page of each student. All text from a submission is escaped."""
 
 import re
 from collections.abc import Iterator

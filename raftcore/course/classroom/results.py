@@ -1,4 +1,4 @@
-"""The folder with the results. All of it but the cache is written anew by each command."""
+"""The folder with the results. Each command rewrites everything except the cache."""
 
 import shutil
 from pathlib import Path
@@ -50,7 +50,7 @@ def _write_student(book: Gradebook, student: Student, folder: Path) -> None:
         if mark.replay:
             _write(own / replay_name(assignment, task), mark.replay)
         for name, text in mark.sources.items():
-            # JPlag and MOSS compare one language at a time, and choose files by their ending
+            # JPlag and MOSS compare one language at a time, and choose files by their extension
             language, ending = ("go", ".go") if name.endswith(".go") else ("python", ".py")
             place = folder / SOURCES / assignment.name / slug(task.title) / language / student.id
             stem = Path(name).name.removesuffix(ending)[-MAX_STEM:]

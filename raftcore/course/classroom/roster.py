@@ -1,7 +1,8 @@
 """Finds out which files in a folder of submissions belong to which student.
 
 A submission is a folder or a file that is named after the student's id, or what Moodle or Canvas
-export. Where two students fit one submission, or two submissions one student, nobody gets it.
+export. If a submission matches two students, or two submissions match one student, they are not
+assigned.
 """
 
 import os
@@ -21,16 +22,16 @@ Files: TypeAlias = dict[str, Path]
 """The files of a student, by the paths that they had on the student's computer."""
 
 CACHE = ".graded"
-"""A folder with this one in it has results, and may be among the submissions."""
+"""A folder that contains this one holds results, and may be among the submissions."""
 
 NOT_BY_STUDENTS = {"site-packages", "raftcore", "widgets", "tests", "__pycache__"}
-"""Folders of installed packages and of this project. Some students submit all that they have."""
+"""Folders of installed packages and of this project. Some students submit everything."""
 
 WORK = (".ipynb", ".py", ".go", ".json", ".parquet")
-"""Other files beside the submissions, such as a platform's index.html, are nobody's."""
+"""Other files beside the submissions, such as a platform's index.html, belong to no student."""
 
 ENDING = re.compile(rf"({'|'.join(map(re.escape, WORK))})(\.txt|\.json)?\Z", re.IGNORECASE)
-"""Also that of "RAFT.PY", and of "raft.py.txt" or "01.ipynb.json" from an editor or a browser."""
+"""Also matches "RAFT.PY", and "raft.py.txt" or "01.ipynb.json" from an editor or a browser."""
 
 MOODLE = re.compile(r"(?P<label>(?P<name>.+?)_\d+)_assignsubmission_[a-z]+_?(?P<file>.*)")
 """As "Ada Lovelace_4711_assignsubmission_file_". The number differs between assignments."""
@@ -42,7 +43,7 @@ CANVAS = re.compile(
 
 
 class Sender(Struct, frozen=True):
-    """Who has handed something in, as far as its name says. user: the id at Canvas."""
+    """The sender of a submission, judging by its name. user: the id at Canvas."""
 
     label: str
     name: str = ""
@@ -109,7 +110,7 @@ def _gaps(found: Collected, students: Sequence[Student]) -> Iterator[str]:
 
 
 def _candidates(sender: Sender, students: Sequence[Student]) -> list[str]:
-    """The ids of the students whom it fits."""
+    """The ids of the students that it matches."""
     if any(it.id == sender.label for it in students):
         return [sender.label]
     by_id = {it.id for it in students if _folded(it.id) in (_folded(sender.label), sender.user)}
@@ -137,7 +138,7 @@ def _folded(text: str) -> str:
 
 
 def _submissions(folder: Path) -> tuple[dict[Sender, Files], list[str]]:
-    """The files of each sender, and the names of the entries that are no submission."""
+    """The files of each sender, and the names of the entries that are not submissions."""
     submissions, others = defaultdict[Sender, Files](dict), list[str]()
     for entry in sorted(folder.iterdir()):
         name = _text(entry.name)
@@ -182,5 +183,5 @@ def files_in(work: Path) -> Files:
 
 
 def _text(name: str) -> str:
-    """A name that can be written as UTF-8, also if it comes from an archive that Windows made."""
+    """A name that can be written as UTF-8, even if it comes from an archive that Windows made."""
     return os.fsencode(name).decode(errors="backslashreplace")

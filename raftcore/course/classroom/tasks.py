@@ -1,4 +1,4 @@
-"""The four kinds of work that can be assigned, each with its criteria and its way to be graded."""
+"""The four kinds of work that can be assigned, each with its criteria and how it is graded."""
 
 from pathlib import Path
 from typing import TypeAlias
@@ -17,7 +17,7 @@ from raftcore.course.submissions.sandbox import Sandbox
 
 
 class Settings(Struct, frozen=True):
-    """What is the same for the whole class. modules: the teacher's own."""
+    """The settings shared by the whole class. modules: the teacher's own."""
 
     seed: int
     modules: tuple[Path, ...]

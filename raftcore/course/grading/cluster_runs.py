@@ -14,7 +14,7 @@ from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.errors import RuleError
 
 RANDOM_RUNS = (12, 100)
-"""At least and at most so many clusters run: more than the first number only while an expected
+"""The minimum and maximum number of clusters to run. The minimum is exceeded only while an expected
 situation has not been reached.
 """
 
@@ -29,7 +29,7 @@ EXPECTED_SITUATIONS: tuple[str, ...] = (
     "entry of an earlier term committed",
     "truncation",
 )
-"""Situations that so many clusters with Raft's own rules always reach."""
+"""Situations that this many clusters with Raft's own rules always reach."""
 
 
 class ClusterRuns(Struct, frozen=True):
@@ -69,7 +69,7 @@ def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | N
     """A run that ends at the first call that does not return, raises an exception or returns a
     wrong type; None if there is none.
 
-    One follower is cut off for so long that it needs a snapshot, if the exercise has snapshots.
+    One follower is cut off long enough to need a snapshot, if the exercise has snapshots.
     """
     cluster = Cluster(3, 0, exercise.config, solution.rules, checks=False)
     try:

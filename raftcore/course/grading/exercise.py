@@ -34,7 +34,7 @@ class RecordedCall(Struct, frozen=True, eq=False):
 
     me: a copy of the server's state, or for exercise 07 a client's session.
     request: the message or entry, if the rule is given one.
-    expected: what came of it.
+    expected: its outcome.
     seed: of the run.
     useful: the effects that the given function does not have.
     """
@@ -47,7 +47,7 @@ class RecordedCall(Struct, frozen=True, eq=False):
 
     @property
     def arguments(self) -> tuple[Any, ...]:
-        """What the rule is called with."""
+        """The arguments of the call."""
         return (self.me,) if self.request is None else (self.me, self.request)
 
 

@@ -1,6 +1,6 @@
 """Plays the paper's figures with a solution on every server.
 
-They must end as with Raft's own rules.
+They must end as they do with Raft's own rules.
 """
 
 from collections.abc import Callable, Mapping
@@ -77,7 +77,7 @@ PLAYS = (
 
 
 def first_wrong_play(exercise: Exercise, solution: Solution) -> str:
-    """The first play that ends in another way, in a sentence; "" if none does."""
+    """The first play that ends differently, in a sentence; "" if none does."""
     for play in PLAYS:
         try:
             wrong = _end(play, exercise.config, solution.rules)

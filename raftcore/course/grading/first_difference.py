@@ -1,6 +1,4 @@
-"""Finds a moment at which a student's function does something else than Raft's own rule, fast
-enough for each try.
-"""
+"""Finds a moment when a student's function differs from Raft's rule, fast enough for every try."""
 
 from contextlib import suppress
 from typing import Any
@@ -16,7 +14,7 @@ from raftcore.vocabulary.scenario import Scenario
 
 RUNS = 20
 ROUNDS = 30
-"""Random actions in a run. After many more, nobody understands the situation."""
+"""Random actions in a run. Many more would make the situation hard to understand."""
 
 LEAD_MS = 40.0
 """Simulated time before the difference: enough to see the message that leads to it."""

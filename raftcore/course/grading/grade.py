@@ -46,7 +46,7 @@ CLUSTERS, CLUSTER_POINTS = "Keep all invariants in random runs with faults", 4
 def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
     """Grade a student's function, given by the name of its rule: `grade(answer_request_vote=mine)`.
 
-    seed: another one takes the calls from other runs, and runs other clusters. Takes about 5 s,
+    seed: a different seed uses different recorded calls and clusters. Takes about 5 s,
     unless the function is slow; one that is far too slow gets no points. Raises ConfigError
     for an unknown exercise, and for a function that does not accept the arguments of the rule.
     """
@@ -104,7 +104,7 @@ class Comparison:
 
     right: how many calls went well. wrong: the first that did not, with its effects and the one
     that differs. why_no_points: a sentence if the function is right only where it would be without
-    looking at its arguments; else "".
+    looking at its arguments; otherwise "".
     """
 
     def __init__(self, exercise: Exercise, solution: Solution, seed: int) -> None:
@@ -129,7 +129,7 @@ class Comparison:
         assert case
         if "returned" in different and "raised" not in actual:
             if not _differ_in_names(call.expected["returned"], actual["returned"]):
-                self._note(case, call, actual, "returned")  # all else may follow from that
+                self._note(case, call, actual, "returned")  # everything else may follow from that
                 return
             if self._has_wrong_name:  # it is one slip, so it costs one criterion
                 different.remove("returned")
@@ -200,7 +200,7 @@ NAMES = ("voter_id", "follower_id", "client_id", "server_id")
 
 
 def _differ_in_names(expected: Any, actual: Any) -> bool:
-    """Whether a wrong reply would be right with other names."""
+    """Whether a wrong reply would be right with different names."""
     if not isinstance(actual, Struct) or type(expected) is not type(actual):
         return False
     names = {name: it for name, it in asdict(expected).items() if name in NAMES}
@@ -210,8 +210,8 @@ def _differ_in_names(expected: Any, actual: Any) -> bool:
 def _why_no_points(outcomes: list[tuple[RecordedCall, Effects]]) -> str:
     """Why the calls in which a function is right say nothing about it; "" if they do.
 
-    A function that fails only in some calls has told them from the others: it may have a typing
-    error in the one branch that does something.
+    A function that fails only in some calls has told them apart from the others: it may have a typo
+    in the one branch that does something.
     """
     is_useful = any(
         not call.useful <= set(differences(call.expected, actual)) for call, actual in outcomes

@@ -23,14 +23,14 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.config import Config
 
 RECORDED_RUNS = (30, 200)
-"""At least and at most so many runs are recorded: more than the first number only while a criterion
+"""The minimum and maximum number of runs to record. The minimum is exceeded only while a criterion
 applies to fewer than FEW_CALLS of their calls.
 """
 
 FEW_CALLS = 5
 
 LATE_MESSAGES = 3
-"""With each message, a server or a session is also given so many of its earlier ones: the network
+"""With each message, a server or a session is also given this many of its earlier ones: the network
 may deliver a message again.
 """
 
@@ -44,9 +44,9 @@ Cases: TypeAlias = dict[tuple[int, ...], list[RecordedCall]]
 
 @cache
 def recorded_calls(exercise: Exercise, seed: int) -> tuple[RecordedCall, ...]:
-    """Calls for each criterion, which another seed takes from other runs.
+    """Calls for each criterion. A different seed takes them from different runs.
 
-    Those with the shortest logs and the lowest terms come first, and among them the usual before
+    Those with the shortest logs and the lowest terms come first, and among them usual cases before
     special cases.
     """
     cases: Cases = defaultdict(list)
@@ -135,7 +135,7 @@ def _with_effects(exercise: Exercise, call: RecordedCall) -> RecordedCall:
     """The call as it is kept, with what Raft's own rule does in it."""
     attempt = RuleCall(call.arguments)
     expected = attempt.try_on_copy(getattr(RAFT, exercise.rule))
-    expected.pop("emitted", None)  # events are for those who watch
+    expected.pop("emitted", None)  # events are only for observers
     useful = frozenset(differences(expected, attempt.try_on_copy(_given_rule(exercise))))
     return RecordedCall(_lasting_copy(call.me), call.request, expected, call.seed, useful)
 

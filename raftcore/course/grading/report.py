@@ -132,7 +132,7 @@ class Report:
     def counterexample(self) -> Counterexample | None:
         """A run with few actions in which the function does something wrong; None if there is none.
 
-        Shrinking it takes some seconds.
+        Shrinking it takes a few seconds.
         """
         return self._find()
 

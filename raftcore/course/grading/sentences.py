@@ -1,4 +1,4 @@
-"""The sentence about a call in which a solution did something else than Raft's own rule."""
+"""The sentence about a call in which a solution behaved differently from Raft's own rule."""
 
 from string import Formatter
 from typing import Any

@@ -31,7 +31,7 @@ It is long, since other processes may compete for the processor.
 
 BUDGET_S, BUDGET_PER_CALL_S = 5.0, 0.002
 """Processor time for a pass over the recorded calls, and what each call adds to it: about ten times
-what a usual call takes.
+what a typical call takes.
 """
 
 
@@ -40,7 +40,7 @@ class Ungradable(Exception):
 
 
 class Endless(Ungradable):
-    """The function runs until a limit of time, stack or memory.
+    """The function hits a time, stack or memory limit.
 
     Thousands of such calls would take too long.
     """
@@ -81,7 +81,7 @@ class Solution:
     """A student's function for one exercise.
 
     rule: the same, with validation and a timeout. timeout_s: of one call, if not TIMEOUT_S.
-    Raises ConfigError for what can't be called.
+    Raises ConfigError if it is not callable.
     """
 
     def __init__(
@@ -96,7 +96,7 @@ class Solution:
         self.title = rule_title(exercise.rule, function)
 
     def call(self, call: RecordedCall) -> Effects:
-        """What comes of the recorded call with this function. Raises Ungradable.
+        """The outcome of the recorded call with this function. Raises Ungradable.
 
         After an error, that is "raised", and what the function had done until then.
         """
@@ -113,7 +113,7 @@ class Solution:
         try:
             effects = Discarded().during(RuleCall(call.arguments).try_on_copy, until_error)
         except Exception:
-            if not raised:  # else the error has left a state that can't be read
+            if not raised:  # otherwise the error has left a state that can't be read
                 raise
         if error := raised.get("raised"):
             effects.pop("returned", None)
@@ -122,7 +122,7 @@ class Solution:
         return effects | raised
 
     def call_all(self, calls: Iterable[RecordedCall]) -> Iterator[Effects]:
-        """What comes of each call. Raises Ungradable, also if they take too long."""
+        """The outcome of each call. Raises Ungradable, including when they take too long."""
         end_s = self.used_s() + BUDGET_S
         for call in calls:
             effects = self.call(call)

@@ -22,7 +22,7 @@ _READERS: dict[str, Callable[[Any], Any]] = {
 
 
 def runs_code(call: Callable[[], object], code: CodeType | None) -> bool:
-    """Whether the call executes this code, under whatever name it has got it."""
+    """Whether the call executes this code, under any name."""
     found = False
 
     def trace(frame: FrameType, _event: str, _argument: object) -> None:

@@ -1,4 +1,4 @@
-"""Makes calls that random runs seldom reach from those that they do.
+"""Derives calls that random runs rarely produce from those that they do.
 
 Each function is given a recorded state and request, and returns others.
 """

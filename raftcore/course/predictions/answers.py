@@ -21,7 +21,7 @@ GivenAnswer: TypeAlias = str | float | tuple[str, ...]
 class Choice(Struct, frozen=True, kw_only=True):
     """One of several options, such as a server.
 
-    reason: why it is right, with a section. facts: what one must know to find it.
+    reason: why it is right, with a section. facts: what you need to know to find it.
 
     why: by option. The options are those in `why`, and the right one.
     """
@@ -37,7 +37,7 @@ class Choice(Struct, frozen=True, kw_only=True):
         return tuple(sorted({self.right, *self.why}))
 
     def parse(self, given: object) -> str:
-        """The answer. Raises ConfigError if it is no option."""
+        """The answer. Raises ConfigError if it is not an option."""
         return _option(given, self.options)
 
     def is_right(self, given: GivenAnswer) -> bool:
@@ -75,7 +75,7 @@ class Several(Struct, frozen=True, kw_only=True):
         return set(_texts(given)) == set(self.right)
 
     def remark(self, given: GivenAnswer) -> str:
-        """About each option that was chosen wrongly, or is missing."""
+        """Explains each option that was chosen wrongly, or is missing."""
         differing = set(_texts(given)) ^ set(self.right)
         return " ".join(self.why[option] for option in self.options if option in differing)
 
@@ -128,7 +128,7 @@ class Number(Struct, frozen=True, kw_only=True):
 
 
 class Order(Struct, frozen=True, kw_only=True):
-    """The order in which things happen. why: for each of them, why it comes where it comes."""
+    """The order in which things happen. why: for each of them, why it is in that position."""
 
     right: tuple[str, ...]
     why: Mapping[str, str]
@@ -137,7 +137,7 @@ class Order(Struct, frozen=True, kw_only=True):
 
     @property
     def options(self) -> tuple[str, ...]:
-        """In an order that is wrong."""
+        """The options, in a wrong order."""
         ordered = tuple(sorted(self.right))
         return ordered if ordered != self.right else ordered[::-1]
 
@@ -154,7 +154,7 @@ class Order(Struct, frozen=True, kw_only=True):
         return _texts(given) == self.right
 
     def remark(self, given: GivenAnswer) -> str:
-        """About the first thing that is not in its place."""
+        """Explains the first item that is out of place."""
         place = next(
             (
                 place
@@ -171,9 +171,9 @@ class Order(Struct, frozen=True, kw_only=True):
 
 
 def yes_or_no(is_so: bool, *, reason: str, not_yes: str, not_no: str, facts: str = "") -> Choice:
-    """The answer to a question with yes or no.
+    """The answer to a yes/no question.
 
-    not_yes: for who says yes, although it is not so; not_no: the other way round.
+    not_yes: the explanation for a wrong "yes"; not_no: that for a wrong "no".
     """
     return Choice(
         right="yes" if is_so else "no",

@@ -27,8 +27,8 @@ class Prediction:
     prediction.commit(["S1", "S3"])
 
     Without a cluster, the question makes its own situation, from a seed or a student's name. Raises
-    ConfigError for an unknown question, and ControlError if the cluster is in another situation
-    than the question needs.
+    ConfigError for an unknown question, and ControlError if the cluster is not in the situation
+    that the question needs.
 
     seed: the one that the question made its situation from; None with a cluster.
     student: their name, or "".
@@ -89,11 +89,11 @@ class Prediction:
 
     @property
     def options(self) -> tuple[str, ...]:
-        """What one can choose from; empty if the answer is a number."""
+        """The answers to choose from; empty if the answer is a number."""
         return self.answer.options
 
     def commit(self, given: object) -> str:
-        """Answer the question, for good.
+        """Give a final answer.
 
         Returns whether that is right, and the reason. Raises ConfigError and ControlError.
         """

@@ -26,8 +26,8 @@ class Question(Struct, frozen=True):
     lab: the number of the lab with its topic.
     mistake: what students often believe.
     start: makes the situation for a seed.
-    answer: lets a run continue and computes the answer. Raises ControlError if the run is in
-        another situation than the question needs.
+    answer: lets a run continue and computes the answer. Raises ControlError if the run is not in
+    the situation that the question needs.
     in_words: whether the facts say everything, and the cluster has nothing to do with them.
     """
 

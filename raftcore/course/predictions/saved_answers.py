@@ -22,13 +22,13 @@ from raftcore.vocabulary.validation import check_path
 
 FORMAT = "raftlab predictions"
 FILE_NAME = "predictions.json"
-"""How the file is called, in the folder of the notebook."""
+"""The name of the file, in the folder of the notebook."""
 
 
 REPEAT_LIMIT_S = 20.0
 """Processor time for the run up to a question, which takes a second for ten simulated minutes.
 
-Its end is as the file says.
+The file says when that run ends.
 """
 
 TOTAL_LIMIT_S = 300.0
@@ -171,7 +171,7 @@ class Score(Struct, frozen=True):
 def score(path: str | Path = FILE_NAME, student: str | None = None) -> Score:
     """Judge the answers in this file.
 
-    Each run is repeated, so what the file says of it does not matter.
+    Each run is repeated, so the results stored in the file are ignored.
 
     student: count only answers to the questions that this student was asked. Raises what
     `load_answers` raises.

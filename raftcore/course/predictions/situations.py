@@ -14,11 +14,11 @@ from raftcore.vocabulary.events import Committed
 from raftcore.vocabulary.quorum import groups_without_majority, majority
 
 SETTLED_MS = 1_500.0
-"""Simulated time in which a cluster elects a leader, if it can, also after a split vote."""
+"""Simulated time in which a cluster elects a leader, if it can, even after a split vote."""
 
 
 class UnsuitableRun(ControlError):
-    """A question needs another situation; the sentence says which."""
+    """A question needs a different situation; the sentence says which."""
 
 
 def leader_of(run: Cluster) -> ServerView:
@@ -43,7 +43,7 @@ def latest_leader(run: Cluster) -> ServerView:
 
 
 def require_no_leader(run: Cluster) -> None:
-    """Raise UnsuitableRun if there is a leader, or if too few servers run to elect one."""
+    """Raise UnsuitableRun if there is a leader, or if too few servers are running to elect one."""
     if run.leader is not None:
         raise UnsuitableRun(
             f"{run.leader} leads this cluster, and this question is about an election; "
@@ -71,12 +71,12 @@ def elect_next(run: Cluster) -> ServerView:
 
 
 def running(view: ClusterView) -> list[ServerId]:
-    """The servers that are not crashed, by name."""
+    """The servers that have not crashed, by name."""
     return [name for name, server in view.servers.items() if server.alive]
 
 
 def crash_some(cluster: Cluster, count: int, random: Random) -> None:
-    """Crash so many followers."""
+    """Crash this many followers."""
     followers = [
         name for name, server in cluster.view.servers.items() if server.role is not Role.LEADER
     ]

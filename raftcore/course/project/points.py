@@ -28,8 +28,8 @@ DESCRIPTIONS = {
 def grade_part(node: NodeType, part: str, seed: int = 0, cores: int | None = None) -> Report:
     """Grade a whole Raft, a subclass of Node or a Program, in one part of the project.
 
-    part: "elections", "replication", "persistence" or "snapshots". seed: another one gives other
-    runs. cores: the number of worker processes; the points are the same.
+    part: "elections", "replication", "persistence" or "snapshots". seed: a different seed gives
+    different runs. cores: the number of worker processes; the points are the same.
 
     A node that does not start gets no points. Raises ConfigError.
     """

@@ -1,4 +1,4 @@
-"""Makes a node of a student's own file, as that file is now. Nothing here isolates it."""
+"""Builds a node from a student's own file, as that file is now. Nothing here isolates it."""
 
 import runpy
 import shutil

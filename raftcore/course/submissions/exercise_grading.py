@@ -21,7 +21,7 @@ from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.errors import ControlError, RuleError
 
 MAX_BYTES = 20_000_000
-"""Of all notebooks and Python files together. They are parsed outside the sandbox."""
+"""The total size of all notebooks and Python files. They are parsed outside the sandbox."""
 
 READ_S = 30.0
 """Processor time to find the function. It grows with the square of the number of statements."""

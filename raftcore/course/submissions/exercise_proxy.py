@@ -34,7 +34,7 @@ WORKER = "raftcore.course.submissions.exercise_worker"
 class Connection:
     """The process in a sandbox. Raises GraderError if it does not start.
 
-    broken: why it answers no more, in a sentence; "" while it does.
+    broken: why it no longer answers, in a sentence; "" while it does.
     """
 
     def __init__(self, sandbox: Sandbox, attempt: Attempt) -> None:
@@ -63,7 +63,7 @@ class Connection:
         raise Ungradable(self.broken)
 
     def value(self, returned: Any, name: str, *arguments: Any) -> Any:
-        """What such a method returns. Raises Ungradable, also if it fails."""
+        """What such a method returns. Raises Ungradable, including when it fails."""
         answer = self.ask(returned, name, *arguments)
         if answer.failure:
             raise Ungradable(_text(answer.failure.sentence).removesuffix("."))

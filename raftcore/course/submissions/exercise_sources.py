@@ -1,4 +1,4 @@
-"""What the text of a submission tells about its function. Nothing is run, so nothing is forged."""
+"""What the text of a submission shows about its function. Nothing is run, so nothing is forged."""
 
 import ast
 import inspect

@@ -1,6 +1,6 @@
 """The program in the sandbox of an exercise: it loads the student's function, and calls it.
 
-The submission can change all that happens here, so nothing here decides about points.
+The submission can change everything that happens here, so nothing here decides the points.
 """
 
 import os

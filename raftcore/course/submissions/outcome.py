@@ -7,7 +7,7 @@ from raftcore.vocabulary.errors import RaftLabError
 
 
 class GraderError(RaftLabError, RuntimeError):
-    """The grader has failed, and not the submission. The student has no points yet, not zero."""
+    """The grader failed, not the submission. The task is ungraded, which is not a zero."""
 
 
 class Outcome(Struct, frozen=True):

@@ -90,7 +90,7 @@ def _copy_interface(package: Path) -> Path:
 
 
 def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
-    """Write the program, or return what Go says against it."""
+    """Write the program, or return Go's error message."""
     root, library = _go_installation()
     # Debian keeps parts of Go in /usr/share
     linked = [it.resolve() for it in (*root.iterdir(), *root.glob("pkg/*")) if it.is_symlink()]

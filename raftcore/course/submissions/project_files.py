@@ -13,7 +13,7 @@ STARTERS = LABS / "project"
 GO_PROTOCOL = STARTERS / "protocol.go"
 
 MAX_SOURCE_BYTES = 1 << 20
-"""A larger file is no source that a student wrote, and is ignored."""
+"""A larger file can't be a student's source file, and is ignored."""
 
 MAX_MODULES = 50
 
@@ -41,7 +41,7 @@ class SubmittedRaft(Struct, frozen=True):
 
 
 def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
-    """Of several, an edited one counts, then one with the starter's name, then the longest."""
+    """Among several, prefer an edited one, then one with the starter's name, then the longest."""
     top = Path(commonpath([it.parent for it in files])) if files else Path()
     texts = {
         name: file.read_bytes()
@@ -74,7 +74,7 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
 
 
 def printable(name: Path | str) -> str:
-    """A file's name may have bytes that are no text."""
+    """A file's name may have bytes that are not valid text."""
     return str(name).encode(errors="replace").decode()
 
 

@@ -34,7 +34,7 @@ Python, so that a loop there is reported with its line.
 def grade_project_part(
     files: tuple[Path, ...], part: str, seed: int, sandbox: Sandbox, *, replay: bool
 ) -> Outcome:
-    """Grade the Raft among these files. Raises GraderError for what the submission did not cause.
+    """Grade the Raft among these files. Raises GraderError if the submission is not to blame.
 
     replay: whether to shrink the first failure, and make a page of it.
     """
@@ -69,7 +69,7 @@ def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: Attempt)
         if not report.counterexample:
             return outcome
         report.to_html(page)
-        attempt.check()  # else the page could show the grader's failure as the student's
+        attempt.check()  # otherwise the page could show the grader's failure as the student's
     except RuleError as error:  # it has answered differently this time, or too slowly
         return replace(outcome, remarks=(f"There is no replay: {error}",))
     return replace(outcome, replay=page.read_bytes())

@@ -2,7 +2,7 @@
 
 It runs in a sandbox, once for each server. So it imports little, and nothing of the lab's Raft. A
 mistake of the node is answered by a `Mistake`, which is the last line. With --greet it first writes
-an empty line and waits for one; only then it runs the file, and writes `Loaded`.
+an empty line and waits for one; only then does it run the file and write `Loaded`.
 """
 
 import os

@@ -179,7 +179,7 @@ def _is_within(path: Path, folders: Iterable[Path]) -> bool:
 
 
 def _show(path: Path) -> tuple[str, str, str]:
-    """A link stays one. Otherwise /lib would show what is hidden in /usr/lib."""
+    """A symbolic link stays a link. Otherwise /lib would show what is hidden in /usr/lib."""
     if path.is_symlink():
         return "--symlink", str(path.resolve()), str(path)
     return "--ro-bind", str(path), str(path)

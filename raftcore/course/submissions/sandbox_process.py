@@ -1,7 +1,7 @@
 """Talks to a command in a sandbox, and tells the submission's failures from the machine's.
 
 Only processor time is held against a submission. Real time and memory also depend on what else the
-machine does, so a lack of them decides nothing.
+machine does, so running out of them does not count against it.
 """
 
 import os
@@ -16,7 +16,7 @@ WHOLE_S = 600.0
 """Real time for one exercise or one part of the project, with its replay."""
 
 WAITING = 3.0
-"""An answer may take so many times the processor time of its sandbox, in real time."""
+"""An answer may take this many times the processor time of its sandbox, in real time."""
 
 KILLED = (-9, 128 + 9)
 """The exit codes after SIGKILL: of a process itself, and of a shell that has waited for it."""
@@ -35,7 +35,7 @@ class Attempt:
     """What the sandboxes for one task share. processor_s: the limit of each.
 
     failure: why the task can't be graded, or "". A run takes every error for the submission's, so
-    whoever has graded must look here.
+    the caller must check this field afterwards.
     """
 
     def __init__(self, processor_s: int) -> None:
@@ -43,7 +43,7 @@ class Attempt:
         self._watch = Stopwatch()
 
     def check(self) -> None:
-        """Raises RuleError if it is of no use to go on."""
+        """Raises RuleError if there is no point in continuing."""
         if not self.failure and self._watch.seconds > WHOLE_S:
             self.failure = OUT_OF_TIME
         if self.failure:

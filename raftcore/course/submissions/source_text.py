@@ -17,9 +17,8 @@ MAGIC = re.compile(r"^[ \t]*([%!].*|\w+ *= *[%!].*|[\w.]*\?\??[\w.]*[ \t]*)$", r
 """A line for IPython, such as `%time`, `!ls`, `files = !ls` or `grade?`."""
 
 MAX_PARTS = 20
-"""With so many earlier cells the rest of a split cell is joined.
-
-With all of them, a long text that is no Python would take hours.
+"""How many earlier cells a split cell is joined with. Without a limit, a long text that is not
+Python would take hours.
 """
 
 
@@ -86,7 +85,7 @@ def _cells_of(file: Path) -> Iterator[Cell]:
 def _add(cells: list[Cell], new: Cell) -> None:
     """Add a cell, or join it with the parts before it if it is the rest of a split cell.
 
-    What is no code may stand between them.
+    Non-code cells may come between them.
     """
     cell = _parsed(new)
     if not _is_code(cell):
@@ -114,7 +113,7 @@ def _join(cells: list[Cell], rest: Cell) -> bool:
 
 
 def _is_code(cell: Cell) -> bool:
-    """Whether a cell may matter: it has more than comments, and is no prose that Python can parse,
+    """Whether a cell may matter: it has more than comments, and is not prose that Python can parse,
     such as "Answer".
     """
     if not cell.tree:

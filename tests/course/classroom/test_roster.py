@@ -40,7 +40,7 @@ def test_a_file_gets_its_student_and_its_own_name(tmp_path: Path, name: str, stu
 def test_nobody_gets_what_fits_two_students(tmp_path: Path) -> None:
     found = collected(tmp_path, "Kim Lee_7_assignsubmission_file_/raft.py")
     assert (found.files, found.undecided) == ({}, {"kim1", "kim2"})
-    assert found.notes[0].startswith("Kim Lee_7 may be kim1 or kim2.")
+    assert found.notes[0].startswith("Kim Lee_7 could be kim1 or kim2.")
 
 
 def test_nobody_gets_what_has_the_id_of_one_and_the_name_of_another(tmp_path: Path) -> None:

@@ -37,7 +37,7 @@ def all_count(call: RecordedCall) -> bool:
     """Whether a majority of all servers that the leader sends to commits the same as a majority of
     the voters.
 
-    Only then does a call show another mistake than to ignore the configuration.
+    Only then can a call reveal a mistake other than ignoring the configuration.
     """
     indexes = sorted(stored(call).values())
     return committed(call, indexes[(len(indexes) - 1) // 2]) == committed(call, majority_has(call))

@@ -38,7 +38,7 @@ def received(call: RecordedCall) -> int:
 
 
 def has_gap(call: RecordedCall) -> bool:
-    """Whether the server lacks a chunk before this one; it has crashed since it received it."""
+    """Whether the server lacks a chunk before this one; it lost that chunk in a crash."""
     return bool(call.request.offset > received(call))
 
 

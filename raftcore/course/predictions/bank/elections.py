@@ -173,7 +173,7 @@ def votes_needed(run: Cluster) -> Answer:
 
 
 def voters_of(view: ClusterView) -> dict[ServerId, ServerId | None]:
-    """For whom each running server has voted in the latest term."""
+    """Who each running server voted for in the latest term."""
     term = max(view.servers[name].current_term for name in running(view))
     servers = [view.servers[name] for name in running(view)]
     return {
@@ -207,7 +207,7 @@ def _two_candidates(
 
 @question("The votes are cast. Who becomes the leader of this term?", lab=1, start=votes_cast)
 def winner_of_term(run: Cluster) -> Answer:
-    """The candidate with the most votes wins, also without a majority."""
+    """The candidate with the most votes wins, even without a majority."""
     require_no_leader(run)
     votes, size = voters_of(run.view), len(run.view.configuration.all_voters)
     term = max(server.current_term for server in run.view.servers.values())

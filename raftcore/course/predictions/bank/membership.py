@@ -28,7 +28,7 @@ from raftcore.vocabulary.quorum import majority
 
 
 def grown(seed: int) -> Cluster:
-    """A cluster that has got more servers, or fewer."""
+    """A cluster that has gained or lost servers."""
     random = Random(seed)
     cluster = led_cluster(seed, sizes=(3, 4, 5))
     leader = leader_of(cluster).id
@@ -253,7 +253,7 @@ def leaves(seed: int) -> Cluster:
     "Will the cluster have another leader after this change of the membership?", lab=8, start=leaves
 )
 def removed_leader(run: Cluster) -> Answer:
-    """Every change of the membership needs an election, or a leader can stay without being a
+    """Every membership change needs an election, or a leader can stay without being a
     member.
     """
     leader = leader_of(run)

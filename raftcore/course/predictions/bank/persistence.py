@@ -169,7 +169,7 @@ SLOW_MS = 100.0
 
 
 def slow_disks(seed: int) -> Cluster:
-    """Some servers need long for each write."""
+    """Some servers have slow disks."""
     cluster, random = led_cluster(seed), Random(seed)
     for name in random.sample(cluster.server_ids, random.randint(1, 4)):
         cluster.set_disk(name, sync_ms=SLOW_MS)
@@ -178,7 +178,7 @@ def slow_disks(seed: int) -> Cluster:
 
 @question("Will the client have to wait for a slow disk?", lab=6, start=slow_disks)
 def slow_disk(run: Cluster) -> Answer:
-    """The slowest disk decides, or at least that of the leader."""
+    """The slowest disk decides, or at least the leader's."""
     leader = leader_of(run)
     slow = [
         name

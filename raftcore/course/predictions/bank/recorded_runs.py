@@ -26,7 +26,7 @@ from raftcore.vocabulary.quorum import majority
 
 
 def other_delays(seed: int) -> Cluster:
-    """A cluster whose messages all take equally long."""
+    """A cluster whose messages all take the same time."""
     delay_ms = float(Random(seed).choice([5, 10, 15, 20, 25]))
     return led_cluster(seed, sizes=(3, 5), config=replace(FIGURE_2, delay_ms=(delay_ms, delay_ms)))
 
@@ -72,7 +72,7 @@ def latency(run: Cluster) -> Answer:
 
 
 def any_size(seed: int) -> Cluster:
-    """A cluster in which nothing is crashed."""
+    """A cluster in which no server has crashed."""
     return led_cluster(seed, sizes=(3, 4, 5, 6, 7))
 
 
@@ -115,7 +115,7 @@ def messages_of_command(run: Cluster) -> Answer:
 
 
 def other_heartbeats(seed: int) -> Cluster:
-    """A cluster with another interval between heartbeats."""
+    """A cluster with a different heartbeat interval."""
     heartbeat_ms = float(Random(seed).choice([20, 25, 40, 50, 100]))
     return led_cluster(seed, sizes=(3, 5, 7), config=replace(FIGURE_2, heartbeat_ms=heartbeat_ms))
 
@@ -152,7 +152,7 @@ def idle_messages(run: Cluster) -> Answer:
 
 
 def some_down(seed: int) -> Cluster:
-    """A cluster with a leader, in which one or two followers are crashed."""
+    """A cluster with a leader, in which one or two followers are down."""
     cluster, random = led_cluster(seed, sizes=(5, 6, 7)), Random(seed)
     crash_some(cluster, random.randint(1, 2), random)
     return cluster

@@ -29,7 +29,7 @@ from raftcore.vocabulary.quorum import majority
 
 
 def some_crashed(seed: int) -> Cluster:
-    """A cluster with a leader, in which a few followers are crashed."""
+    """A cluster with a leader, in which a few followers are down."""
     cluster, random = led_cluster(seed, sizes=(4, 5, 6, 7)), Random(seed)
     size = len(cluster.server_ids)
     crash_some(cluster, random.randint(1, (size - 1) // 2), random)
@@ -37,7 +37,7 @@ def some_crashed(seed: int) -> Cluster:
 
 
 def many_crashed(seed: int) -> Cluster:
-    """A cluster with a leader, in which any number of followers are crashed."""
+    """A cluster with a leader, in which any number of followers are down."""
     cluster, random = led_cluster(seed, sizes=(4, 5, 6, 7)), Random(seed)
     crash_some(cluster, random.randint(1, len(cluster.server_ids) - 1), random)
     return cluster
@@ -49,7 +49,7 @@ def many_crashed(seed: int) -> Cluster:
     start=some_crashed,
 )
 def copies_needed(run: Cluster) -> Answer:
-    """All servers must store it, or a majority of those that run."""
+    """All servers must store it, or a majority of the running ones."""
     leader_of(run)
     size, alive = len(run.view.configuration.all_voters), len(running(run.view))
     committed = commit_command(run)
@@ -230,7 +230,7 @@ def two_writes(seed: int) -> Cluster:
 
 @question("Which value will x have?", lab=2, start=two_writes)
 def last_write(run: Cluster) -> Answer:
-    """The command that was sent last wins, or each server may keep another value."""
+    """The command that was sent last wins, or each server may keep a different value."""
     leader = leader_of(run)
     waiting = leader.log.window(leader.commit_index + 1, leader.log.last_index)
     writes = [

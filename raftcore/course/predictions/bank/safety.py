@@ -61,7 +61,7 @@ def elected(run: Cluster, name: ServerId) -> Cluster:
 def with_timer(view: ClusterView) -> list[ServerId]:
     """The servers whose election timer runs.
 
-    A leader has none, also if nobody follows it any more.
+    A leader has none, even if nobody follows it any more.
     """
     return [
         name
@@ -301,7 +301,7 @@ def figure_8(run: Cluster) -> Answer:
 
 
 def impossible(logs: Mapping[ServerId, str]) -> bool:
-    """Whether Raft can't lead to these logs."""
+    """Whether these logs are impossible in Raft."""
     try:
         check_logs(logs, 0, 5)
     except ConfigError:

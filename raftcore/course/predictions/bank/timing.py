@@ -23,7 +23,7 @@ Range = tuple[float, float]
 
 
 def first_leader_ms(size: int, seed: int, config: Config) -> float:
-    """When the first leader is elected; 1,500 ms if none is before."""
+    """When the first leader is elected; 1,500 ms if none is elected by then."""
     cluster = Cluster(size, seed, config, checks=False)
     try:
         cluster.run_until(lambda view: view.leaders, limit_ms=1_500)
@@ -136,9 +136,7 @@ def exact_timeout(seed: int) -> Cluster:
 
 
 def starts_election(run: Cluster, leader: ServerId, follower: ServerId, lost: int) -> bool:
-    """Whether the follower starts an election if so many heartbeats to it get lost, one after the
-    other.
-    """
+    """Whether the follower starts an election if it misses this many heartbeats in a row."""
     trial = run.fork()
     trial.set_link(leader, follower, up=False)
     reader, dropped = trial.trace.subscribe(len(trial.trace)), 0

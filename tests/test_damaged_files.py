@@ -1,10 +1,9 @@
-"""A damaged or forged file is refused with a FileError, or else it can be used."""
+"""A damaged scenario is refused or can be used, and a forged recording puts no code into a page."""
 
 import json
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import cache
-from math import inf, nan
 from pathlib import Path
 from typing import Any
 
@@ -14,10 +13,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from raftcore import Cluster, Config, Recording, Scenario
+from raftcore.recording.event_columns import STRING_COLUMNS
 from raftcore.recording.parquet_file import Header, from_parquet
 from raftcore.recording.sources import FileSource
 from raftcore.recording.table_schemas import TABLES
-from raftcore.recording.validation import check_columns
+from raftcore.recording.validation import check_names
 from raftcore.vocabulary.errors import FileError, RaftLabError
 from widgets import to_html
 
@@ -28,11 +28,6 @@ JSON = st.recursive(
     lambda inner: st.lists(inner, max_size=2) | st.dictionaries(NAMES, inner, max_size=2),
     max_leaves=3,
 )
-CELLS = {
-    pa.float64(): st.sampled_from([0.0, -1.0, 5.0, 1e300, nan, inf]),
-    pa.int64(): st.sampled_from([0, 1, 2, -1, 60, 10**6, 2**62]),
-    pa.binary(): st.binary(max_size=10) | st.just(b"\x91" * 2_000),
-}
 
 
 @cache
@@ -93,7 +88,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def use_recording(table: pa.Table, header: Header, folder: Path) -> None:
     """Load the columns as if their checksum were right, and make the tables and the page."""
-    check_columns(table, header.now_ms, "forged")
+    check_names(table, "forged")
     loaded = Recording(FileSource(table, header, "forged"), table, lambda: ())
     for name in TABLES:
         getattr(loaded, name)
@@ -111,13 +106,13 @@ def saved(folder: Path) -> tuple[pa.Table, Header]:
 
 @pytest.mark.slow
 @given(data=st.data())
-def test_a_recording_with_a_forged_cell(
+def test_a_recording_with_a_script_in_a_cell(
     saved: tuple[pa.Table, Header], folder: Path, data: st.DataObject
 ) -> None:
     table, header = saved
-    column = data.draw(st.integers(0, table.num_columns - 1))
+    column = table.schema.get_field_index(data.draw(st.sampled_from(list(STRING_COLUMNS))))
     field, values = table.field(column), table.column(column).to_pylist()
     used = [row for row, value in enumerate(values) if value is not None]
-    values[data.draw(st.sampled_from(used or [0]))] = data.draw(CELLS.get(field.type, NAMES))
+    values[data.draw(st.sampled_from(used or [0]))] = SCRIPT
     with suppress(FileError):
         use_recording(table.set_column(column, field, pa.array(values, field.type)), header, folder)

@@ -23,11 +23,10 @@ from msgspec import Struct
 from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.violation import Violation
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
-from raftcore.recording.validation import check_columns, scenario_of_events
+from raftcore.recording.validation import check_names, scenario_of_events
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
-from raftcore.vocabulary.validation import check_time
 
 FORMAT = "raftlab recording"
 VERSION = 3
@@ -177,7 +176,7 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     name: of the file, for errors. Raises FileError if the data is invalid.
     """
     table, header = _read(data, name)
-    check_columns(table, header.now_ms, name)
+    check_names(table, name)
     scenario_of_events(table, header.scenario, name)  # raises if an event has an impossible action
     return table, header
 
@@ -196,7 +195,6 @@ def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
         file = pq.ParquetFile(pa.BufferReader(data), thrift_string_size_limit=len(data))
         header = _read_header(file.metadata.metadata or {}, name, intact)
         _check_schema(file.schema_arrow, name)
-        _check_size(file.metadata, header, name)
         # the largest one while there is room
         columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}
         return pa.table(columns, schema=SCHEMA), header
@@ -230,14 +228,6 @@ def _check_schema(schema: pa.Schema, name: str) -> None:
         raise FileError(f"{name} is damaged: it does not have the columns of a recording")
 
 
-def _check_size(metadata: pq.FileMetaData, header: Header, name: str) -> None:
-    if metadata.num_rows != header.events:
-        raise FileError(
-            f"{name} is damaged: it has {metadata.num_rows:,} events, "
-            f"but its header says {header.events:,}"
-        )
-
-
 def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Header:
     if _HEADER not in metadata:
         raise FileError(
@@ -253,7 +243,6 @@ def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Heade
             raise FileError(f"{name} is damaged: {_NOT_AS_WRITTEN}")
         header = msgspec.json.decode(encoded, type=Header)
         check_scenario(header.scenario)
-        _check_header(header)
     except (*UNREADABLE, ConfigError, CommandError) as error:
         raise FileError(
             f"{name} is a damaged recording: {shortened(error) if intact else _NOT_AS_WRITTEN}"
@@ -277,17 +266,3 @@ def _check_kind(kind: _Kind, name: str) -> None:
             f"but this lab reads version {VERSION}. Repeat the run: its scenario is in "
             f"the metadata of the file, as JSON under {_HEADER.decode()!r}"
         )
-
-
-def _check_header(header: Header) -> None:
-    """Raise ConfigError for impossible values."""
-    check_time("have run for", header.now_ms)
-    for violation in header.violations or ():
-        if not violation.evidence or not all(
-            0 <= position < header.events for position in violation.evidence
-        ):
-            raise ConfigError(
-                f"the evidence of {short_repr(violation.property)} is "
-                f"{short_repr(violation.evidence)}, but "
-                f"there are {header.events:,} events"
-            )

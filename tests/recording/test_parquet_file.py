@@ -4,7 +4,7 @@ a reason.
 
 import json
 from io import BytesIO
-from math import inf, nan
+from math import inf
 from pathlib import Path
 from random import Random
 
@@ -26,7 +26,7 @@ from raftcore.recording.table_schemas import TABLES
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import FileError
-from raftcore.vocabulary.events import Created, SnapshotInstalled
+from raftcore.vocabulary.events import SnapshotInstalled
 from widgets import Replay, to_html
 
 
@@ -190,22 +190,6 @@ def test_a_file_of_another_format_is_refused(good, tmp_path):
 def test_a_header_with_impossible_values_is_refused(good, tmp_path):
     error = refused(tmp_path / "run.parquet", forged(good, scenario={"size": 10, "seed": 1}))
     assert "is a damaged recording: a cluster can't have 10 servers" in error
-    assert "events, but its header says 1" in refused(
-        tmp_path / "run.parquet", forged(good, events=1)
-    )
-    assert "can't have run for -1.0 ms" in refused(
-        tmp_path / "run.parquet", forged(good, now_ms=-1.0)
-    )
-    violation = {
-        "property": "Vote Once",
-        "at_ms": 0.0,
-        "sentence": "",
-        "servers": [],
-        "evidence": [10**9],
-    }
-    assert "the evidence of 'Vote Once'" in refused(
-        tmp_path / "run.parquet", forged(good, violations=[violation])
-    )
     impossible = {
         "size": 3,
         "seed": 1,
@@ -268,19 +252,7 @@ def test_long_values_survive_a_round_trip(tmp_path):
         ("server", ["../../etc"], "the column server has the invalid value '../../etc'"),
         ("client", ["S1"], "the column client has the invalid value 'S1'"),
         ("source", ["x" * 1_000], "the column source has the invalid value 'xxx"),
-        ("at_ms", [nan], "an event is not between 0 and"),
-        ("at_ms", [-1.0], "an event is not between 0 and"),
-        ("at_ms", [5.0, 1.0], "its events are not in order of time"),
-        ("term", [-1], "the column term has impossible numbers, from -1"),
-        ("index", [1 << 39], "the column index has impossible numbers"),
-        ("size_bytes", [1 << 62], "the column size_bytes has impossible numbers"),
-        ("until_ms", [nan], "the column until_ms has a value that is not a number"),
-        ("what", ["leader"] * 3_000, "has 'leader' in the column what"),
-        # in an event that does not use the column
         ("what", ["x" * 1_000], "the column what has the invalid value 'xxx"),
-        ("source", ["C1"] * 3_000, "comes from C1, and clients send only a ClientRequest"),
-        ("server", [None] * 3_000, "has no value in the column server"),
-        ("rest", [None] * 3_000, "has no value in the column rest"),
     ],
 )
 def test_an_invalid_value_in_a_column_is_named(name, values, why, good, tmp_path):
@@ -320,16 +292,6 @@ def test_an_impossible_action_among_the_events_is_refused(action, why, good, tmp
     )
     rest[kinds.index("Acted")] = msgspec.msgpack.encode([action])
     assert why in refused(tmp_path / "run.parquet", forged(good, with_column("rest", *rest)))
-
-
-def test_a_file_that_creates_thousands_of_servers_is_refused(tmp_path):
-    """A page of it would take quadratic time."""
-    trace = Trace(("S1",), [Created(1.0, f"S{number}") for number in range(2, 3_000)])
-    Recording(InMemorySource(trace, Cluster(size=1).scenario), find_violations=tuple).save(
-        tmp_path / "run.parquet"
-    )
-    with pytest.raises(FileError, match="its events create more than 100 servers"):
-        Recording.load(tmp_path / "run.parquet")
 
 
 def test_an_answer_without_its_command_is_refused(good, tmp_path):

@@ -28,7 +28,7 @@ def run() -> Cluster:
     return cluster
 
 
-WRITERS = ("save", "to_edn", "to_shiviz", "to_csv", "save_tables")
+WRITERS = ("save", "to_edn", "to_csv", "save_tables")
 
 
 @pytest.mark.parametrize("path", [5, None, b"bytes"])

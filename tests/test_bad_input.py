@@ -659,7 +659,6 @@ def walk_of(path: object) -> ModelPath:
     [
         (lambda c: c.create_server(""), "'' can't be a server's name"),
         (lambda c: c.trace.view_at("1"), "is not a time in a run"),
-        (lambda c: c.recording.to_shiviz("x", from_ms="1"), "from_ms"),
         (
             lambda _: Scenario(size=3, seed=1, actions=(act.Crash("soon", "S1"),)).to_json(),
             r"action 1 \(Crash at 'soon' ms\)",

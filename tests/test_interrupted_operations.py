@@ -273,7 +273,6 @@ SAVES: dict[str, Callable[[Cluster, Path], object]] = {
     "scenario.json": lambda run, path: run.scenario.save(path),
     "run.parquet": lambda run, path: run.recording.save(path),
     "run.edn": lambda run, path: run.recording.to_edn(path),
-    "run.log": lambda run, path: run.recording.to_shiviz(path),
     "run.html": lambda run, path: to_html(run.recording, path),
 }
 

@@ -10,7 +10,6 @@ from helpers.plain_raft import PlainRaft
 from raftcore import Cluster
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.course.copy_labs import LABS
-from raftcore.recording.exports import SHIVIZ_PARSER
 from raftcore.staging import cluster_with_leader
 from raftcore.study import LocalProcesses
 
@@ -96,7 +95,6 @@ def test_data_page_examples_run(tmp_path, monkeypatch):
     for example in examples(page):
         exec(example, names)
     assert names["run"].now_ms == names["plot"].data["at_ms"].max() == 2_000
-    assert SHIVIZ_PARSER in page
 
 
 @pytest.mark.slow

@@ -1,16 +1,11 @@
-"""Exports for other tools: tables for spreadsheets, logs with vector clocks for ShiViz, and client
-histories in Jepsen's format.
-"""
+"""Exports for other tools: tables for spreadsheets, and client histories in Jepsen's format."""
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
-from itertools import starmap
 from typing import Any
 
-import numpy as np
 import pandas as pd
-import pyarrow as pa
-from msgspec import UNSET, Struct
+from msgspec import UNSET
 
 from raftcore._support.spreadsheet import ENCODING, escape_formula
 from raftcore.checks.linearizability.client_history import (
@@ -19,11 +14,10 @@ from raftcore.checks.linearizability.client_history import (
     Operation,
     observed_value,
 )
-from raftcore.recording.event_columns import column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import natural_sort_key
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
+from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set
 from raftcore.vocabulary.config import Config
 
@@ -41,103 +35,6 @@ def csv_bytes(table: pd.DataFrame) -> bytes:
     table = table.assign(**texts)
     # RFC 4180; else a \r in a value would end its row
     return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)
-
-
-# ---- ShiViz
-
-SHIVIZ_PARSER = r"(?<host>\S*) (?<clock>\{.*\})\n(?<event>.*)"
-"""The value for ShiViz's field "Log parsing regular expression"."""
-
-SENT, DELIVERED = ev.MessageSent.__name__, ev.MessageDelivered.__name__
-
-_NOT_EXPORTED = (
-    ev.TimerSet,
-    ev.LinkChanged,
-    ev.ConfigChanged,
-    ev.Acted,
-    ev.MessageRescheduled,
-    ev.MessageDropped,
-)
-"""Timer events are too frequent, and the others belong to no host."""
-
-
-class _Row(Struct):
-    """The exported columns. Missing values are 0 or None."""
-
-    at_ms: float
-    kind: str
-    server: Address | None
-    peer: Address | None
-    source: Address | None
-    target: Address | None
-    client: ClientId | None
-    what: str | None
-    term: Term
-    index: Index
-    id: int
-
-
-def shiviz_lines(rows: EventRows, from_ms: float, to_ms: float) -> Iterator[str]:
-    """Two lines for each event in this time: its host with the host's vector clock, and a
-    description.
-    """
-    clocks: dict[Address, dict[Address, int]] = {}
-    flights: dict[int, tuple[dict[Address, int], str]] = {}
-    for row in _rows(rows, from_ms, to_ms):
-        host = _host(row)
-        clock = clocks.setdefault(host, {})
-        sent, what = (
-            flights.pop(row.id, ({}, "message")) if row.kind == DELIVERED else ({}, row.what or "")
-        )
-        for other, count in sent.items():
-            clock[other] = max(clock.get(other, 0), count)
-        clock[host] = clock.get(host, 0) + 1
-        if row.kind == SENT:
-            flights[row.id] = (dict(clock), what)
-        yield f"{host} {json.dumps(clock)}"
-        yield _sentence(row, what)
-
-
-def _rows(rows: EventRows, from_ms: float, to_ms: float) -> Iterator[_Row]:
-    at_ms, skipped = rows.numbers("at_ms"), rows.where(*_NOT_EXPORTED)
-    exported = (at_ms >= from_ms) & (at_ms <= to_ms)
-    exported[skipped] = False
-    taken = rows.table.take(pa.array(np.flatnonzero(exported)))
-    return starmap(
-        _Row,
-        zip(*(column_to_list(taken.column(name)) for name in _Row.__struct_fields__), strict=True),
-    )
-
-
-def _host(row: _Row) -> Address:
-    """The host of an event: the sender or the receiver for a message."""
-    host = (
-        row.target
-        if row.kind == DELIVERED
-        else row.source
-        if row.kind == SENT
-        else row.server or row.client
-    )
-    assert host is not None  # _NOT_EXPORTED has the events without a host
-    return host
-
-
-def _sentence(row: _Row, what: str) -> str:
-    where = (
-        f"to {row.target}"
-        if row.kind == SENT
-        else f"from {row.source}"
-        if row.kind == DELIVERED
-        else row.peer
-    )
-    number = f"#{row.id}" if row.id else ""
-    term, index = (
-        f"{name} {value}" if value else ""
-        for name, value in (("term", row.term), ("index", row.index))
-    )
-    return " ".join(
-        filter(None, (row.kind, what, number, where, term, index, f"at {row.at_ms:.3f} ms"))
-    )
 
 
 # ---- Jepsen

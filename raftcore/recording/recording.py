@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
 from enum import Enum
 from functools import partial
-from math import inf
 from pathlib import Path
 from threading import RLock
 from typing import TypeVar
@@ -19,7 +18,7 @@ from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
 from raftcore.recording.election_tables import elections_frame, leaderships_frame, pre_votes_frame
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.exports import csv_bytes, edn_lines, shiviz_lines
+from raftcore.recording.exports import csv_bytes, edn_lines
 from raftcore.recording.incremental import EMPTY, IncrementalColumns
 from raftcore.recording.log_tables import log_frames
 from raftcore.recording.message_tables import events_frame, messages_frame
@@ -35,9 +34,6 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_path
 
@@ -352,23 +348,6 @@ class Recording:
                     self._all_rows(), self.server_ids[: self.scenario.size], self.scenario.config
                 )
             )
-        _save_lines(check_path(path), lines)
-
-    def to_shiviz(self, path: str | Path, from_ms: float = 0.0, to_ms: float = inf) -> None:
-        """Write a log with vector clocks for ShiViz, which parses it with the regular expression
-        SHIVIZ_PARSER.
-
-        from_ms, to_ms: the time to export, in simulated milliseconds; ShiViz works best with a few
-        hundred events. Raises ConfigError for an invalid time, and OSError.
-        """
-        begin_ms, end_ms = as_float(from_ms), as_float(to_ms)
-        if begin_ms is None or end_ms is None or not begin_ms < end_ms:
-            raise ConfigError(
-                f"from_ms={short_repr(from_ms)}, to_ms={short_repr(to_ms)} must be two times in "
-                "milliseconds, the earlier one first"
-            )
-        with self.errors_name_file():
-            lines = list(shiviz_lines(self._all_rows(), begin_ms, end_ms))
         _save_lines(check_path(path), lines)
 
 

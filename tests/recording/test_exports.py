@@ -1,8 +1,6 @@
 """Exports for other tools, read back with independent parsers."""
 
 import csv
-import json
-import re
 from codecs import BOM_UTF8
 from collections import defaultdict
 from collections.abc import Callable
@@ -20,12 +18,10 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.checks.linearizability import Operation, Verdict, check, history
-from raftcore.recording.exports import SHIVIZ_PARSER, edn_text
+from raftcore.recording.exports import edn_text
 from raftcore.recording.table_schemas import TABLES
-from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Append, Cas, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Completed, Invoked
 
 every_run = pytest.mark.parametrize("seed", [0, 1, 2, 3, 4, 5, 6, 8])
@@ -172,60 +168,6 @@ def test_any_text_survives_edn(text):
     assert parsed(edn_text(text)) == text
 
 
-# ---- ShiViz
-
-
-def shiviz_of(cluster: Cluster, folder, **window) -> list[tuple[str, dict[str, int], str]]:
-    """What ShiViz would read: the hosts, their clocks, and the events."""
-    cluster.recording.to_shiviz(folder / "shiviz.log", **window)
-    parser = re.compile(SHIVIZ_PARSER.replace("(?<", "(?P<"))
-    text = (folder / "shiviz.log").read_text(encoding="utf-8")
-    found = list(parser.finditer(text))
-    assert len(found) == text.count("\n") / 2
-    return [(match["host"], json.loads(match["clock"]), match["event"]) for match in found]
-
-
-@pytest.mark.slow
-@every_run
-@pytest.mark.parametrize("window", [{}, {"from_ms": 500, "to_ms": 900}])
-def test_each_host_counts_its_events(seed, window, tmp_path):
-    counted = defaultdict(int)
-    for host, clock, _ in shiviz_of(run_of(seed), tmp_path, **window):
-        counted[host] += 1
-        assert clock[host] == counted[host]
-        # nobody knows of what has not happened
-        assert all(count <= counted[other] for other, count in clock.items())
-
-
-@pytest.mark.slow
-@every_run
-def test_a_receivers_clock_includes_the_senders(seed, tmp_path):
-    sent, arrived = {}, 0
-    cluster = run_of(seed)
-    for host, clock, event in shiviz_of(cluster, tmp_path):
-        number = re.search(r"#(\d+)", event)
-        if event.startswith("MessageSent"):
-            sent[number[1]] = (host, clock)
-        elif event.startswith("MessageDelivered"):
-            source, before = sent[number[1]]
-            arrived += 1
-            assert f"from {source}" in event
-            assert all(clock[other] >= count for other, count in before.items())
-    assert arrived == sum(isinstance(event, ev.MessageDelivered) for event in cluster.trace)
-
-
-def test_the_log_has_all_events_of_its_time(tmp_path):
-    cluster = run_of(1)
-    untold = (ev.TimerSet, ev.LinkChanged, ev.Acted, ev.MessageRescheduled, ev.MessageDropped)
-    told = [
-        event
-        for event in cluster.trace
-        if 500 <= event.at_ms <= 900 and not isinstance(event, untold)
-    ]
-    lines = [event for _, _, event in shiviz_of(cluster, tmp_path, from_ms=500, to_ms=900)]
-    assert [line.split()[0] for line in lines] == [type(event).__name__ for event in told]
-
-
 # ---- CSV
 
 
@@ -280,17 +222,6 @@ def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
     )[1::2]
     assert list(reads["key"]) == list(reads["value"]) == [f"'{text}" for text in formulas] + others
     assert list(reads["value"].str.removeprefix("'")) == formulas + others
-
-
-@pytest.mark.parametrize(
-    "from_ms, to_ms", [(500, 100), (100, 100), ("0", 100), (0, None), (0, float("nan"))]
-)
-def test_an_invalid_time_is_refused(tmp_path, from_ms, to_ms):
-    with pytest.raises(
-        ConfigError, match=r"must be two times in milliseconds, the earlier one first"
-    ):
-        Cluster().recording.to_shiviz(tmp_path / "run.log", from_ms, to_ms)
-    assert list(tmp_path.iterdir()) == []
 
 
 # ---- Parquet

@@ -1,10 +1,15 @@
-"""Notebooks, documents and the starters of exercises import only the public interface."""
+"""Notebooks, documents and the starters of exercises import only the public interface, and they
+use or name all of it.
+"""
 
+import inspect
 import json
 import re
 from collections import defaultdict
+from collections.abc import Iterator
 from importlib import import_module
 from pathlib import Path
+from typing import Any
 
 import pytest
 from helpers.paths import ROOT
@@ -63,3 +68,34 @@ def test_no_public_name_means_two_classes():
 def test_each_public_name_exists(package: str):
     module = import_module(package)
     assert [name for name in module.__all__ if not hasattr(module, name)] == []
+
+
+def routines(value: Any) -> Iterator[Any]:
+    """The function itself, or the public functions and methods of a module or class."""
+    if inspect.isroutine(value):
+        yield value
+    elif inspect.isclass(value) or inspect.ismodule(value):
+        for name, member in inspect.getmembers(value, callable):
+            is_public = name == "__init__" or not name.startswith("_")
+            home = value.__name__ if inspect.ismodule(value) else ("raftcore", "widgets")
+            if is_public and str(getattr(member, "__module__", "")).startswith(home):
+                yield from routines(member)
+
+
+def is_positional_flag(parameter: inspect.Parameter) -> bool:
+    """Whether it is an optional boolean that can be passed without its name."""
+    is_boolean = isinstance(parameter.default, bool) or parameter.annotation == bool | None
+    return is_boolean and parameter.kind is not parameter.KEYWORD_ONLY
+
+
+@pytest.mark.parametrize("package", PUBLIC)
+def test_flags_are_keyword_only(package: str):
+    module = import_module(package)
+    found = {
+        f"{routine.__qualname__}({parameter.name})"
+        for name in module.__all__
+        for routine in routines(getattr(module, name))
+        for parameter in inspect.signature(routine).parameters.values()
+        if is_positional_flag(parameter)
+    }
+    assert found <= {"LocalProcesses.shutdown(wait)"}  # the signature of concurrent.futures

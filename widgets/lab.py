@@ -70,8 +70,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def __init__(
         self,
         run: Run,
-        playing: bool = True,
         *,
+        playing: bool = True,
         introduction: bool = False,
         layout: LayoutLike = None,
     ) -> None:

@@ -18,7 +18,7 @@ class ActionMethods(ABC):
     # ---- servers
 
     @checks_keywords
-    def crash(self, server: ServerId, power_loss: bool = True) -> None:
+    def crash(self, server: ServerId, *, power_loss: bool = True) -> None:
         """Stop the server. With `power_loss`, any part of its data that was not synced may be lost.
 
         Otherwise only the process crashes, and the operating system still has everything that was
@@ -83,6 +83,7 @@ class ActionMethods(ABC):
         self,
         source: Address,
         target: Address,
+        *,
         up: bool | None = None,
         delay_ms: tuple[float, float] | None = None,
         loss: float | None = None,
@@ -169,6 +170,7 @@ class ActionMethods(ABC):
     def set_disk(
         self,
         server: ServerId,
+        *,
         sync_ms: float | None = None,
         sync_fails: bool | None = None,
         capacity_bytes: int | Literal["unchanged"] | None = "unchanged",

@@ -93,6 +93,7 @@ class Cluster(ActionMethods):
         seed: int = 1,
         config: Config = DEFAULTS,
         rules: AnyRules = None,
+        *,
         trace: bool = True,
         checks: CheckLevel = True,
         logs: Mapping[ServerId, str] = NO_LOGS,
@@ -118,6 +119,7 @@ class Cluster(ActionMethods):
         cls,
         scenario: Scenario,
         rules: AnyRules = None,
+        *,
         trace: bool = True,
         checks: CheckLevel = True,
         node: AnyNode = None,
@@ -137,11 +139,11 @@ class Cluster(ActionMethods):
             scenario.seed,
             scenario.config,
             used,
-            trace,
-            checks,
-            scenario.logs,
-            scenario.term,
-            node,
+            trace=trace,
+            checks=checks,
+            logs=scenario.logs,
+            term=scenario.term,
+            node=node,
         )
         cluster._simulation.repeat(
             [GivenAction(action.at_ms, action) for action in map(check_action, scenario.actions)]
@@ -270,7 +272,9 @@ class Cluster(ActionMethods):
                 for place, one in enumerate(self._simulation.given)
                 if one.given_ms <= at_ms
             ]
-        fork = self.from_scenario(self._world.scenario, rules, self._trace is not None, self.checks)
+        fork = self.from_scenario(
+            self._world.scenario, rules, trace=self._trace is not None, checks=self.checks
+        )
         fork._simulation.repeat(given)  # noqa: SLF001  of the same class
         fork.origin = ForkPoint(self, at_ms, len(given))
         with self._lock:

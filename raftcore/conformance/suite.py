@@ -104,6 +104,7 @@ def check_node(
     only: str | Iterable[str] = PARTS,
     seed: int = 1,
     runs: int = RUNS,
+    *,
     shrink: bool = True,
     cores: int | None = None,
     on_progress: Callable[[str], object] | None = None,

@@ -82,10 +82,16 @@ class AimedFaults(SplitBrainNemesis):
         """Let all links from and to this server duplicate and reorder messages."""
         random, config = self.random, self.cluster.config
         longest_ms = config.election_timeout_ms[0] * random.choice([0.1, 0.3, 0.6])
-        faults = random.choice([(0.5, 0.0), (0.0, 0.5), (0.5, 0.5), (0.5, 0.5)])
+        duplication, reordering = random.choice([(0.5, 0.0), (0.0, 0.5), (0.5, 0.5), (0.5, 0.5)])
         for other in self.others(name):
             for source, target in ((name, other), (other, name)):
-                self.cluster.set_link(source, target, None, (0, longest_ms), None, *faults)
+                self.cluster.set_link(
+                    source,
+                    target,
+                    delay_ms=(0, longest_ms),
+                    duplication=duplication,
+                    reordering=reordering,
+                )
 
     def let_messages_be_overtaken(self, name: ServerId) -> None:
         """Make a link from or to this server slow for a moment, so that some messages arrive long

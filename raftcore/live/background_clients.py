@@ -61,7 +61,7 @@ class BackgroundClients:
 
     async def _act(self, action: ServerAction, force: bool) -> None:
         async with Client(self._data, limit_ms=LEADER_LIMIT_MS) as client:
-            await client.act(action, force)
+            await client.act(action, force=force)
 
     async def _close(self) -> None:
         others = asyncio.all_tasks() - {asyncio.current_task()}

@@ -336,7 +336,7 @@ class Client:
 
     # ---- the servers
 
-    async def act(self, action: ServerAction, force: bool = False) -> Status:
+    async def act(self, action: ServerAction, *, force: bool = False) -> Status:
         """Ask a server for a snapshot, or the leader for a membership change or a transfer of its
         leadership.
 
@@ -359,13 +359,13 @@ class Client:
                 f"{server} is not answering, so it is unknown whether it did this or still will"
             )
         if status.objection and status.role is not Role.LEADER:  # it has just lost its leadership
-            return await self.act(action, force)
+            return await self.act(action, force=force)
         if status.objection:
             raise ControlError(status.objection)
         return status
 
     async def change_membership(
-        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = (), force: bool = False
+        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = (), *, force: bool = False
     ) -> None:
         """Make these servers the voters, and these the learners (§6).
 
@@ -377,11 +377,11 @@ class Client:
         if the change may have been made, or may still be.
         """
         action = ChangeMembership(0.0, sorted_names(voters), sorted_names(learners))
-        asked = await self.act(action, force)
+        asked = await self.act(action, force=force)
         try:
             leader = await self._after_change(asked)
             while leader.term != asked.term and leader.configuration != action.configuration:
-                asked = await self.act(action, force)
+                asked = await self.act(action, force=force)
                 leader = await self._after_change(asked)
         except ControlError as error:
             raise UnknownOutcomeError(

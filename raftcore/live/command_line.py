@@ -247,7 +247,7 @@ def _serve(wanted: argparse.Namespace) -> int:
     trace = bool(wanted.trace) if is_new else wanted.trace  # None: as it is
     with catch_warnings(record=True) as warnings:
         cluster = LiveCluster(
-            wanted.servers, wanted.data, _config(wanted.set), trace, wanted.voters
+            wanted.servers, wanted.data, _config(wanted.set), trace=trace, voters=wanted.voters
         )
     with cluster:
         for warning in warnings:
@@ -440,7 +440,8 @@ async def _members(wanted: argparse.Namespace) -> str:
     async with Client(wanted.data, limit_ms=(wanted.limit + 1) * 1_000) as client:
         try:
             await asyncio.wait_for(
-                client.change_membership(wanted.voters, wanted.learners, wanted.force), wanted.limit
+                client.change_membership(wanted.voters, wanted.learners, force=wanted.force),
+                wanted.limit,
             )
         except UnknownOutcomeError as error:
             return str(error)

@@ -82,6 +82,7 @@ class LiveCluster(LiveRun):
         size: int | None = None,
         data: str | Path | None = None,
         config: Config | None = None,
+        *,
         trace: bool | None = None,
         voters: int | None = None,
         rules: AnyRules = None,
@@ -176,7 +177,7 @@ class LiveCluster(LiveRun):
                 f"the other servers are running, but {error}", RuntimeWarning, stacklevel=3
             )
 
-    def crash(self, server: ServerId, power_loss: bool = True) -> None:
+    def crash(self, server: ServerId, *, power_loss: bool = True) -> None:
         """Kill the server's process. Its machine keeps running, so `power_loss` has no effect."""
         self.kill(server)
 
@@ -277,7 +278,7 @@ class LiveCluster(LiveRun):
                 )
 
     def change_membership(
-        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = (), force: bool = False
+        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = (), *, force: bool = False
     ) -> None:
         """Ask the leader to make these servers the voters, and these the learners (§6).
 
@@ -318,6 +319,7 @@ class LiveCluster(LiveRun):
         self,
         source: Address,
         target: Address,
+        *,
         up: bool | None = None,
         delay_ms: tuple[float, float] | None = None,
         loss: float | None = None,

@@ -54,6 +54,7 @@ class Program:
         self,
         command: str | Path | Sequence[str | Path],
         timeout_s: float = 10.0,
+        *,
         has_pre_vote: bool = False,
     ) -> None:
         try:

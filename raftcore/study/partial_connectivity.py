@@ -42,6 +42,7 @@ FAILURES: Mapping[str, Failure] = {
 def lose_links(
     seed: int,
     what: Failure = NOT_HEARD_BY_ALL,
+    *,
     pre_vote: bool = False,
     check_quorum: bool = False,
     run_ms: float = 10_000.0,

@@ -45,7 +45,7 @@ def under_load(
     trace: False is faster, and enough for the measure `throughput`. config: any options of Config.
         Raises ConfigError.
     """
-    cluster = Cluster(size, seed, Config(**config), rules, trace, node=node)
+    cluster = Cluster(size, seed, Config(**config), rules, trace=trace, node=node)
     check_count("clients", clients)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
     if crash_every_ms != inf:

@@ -41,7 +41,7 @@ def as_float(value: object) -> float | None:
     if type(value) is float:
         return value
     # NumPy registers its durations as numbers, but they have a unit of their own
-    if not isinstance(value, Real) or isinstance(value, bool) or _dtype_kind(value) == "m":
+    if isinstance(value, bool) or not isinstance(value, Real) or _dtype_kind(value) == "m":
         return None
     try:
         return float(value)

@@ -27,7 +27,7 @@ def test_a_live_cluster_has_the_signature_of_a_simulated_one(name: str) -> None:
 
 def test_help_shows_no_internal_names() -> None:
     shown = pydoc.render_doc(Cluster, renderer=pydoc.plaintext)
-    assert "crash(self, server: str, power_loss: bool = True)" in shown
+    assert "crash(self, server: str, *, power_loss: bool = True)" in shown
     for name in ("self:", "UnsetType", "UNSET", "begin_fork", "given_actions", "act_now"):
         assert name not in shown
 

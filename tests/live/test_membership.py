@@ -225,8 +225,8 @@ def test_a_change_whose_leader_is_lost_is_not_said_to_have_failed(monkeypatch: p
                 pass
             act = client.act
 
-            async def act_and_crash(*arguments: object) -> Status:
-                asked = await act(*arguments)
+            async def act_and_crash(*arguments: object, force: bool) -> Status:
+                asked = await act(*arguments, force=force)
                 cluster.kill()
                 return asked
 

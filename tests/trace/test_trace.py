@@ -102,7 +102,7 @@ def test_view_shows_the_snapshot_restored_by_a_power_failure(seed: int) -> None:
     latest = cluster.view.servers["S1"].snapshot
     brought_back = set()
     for power_loss in (False, False, True):
-        cluster.crash("S1", power_loss)
+        cluster.crash("S1", power_loss=power_loss)
         cluster.restart("S1")
         server, shown = cluster._world.servers["S1"], cluster.view.servers["S1"]
         assert shown.kv_store == server._machine.kv_store

@@ -115,6 +115,7 @@ def distributions(
     x: str,
     by: str | Sequence[str] = (),
     published: Lines | None = None,
+    *,
     log: bool = False,
     title: str = "",
 ) -> Figure:

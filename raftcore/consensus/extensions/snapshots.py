@@ -167,7 +167,7 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
 
 
 def acknowledge(
-    me: NodeState, request: InstallSnapshot, installed: bool, offset: int = 0
+    me: NodeState, request: InstallSnapshot, *, installed: bool, offset: int = 0
 ) -> InstallSnapshotReply:
     """The reply to a chunk. `offset`: how many bytes of an incomplete snapshot are here."""
     index = request.last_included_index

@@ -19,6 +19,7 @@ from raftcore.course.copy_labs import LABS
 
 IMPORT = re.compile(r"\bfrom ((?:raftcore|widgets)[\w.]*) import (?:\(([^)]*)\)|([\w, ]+))")
 PLAIN_IMPORT = re.compile(r"^\s*import ((?:raftcore|widgets)[\w.]*)", re.MULTILINE)
+MARKDOWN_CODE = re.compile(r"```.*?```|`[^`]+`", re.DOTALL)
 FILES = [
     *(ROOT / name for name in ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md")),
     *(path for path in ROOT.glob("docs/**/*.md") if path.parent.name != ".ipynb_checkpoints"),
@@ -70,16 +71,39 @@ def test_each_public_name_exists(package: str):
     assert [name for name in module.__all__ if not hasattr(module, name)] == []
 
 
+def words_in_code(path: Path) -> set[str]:
+    """The names in a file's code: in Markdown, those in code blocks and backticks."""
+    if path.suffix == ".ipynb":
+        cells = json.loads(path.read_text(encoding="utf-8"))["cells"]
+        parts = [("".join(cell["source"]), cell["cell_type"] == "code") for cell in cells]
+    else:
+        parts = [(path.read_text(encoding="utf-8"), path.suffix == ".py")]
+    code = (text if is_code else " ".join(MARKDOWN_CODE.findall(text)) for text, is_code in parts)
+    return set(re.findall(r"\w+", " ".join(code)))
+
+
+def test_each_public_name_is_used_in_a_lab_or_named_in_a_guide():
+    files = [
+        ROOT / "README.md",
+        *ROOT.glob("docs/*.md"),
+        *ROOT.glob("docs/grading/*.py"),
+        *LABS.glob("**/*.ipynb"),
+    ]
+    known = set().union(*map(words_in_code, files))
+    public = [(module, name) for module in PUBLIC for name in import_module(module).__all__]
+    assert [f"{module}.{name}" for module, name in public if name not in known] == []
+
+
 def routines(value: Any) -> Iterator[Any]:
     """The function itself, or the public functions and methods of a module or class."""
-    if inspect.isroutine(value):
+    if inspect.isfunction(value):
         yield value
     elif inspect.isclass(value) or inspect.ismodule(value):
-        for name, member in inspect.getmembers(value, callable):
+        for name, member in inspect.getmembers_static(value):
             is_public = name == "__init__" or not name.startswith("_")
             home = value.__name__ if inspect.ismodule(value) else ("raftcore", "widgets")
             if is_public and str(getattr(member, "__module__", "")).startswith(home):
-                yield from routines(member)
+                yield from routines(getattr(member, "__func__", member))
 
 
 def is_positional_flag(parameter: inspect.Parameter) -> bool:

@@ -18,7 +18,6 @@ from raftcore.checks.linearizability import (
     check,
     history,
 )
-from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
 
 __all__ = [
@@ -27,7 +26,6 @@ __all__ = [
     "Verdict",
     "Violation",
     "check",
-    "check_trace",
     "history",
     "why_no_leader",
     "why_not_committed",

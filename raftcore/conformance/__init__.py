@@ -5,7 +5,6 @@
 `python -m raftcore test` does the same in a terminal. See docs/nodes.md.
 """
 
-from raftcore.conformance.scenarios import SCENARIOS
-from raftcore.conformance.suite import PARTS, ScenarioResult, check_node
+from raftcore.conformance.suite import ScenarioResult, check_node
 
-__all__ = ["PARTS", "SCENARIOS", "ScenarioResult", "check_node"]
+__all__ = ["ScenarioResult", "check_node"]

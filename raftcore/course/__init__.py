@@ -7,9 +7,9 @@ CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives poi
 
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
-from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report, grade, student_seed
+from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report, grade
 from raftcore.course.grading.exercise import PLAIN
-from raftcore.course.predictions import QUESTIONS, Prediction, score
+from raftcore.course.predictions import QUESTIONS, score
 from raftcore.course.predictions.answers import Answer, Number
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import crash_some, leader_of
@@ -28,7 +28,6 @@ __all__ = [
     "Criterion",
     "Exercise",
     "Number",
-    "Prediction",
     "Report",
     "Tutorial",
     "check_criterion",
@@ -42,7 +41,6 @@ __all__ = [
     "load_raft",
     "question",
     "score",
-    "student_seed",
     "verify",
     "with_logs",
 ]

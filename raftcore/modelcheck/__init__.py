@@ -6,7 +6,7 @@ one such path: choose the next step yourself, or go back.
 """
 
 from raftcore.modelcheck.bfs import ExploreResult, explore
-from raftcore.modelcheck.bounds import UNTIMED, Bounds
+from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.path import ModelPath
 
-__all__ = ["UNTIMED", "Bounds", "ExploreResult", "ModelPath", "explore"]
+__all__ = ["Bounds", "ExploreResult", "ModelPath", "explore"]

@@ -83,8 +83,7 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             )
         if not isinstance(self.config, Config):
             raise ConfigError(
-                f"config={short_repr(self.config)} must be a Config, "
-                "for example raftcore.modelcheck.UNTIMED"
+                f"config={short_repr(self.config)} must be a Config, for example raftcore.FIGURE_2"
             )
         if self.rulebook.by_server:
             names = ", ".join(self.rulebook.by_server)

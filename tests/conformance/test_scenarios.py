@@ -6,7 +6,8 @@ import pytest
 from helpers import node_mistakes as mistakes
 from helpers.node_variants import CORRECT_NODES
 
-from raftcore.conformance import PARTS, check_node
+from raftcore.conformance import check_node
+from raftcore.conformance.suite import PARTS
 from raftcore.fuzz import silent
 
 CAUGHT = [

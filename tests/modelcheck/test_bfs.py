@@ -15,8 +15,9 @@ from raftcore.checks.monitor import check_trace
 from raftcore.consensus import election, replication
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.modelcheck import UNTIMED, Bounds, ModelPath, explore, server_state_checks
+from raftcore.modelcheck import Bounds, ModelPath, explore, server_state_checks
 from raftcore.modelcheck import bfs as module
+from raftcore.modelcheck.bounds import UNTIMED
 from raftcore.modelcheck.canonical import canonicalize
 from raftcore.server import Server
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError

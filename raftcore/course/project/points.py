@@ -4,7 +4,8 @@ from collections.abc import Mapping
 from functools import partial
 
 from raftcore import conformance
-from raftcore.conformance import SCENARIOS, check_node
+from raftcore.conformance import check_node
+from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.conformance.suite import RANDOM
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.project.parts import ASKS_FOR_VOTES, PARTS, Part

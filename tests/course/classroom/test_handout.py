@@ -9,10 +9,10 @@ from helpers.paths import ROOT
 
 from raftcore import Recording
 from raftcore.__main__ import main
-from raftcore.course import student_seed
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.handout import homework_cells, write_handout
 from raftcore.course.copy_labs import LABS
+from raftcore.vocabulary.student_seed import student_seed
 
 HANDOUT = ["handout", str(ROOT / "docs/grading/course.toml")]
 

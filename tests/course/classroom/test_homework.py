@@ -8,8 +8,8 @@ import pytest
 from helpers.classes import QUESTION, answer, solve
 from helpers.paths import ROOT
 
-from raftcore.course import Prediction
 from raftcore.course.classroom.homework import grade_challenge, grade_question
+from raftcore.course.predictions import Prediction
 
 
 def test_a_classmates_answer_does_not_count_even_with_the_own_name_in_it(tmp_path: Path) -> None:

@@ -9,7 +9,8 @@ from helpers import project_part_1
 from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
-from raftcore.conformance import SCENARIOS, check_node, suite
+from raftcore.conformance import check_node, suite
+from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.course import grade_project, load_raft
 from raftcore.course.copy_labs import LABS
 from raftcore.course.project import PARTS, no_points, points

@@ -13,7 +13,7 @@ from raftcore.cluster.viewers import viewer
 from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
 from raftcore.custom_rules.python_node import NodeType, is_node_type
-from raftcore.fuzz.command_line import Terminal
+from raftcore.fuzz.progress_line import ProgressLine
 from raftcore.nodes import Program
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 
@@ -55,23 +55,29 @@ def run(wanted: argparse.Namespace) -> int:
         if wanted.node is None
         else load_node(wanted.node)
     )
-    screen = Terminal()
+    progress = ProgressLine(sys.stderr)
     results = check_node(
-        node, wanted.only, wanted.seed, wanted.runs, cores=wanted.cores, on_progress=screen.progress
+        node, wanted.only, wanted.seed, wanted.runs, cores=wanted.cores, on_progress=progress
     )
+    progress.clear()
     for line in _table(results):
-        screen.print_line(line)
+        _print_line(line)
     if wanted.junit:
         wanted.junit.parent.mkdir(parents=True, exist_ok=True)
         save_atomically(wanted.junit, lambda file: file.write_bytes(junit_xml(results)))
     for result in results:
         if result.was_run and not result.passed and not result.like:
-            screen.print_line(f"\n{result.title}: {result.sentence}")
+            _print_line(f"\n{result.title}: {result.sentence}")
             for line in _details(result, wanted.pages):
-                screen.print_line(f"  {line}")
+                _print_line(f"  {line}")
     passed = sum(it.passed for it in results)
-    screen.print_line(f"\n{passed} of {len(results)} passed")
+    _print_line(f"\n{passed} of {len(results)} passed")
     return 0 if passed == len(results) else 1
+
+
+def _print_line(line: str) -> None:
+    sys.stdout.write(f"{line}\n")
+    sys.stdout.flush()
 
 
 def load_node(name: str) -> NodeType:

@@ -28,10 +28,7 @@ KEPT_CHUNKS = 8
 
 
 class DecodedEvents(Sequence[Event]):
-    """The events in these columns, decoded a chunk at a time.
-
-    Reading them raises what `to_events` raises.
-    """
+    """The events in these columns, decoded a chunk at a time."""
 
     def __init__(self, table: pa.Table, chunk_events: int = CHUNK_EVENTS) -> None:
         self._positions = range(len(table))
@@ -79,10 +76,7 @@ def _decode(table: pa.Table, ids: Array, sent: Array, count: int, start: int) ->
 
 
 class FileTrace(Trace):
-    """The trace in these columns, to which nothing can be added.
-
-    Raises what `to_events` raises, or the views of inconsistent events.
-    """
+    """The trace in these columns, to which nothing can be added."""
 
     def __init__(self, server_ids: Iterable[ServerId], table: pa.Table, config: Config) -> None:
         super().__init__(server_ids, (), config)
@@ -93,7 +87,7 @@ class FileTrace(Trace):
             self._events = list(self._events)
         else:  # views take most of the memory then, and decoding a chunk takes most of the time
             self._keyframe_every = CHUNK_EVENTS // 2
-        # find inconsistent events now, not in a caller
+        # so that the first jump is as fast as later ones
         for position in range(0, len(table), CHUNK_EVENTS):
             self.view_after(position + CHUNK_EVENTS)
 

@@ -23,7 +23,7 @@ from msgspec import Struct
 from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.violation import Violation
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
-from raftcore.recording.validation import check_names, scenario_of_events
+from raftcore.recording.validation import check_actions, check_names
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
@@ -177,7 +177,7 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     """
     table, header = _read(data, name)
     check_names(table, name)
-    scenario_of_events(table, header.scenario, name)  # raises if an event has an impossible action
+    check_actions(table, header.scenario, name)
     return table, header
 
 

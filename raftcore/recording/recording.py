@@ -72,10 +72,6 @@ class Recording:
         self._find_violations = find_violations or (
             lambda: check_trace(self.trace, self.scenario.config)
         )
-        self.errors_name_file: Callable[[], AbstractContextManager[None]] = (
-            run.reading if isinstance(run, FileSource) else nullcontext
-        )
-        """A context that turns errors in the columns into a FileError with the file's name."""
         self._columns = IncrementalColumns(run, table)
         self._rows = EventRows(EMPTY)
         self._is_fixed = False  # while several tables of one moment are made
@@ -225,9 +221,8 @@ class Recording:
         with self._lock:
             rows = self._all_rows()
             if name not in self._frames:
-                with self.errors_name_file():
-                    made = make(rows)
-                    self._frames |= made if isinstance(made, dict) else {name: made}
+                made = make(rows)
+                self._frames |= made if isinstance(made, dict) else {name: made}
             # pandas copies on write, so the stored table never changes
             return self._frames[name].copy(deep=False)
 
@@ -242,12 +237,9 @@ class Recording:
 
     def _violations(self, events: int) -> tuple[Violation, ...]:
         """The violations in the first events."""
-        with self.errors_name_file():
-            return tuple(
-                violation
-                for violation in self._find_violations()
-                if violation.evidence[-1] < events
-            )
+        return tuple(
+            violation for violation in self._find_violations() if violation.evidence[-1] < events
+        )
 
     # ---- files
 
@@ -284,8 +276,7 @@ class Recording:
                 violations=self._violations(events),
             )
 
-        with self.errors_name_file():
-            return to_parquet(parts(), header)
+        return to_parquet(parts(), header)
 
     def __reduce__(self) -> tuple[Callable[[bytes, str], "Recording"], tuple[bytes, str]]:
         """Pickle the contents of a file with the run so far, so that joblib and Dask can send it to
@@ -342,12 +333,9 @@ class Recording:
 
         Reads that `history` marks as stale are left out. Raises OSError.
         """
-        with self.errors_name_file():
-            lines = list(
-                edn_lines(
-                    self._all_rows(), self.server_ids[: self.scenario.size], self.scenario.config
-                )
-            )
+        lines = edn_lines(
+            self._all_rows(), self.server_ids[: self.scenario.size], self.scenario.config
+        )
         _save_lines(check_path(path), lines)
 
 
@@ -356,7 +344,7 @@ def _from_bytes(data: bytes, name: str) -> Recording:
     table, header = from_parquet(data, name)
     violations = header.violations
     return Recording(
-        FileSource(table, header, name),
+        FileSource(table, header),
         table,
         (lambda: violations) if violations is not None else None,
     )

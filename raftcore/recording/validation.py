@@ -5,9 +5,7 @@ raise any error, but it can't run code.
 """
 
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
 
-import msgspec
 import pyarrow as pa
 from msgspec.structs import replace
 
@@ -17,7 +15,12 @@ from raftcore.recording.event_columns import (
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import EVENTS
 from raftcore.vocabulary.basic_types import is_client_name, is_server_name
-from raftcore.vocabulary.errors import CommandError, ConfigError, FileError, RaftLabError
+from raftcore.vocabulary.errors import (
+    UNREADABLE,
+    CommandError,
+    ConfigError,
+    FileError,
+)
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 
@@ -39,28 +42,6 @@ _IS_VALID: Mapping[str, Callable[[str], bool]] = {
 }
 
 
-@contextmanager
-def damage_as_file_error(name: str) -> Iterator[None]:
-    """Turn any error caused by the contents of a file into a FileError with the file's name."""
-    try:
-        yield
-    except (
-        msgspec.MsgspecError,
-        LookupError,
-        ValueError,
-        TypeError,
-        AttributeError,
-        ArithmeticError,
-        MemoryError,
-        RecursionError,
-    ) as error:
-        if isinstance(error, RaftLabError):
-            raise
-        raise FileError(
-            f"{name} is damaged: its events are inconsistent ({shortened(repr(error))})"
-        ) from None
-
-
 def check_names(table: pa.Table, name: str) -> None:
     """Raise FileError if a column has an invalid name. name: of the file, for errors."""
     for column, is_valid in _IS_VALID.items():
@@ -75,22 +56,17 @@ def check_names(table: pa.Table, name: str) -> None:
                     )
 
 
-def scenario_of_events(table: pa.Table, checked: Scenario, name: str) -> Scenario:
-    """The header's scenario with the actions among the events.
+def check_actions(table: pa.Table, checked: Scenario, name: str) -> None:
+    """Raise FileError if an action among the events is impossible.
 
-    Raises FileError if one is impossible. name: of the file, for errors.
+    checked: the header's scenario. name: of the file, for errors.
     """
-    with damage_as_file_error(name):
-        scenario = replace(
-            checked,
-            actions=tuple(action for part in _parts(table) for action in EventRows(part).actions()),
-        )
-    if scenario.actions != checked.actions:
-        try:
-            check_scenario(scenario)
-        except (ConfigError, CommandError) as error:
-            raise FileError(f"{name} is a damaged recording: {shortened(error)}") from None
-    return scenario
+    try:
+        actions = tuple(action for part in _parts(table) for action in EventRows(part).actions())
+        if actions != checked.actions:
+            check_scenario(replace(checked, actions=actions))
+    except (*UNREADABLE, ConfigError, CommandError) as error:
+        raise FileError(f"{name} is a damaged recording: {shortened(error)}") from None
 
 
 def _parts(table: pa.Table) -> Iterator[pa.Table]:

@@ -4,7 +4,6 @@ a reason.
 
 import json
 from io import BytesIO
-from math import inf
 from pathlib import Path
 from random import Random
 
@@ -27,7 +26,6 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import FileError
 from raftcore.vocabulary.events import SnapshotInstalled
-from widgets import Replay, to_html
 
 
 @pytest.mark.slow
@@ -259,32 +257,9 @@ def test_an_invalid_value_in_a_column_is_named(name, values, why, good, tmp_path
     assert why in refused(tmp_path / "run.parquet", forged(good, with_column(name, *values)))
 
 
-def test_an_invalid_value_in_rest_is_found_when_it_is_decoded(good, tmp_path):
-    def junk(table):
-        rows = table.select(["kind", "rest"]).to_pylist()
-        # `load` decodes actions
-        rest = [
-            row["rest"] if row["rest"] is None or row["kind"] == "Acted" else b"\xc1junk"
-            for row in rows
-        ]
-        return with_column("rest", *rest)(table)
-
-    (tmp_path / "run.parquet").write_bytes(forged(good, junk, violations=None))
-    loaded = Recording.load(tmp_path / "run.parquet")
-    for look in (
-        lambda: loaded.trace,
-        lambda: loaded.log,
-        lambda: loaded.operations,
-        lambda: loaded.violations,
-        lambda: loaded.view,
-    ):
-        with pytest.raises(FileError, match="is damaged: its events are inconsistent"):
-            look()
-
-
 @pytest.mark.parametrize(
     "action, why",
-    [(Crash(1.0, "S77"), "names 'S77'"), (Crash(-5.0, "S1"), "at -5.0 ms"), ("junk", "is damaged")],
+    [(Crash(1.0, "S77"), "names 'S77'"), (Crash(-5.0, "S1"), "at -5.0 ms"), ("junk", "damaged")],
 )
 def test_an_impossible_action_among_the_events_is_refused(action, why, good, tmp_path):
     kinds, rest = (
@@ -292,32 +267,6 @@ def test_an_impossible_action_among_the_events_is_refused(action, why, good, tmp
     )
     rest[kinds.index("Acted")] = msgspec.msgpack.encode([action])
     assert why in refused(tmp_path / "run.parquet", forged(good, with_column("rest", *rest)))
-
-
-def test_an_answer_without_its_command_is_refused(good, tmp_path):
-    kinds, clients = (
-        from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "client")
-    )
-    others = [
-        "C9" if kind == "Completed" else client for kind, client in zip(kinds, clients, strict=True)
-    ]
-    (tmp_path / "run.parquet").write_bytes(forged(good, with_column("client", *others)))
-    with pytest.raises(FileError, match="is damaged: its events are inconsistent"):
-        Replay(Recording.load(tmp_path / "run.parquet"))
-
-
-def test_a_page_of_a_damaged_recording_names_the_file(good, tmp_path):
-    """A message that never arrives has no place in a picture."""
-    kinds, ends = (
-        from_parquet(good, "good")[0].column(name).to_pylist() for name in ("kind", "until_ms")
-    )
-    arrivals = [
-        inf if kind == "MessageSent" else end for kind, end in zip(kinds, ends, strict=True)
-    ]
-    (tmp_path / "run.parquet").write_bytes(forged(good, with_column("until_ms", *arrivals)))
-    with pytest.raises(FileError, match="is damaged: its events are inconsistent"):
-        to_html(Recording.load(tmp_path / "run.parquet"), tmp_path / "run.html")
-    assert not (tmp_path / "run.html").exists()
 
 
 def test_a_log_longer_than_all_appended_entries_is_refused(good, tmp_path):

@@ -9,7 +9,6 @@ import json
 import zlib
 from base64 import b64encode
 from collections.abc import Iterator
-from contextlib import nullcontext
 from html import escape
 from pathlib import Path
 
@@ -71,14 +70,11 @@ def to_html(run: Run, path: str | Path) -> None:
     The page opens at the beginning of the run, or shortly before its first violation or the error
     that has ended it.
     An existing file is replaced atomically. Raises ConfigError for an invalid run or
-    path, FileError for a damaged recording, and OSError.
+    path, and OSError.
     """
     require_run(run)
     target = check_path(path)
-    # a recording may come from a damaged file
-    errors_name_file = getattr(run, "errors_name_file", nullcontext)
-    with errors_name_file():
-        text = page_html(run).encode()
+    text = page_html(run).encode()
     save_atomically(target, lambda file: file.write_bytes(text))
 
 

@@ -32,7 +32,7 @@ from raftcore.checks.monitor import Monitor
 from raftcore.fuzz import hunt
 from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.recording import Recording
-from raftcore.study.run_tables import write_parquet
+from raftcore.study.part_files import write_parquet
 from raftcore.vocabulary.actions import Crash
 from widgets import Lab, to_html
 from widgets.play.branch import Branch

@@ -17,9 +17,7 @@ class Replay(Lab):
     """
 
     def __init__(self, run: Run, *, layout: LayoutLike = None) -> None:
-        """Raises ConfigError if the argument is not a run, and FileError if the recording's
-        file is damaged.
-        """
+        """Raises ConfigError if the argument is not a run."""
         if not all(hasattr(run, what) for what in ("trace", "scenario", "now_ms")):
             raise ConfigError(
                 f"{short_repr(run)} can't be replayed; give a recording or a cluster: "

@@ -7,9 +7,6 @@
 The other names are ready-made runs, measures and networks, and the experiments of labs/studies.
 """
 
-from typing import TYPE_CHECKING
-
-from raftcore._support.lazy_names import lazy_names
 from raftcore.study.campaign import campaign
 from raftcore.study.failover import ALL_CAN_WIN, PAPER_NETWORK, crash_leader, downtime
 from raftcore.study.formulas import earliest_timeout, expected_downtime, split_vote_rate
@@ -42,11 +39,6 @@ from raftcore.study.published import FIGURE_16, REFLOATED, compare
 from raftcore.study.refloated import AUTHORS_TIMERS, TIMERS, elect_leader, election_time
 from raftcore.study.workload import under_load
 from raftcore.workers import LocalProcesses
-
-if TYPE_CHECKING:
-    from raftcore.study.run_tables import read_table
-else:  # a worker process needs no pandas
-    __getattr__ = lazy_names(__name__, {"read_table": "raftcore.study.run_tables"})
 
 __all__ = [
     "ALL_CAN_WIN",
@@ -88,7 +80,6 @@ __all__ = [
     "normal",
     "overwritten_entries",
     "pareto",
-    "read_table",
     "repair_logs",
     "replies",
     "split_vote_rate",
@@ -97,7 +88,3 @@ __all__ = [
     "traffic",
     "under_load",
 ]
-
-
-def __dir__() -> set[str]:
-    return {*globals(), *__all__}

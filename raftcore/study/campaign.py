@@ -18,7 +18,7 @@ from raftcore.study.trial import OWN_COLUMNS, Measure, Run, Trial
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import as_float, as_int
-from raftcore.vocabulary.validation import as_list, check_path, check_seeds
+from raftcore.vocabulary.validation import check_path, check_seeds
 from raftcore.workers import LocalProcesses, pack
 
 if TYPE_CHECKING:
@@ -44,7 +44,6 @@ def campaign(
     parameters: Sequence[Point] = NO_PARAMETERS,
     executor: Executor | None = None,
     path: str | Path | None = None,
-    tables: Iterable[str] = (),
     limit_s: float = 60.0,
     on_progress: Callable[[str], object] | None = None,
 ) -> "pd.DataFrame":
@@ -61,8 +60,6 @@ def campaign(
         `dask.distributed.Client(…).get_executor()`. By default, processes on all cores.
     path: a folder for a Parquet dataset. Rows are written as they arrive, and the same campaign
         continues there after an interrupt.
-    tables: names of tables of a Recording, such as ["elections"], to write to a folder beside it:
-        `runs-tables` for `runs`. `read_table` reads them.
     limit_s: processor time after which a run is ended.
     on_progress: called with each progress message; None shows them on the screen.
 
@@ -73,11 +70,8 @@ def campaign(
     first runs.
     """
     cells, numbers = check_points(parameters), check_numbers(seeds)
-    names = check_tables(tables, cells[0], path is not None)
-    packed = pack_trial(run, measure, parameters, limit_s, names)
-    table = open_table(
-        cells, path, {} if path is None else hash_sources(run, measure, parameters, names)
-    )
+    packed = pack_trial(run, measure, parameters, limit_s)
+    table = open_table(cells, path, {} if path is None else hash_sources(run, measure, parameters))
     jobs, count = table.missing_jobs(numbers)
     if not count:
         table.finish()
@@ -110,9 +104,7 @@ def check_numbers(seeds: int | Iterable[int]) -> Collection[int]:
     return numbers
 
 
-def pack_trial(
-    run: Run, measure: Measure, parameters: Sequence[Point], limit_s: float, tables: tuple[str, ...]
-) -> bytes:
+def pack_trial(run: Run, measure: Measure, parameters: Sequence[Point], limit_s: float) -> bytes:
     """What a worker process does. Raises ConfigError if it can't be sent there."""
     for name, function in (("run", run), ("measure", measure)):
         if not callable(function):
@@ -120,7 +112,7 @@ def pack_trial(
     limit = as_float(limit_s)
     if limit is None or not limit > 0:
         raise ConfigError(f"limit_s={short_repr(limit_s)} must be a number of seconds above 0")
-    packed = pack(Trial(run, measure, tuple(parameters), limit, tables))
+    packed = pack(Trial(run, measure, tuple(parameters), limit))
     if packed is None:
         raise ConfigError(
             "run or measure uses an object that can't be sent to another process, such as a file, "
@@ -175,29 +167,6 @@ def check_points(parameters: object) -> list[dict[str, Value]]:
             "use more seeds"
         )
     return cells
-
-
-def check_tables(names: object, parameters: Iterable[str], has_path: bool) -> tuple[str, ...]:
-    """The names of tables, each once.
-
-    Raises ConfigError, including when a parameter has the name of one of their columns.
-    """
-    from raftcore.recording.table_schemas import TABLES  # noqa: PLC0415  # imports pandas
-
-    given = as_list(names)
-    if given is None or not all(isinstance(name, str) and name in TABLES for name in given):
-        raise ConfigError(
-            f"tables={short_repr(names)} must be a list of some of these: {', '.join(TABLES)}"
-        )
-    if given and not has_path:
-        raise ConfigError("tables are written to files, so the campaign needs a path too")
-    for name in given:
-        if taken := TABLES[name].keys() & set(parameters):
-            raise ConfigError(
-                f"the table {name} already has a column {min(taken)}; give that parameter another "
-                "name"
-            )
-    return tuple(sorted(set(given)))
 
 
 def open_table(

@@ -17,13 +17,7 @@ import pyarrow.parquet as pq
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.study.parameters import Value
-from raftcore.study.run_tables import (
-    concatenated,
-    read_parquet,
-    save_tables,
-    tables_folder,
-    write_parquet,
-)
+from raftcore.study.part_files import concatenated, read_parquet, write_parquet
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -67,7 +61,7 @@ class ResultTable:
         self._earlier_files: list[Path] = []
         self._types_in_files: pa.Schema | None = None
         if path is not None:
-            _make_folder(path)
+            path.mkdir(parents=True, exist_ok=True)
             self._earlier_files = sorted(path.glob("*.parquet"))
             self._parts = [self._read(file) for file in self._earlier_files]
 
@@ -78,7 +72,7 @@ class ResultTable:
             text != self._sources.get(name, text) for name, text in sources.items()
         ):
             raise FileError(
-                f"{file} contains runs with different functions, parameters or tables; give this "
+                f"{file} contains runs with different functions or parameters; give this "
                 "campaign a new path, or delete the folder"
             )
         others = {*OWN_COLUMNS, *self._parameters}
@@ -170,8 +164,6 @@ class ResultTable:
     def _unify_files(self) -> None:
         if self._path is not None:
             self._types_in_files = _unify_types(self._path)
-            for folder in tables_folder(self._path).glob("*"):
-                _unify_types(folder)
 
     def add(self, row: Row) -> None:
         """Add a row.
@@ -209,9 +201,6 @@ class ResultTable:
             if self._path is not None and self._measures is not None:
                 # another campaign may write there too
                 file = self._path / f"part-{len(self._parts):06}-{token_hex(4)}.parquet"
-                save_tables(
-                    self._path, file.name, part.select([SEED, *self._parameters]), self._rows
-                )
                 write_parquet(file, part.drop_columns(_POINT))
             self._parts.append(part)
             self._rows, self._watch = [], Stopwatch()
@@ -240,17 +229,6 @@ class ResultTable:
                 [_POINT, SEED], keep="last"
             )
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
-
-
-def _make_folder(path: Path) -> None:
-    """Raises FileError if the tables of a deleted or renamed folder would mix with new ones."""
-    tables = tables_folder(path)
-    if tables.exists() and not path.exists():
-        raise FileError(
-            f"{tables} contains the tables of an earlier campaign; give this campaign a new path, "
-            "or delete that folder too"
-        )
-    path.mkdir(parents=True, exist_ok=True)
 
 
 def _sources_in(part: pa.Table) -> dict[str, str]:

@@ -4,7 +4,7 @@ A change in a variable or a function that these use is not noticed.
 """
 
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
 from hashlib import sha256
 from inspect import getsource, isfunction
@@ -17,9 +17,7 @@ from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.source_lines import code_of, is_user_code
 
 
-def hash_sources(
-    run: object, measure: object, parameters: Sequence[Point], tables: Iterable[str]
-) -> dict[str, str]:
+def hash_sources(run: object, measure: object, parameters: Sequence[Point]) -> dict[str, str]:
     """A hash for each part of a campaign. A dataset fits if no part that both have differs.
 
     Of the parameters, these are the names, and each named value and each node, since a column
@@ -35,7 +33,6 @@ def hash_sources(
         "run": _describe(run),
         "measure": _describe(measure),
         "parameters": ", ".join(sorted(parameters[0])),
-        "tables": ", ".join(tables),
     }
     return {name: sha256(ascii(text).encode()).hexdigest() for name, text in texts.items()}
 

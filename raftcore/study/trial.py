@@ -6,7 +6,7 @@ A run that fails becomes a row with the scenario that reproduces it.
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from traceback import walk_tb
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -18,9 +18,6 @@ from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, 
 from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.source_lines import is_user_code, line_of, user_frame
 from raftcore.workers import unpack
-
-if TYPE_CHECKING:
-    import pyarrow as pa
 
 Run: TypeAlias = Callable[..., Cluster]
 Measure: TypeAlias = Callable[[Cluster], Mapping[str, Value]]
@@ -46,20 +43,18 @@ class Row(Struct, frozen=True):
     measures: dict[str, Value] | None = None
     failure: str | None = None
     scenario: str | None = None
-    tables: "dict[str, pa.Table]" = {}
 
 
 class Trial(Struct, frozen=True):
     """What a campaign does for each job.
 
-    limit_s: processor time after which a run fails. tables: those of its recording to keep.
+    limit_s: processor time after which a run fails.
     """
 
     run: Run
     measure: Measure
     points: tuple[Point, ...]
     limit_s: float
-    tables: tuple[str, ...]
 
     def __call__(self, job: Job) -> Row:
         """Run a cluster, measure it, and close it.
@@ -76,7 +71,6 @@ class Trial(Struct, frozen=True):
                 else {}
             )
             violation = _first_violation(cluster) if isinstance(cluster, Cluster) else None
-            tables = _tables_of(cluster, self.tables) if isinstance(cluster, Cluster) else {}
         except Exception as error:  # noqa: BLE001  it becomes a row
             cluster = cluster or _cluster_in(error)
             return Row(job, failure=_describe(error), scenario=_scenario(cluster))
@@ -93,7 +87,6 @@ class Trial(Struct, frozen=True):
             _check_measures(measured, (*OWN_COLUMNS, *point)),
             violation,
             _scenario(cluster) if violation else None,
-            tables,
         )
 
 
@@ -108,18 +101,6 @@ def _check_measures(measured: object, others: Collection[str]) -> dict[str, Valu
     return {
         name: check_value(f"the measure {name}", value, "return several columns instead")
         for name, value in measured.items()
-    }
-
-
-def _tables_of(cluster: Cluster, names: Collection[str]) -> "dict[str, pa.Table]":
-    """These tables of the recording. Raises ControlError if the run has no trace."""
-    if not names:
-        return {}
-    import pyarrow as pa  # noqa: PLC0415  # takes long, and other campaigns do not need it here
-
-    return {
-        name: pa.Table.from_pandas(getattr(cluster.recording, name), preserve_index=False)
-        for name in names
     }
 
 

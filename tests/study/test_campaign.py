@@ -11,7 +11,6 @@ from concurrent.futures import Executor, ProcessPoolExecutor, ThreadPoolExecutor
 from functools import partial
 from multiprocessing import active_children, get_context
 from pathlib import Path
-from shutil import copyfile
 
 import numpy as np
 import pandas as pd
@@ -22,7 +21,6 @@ from raftcore.consensus import election
 from raftcore.study import LocalProcesses, batches, campaign, draws, grid, result_table
 from raftcore.study.campaign import check_numbers
 from raftcore.study.parameters import Value
-from raftcore.study.run_tables import read_table, tables_folder
 from raftcore.study.trial import Run
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -280,39 +278,6 @@ def test_campaigns_can_share_a_folder(workers, tmp_path: Path):
     ]
 
 
-@pytest.mark.slow
-def test_tables_of_all_runs_are_the_concatenated_ones_of_each(tmp_path: Path):
-    run = elect_unless_three
-    with ThreadPoolExecutor(1) as thread:
-        for seeds in (3, 5):
-            measured(
-                run,
-                seeds=seeds,
-                parameters=grid(size=[5, 3]),
-                tables=["outages", "elections"],
-                executor=thread,
-                path=tmp_path,
-            )
-    [*_, latest] = tables_folder(tmp_path).glob("*/*")
-    # as if these runs had been repeated after a crash
-    copyfile(latest, latest.with_name("part-9.parquet"))
-    for name in ("elections", "outages"):
-        frames = [
-            getattr(run(seed, size).recording, name).assign(seed=seed, size=size)
-            for size in (3, 5)
-            for seed in (0, 1, 2, 4)
-        ]
-        rows = read_table(tmp_path, name)
-        assert [*rows][:2] == ["seed", "size"]
-        pd.testing.assert_frame_equal(rows, pd.concat(frames, ignore_index=True), check_like=True)
-    assert len(pd.read_parquet(tmp_path)) == 10
-    with pytest.raises(FileError, match="no table log"):
-        read_table(tmp_path, "log")
-    latest.write_bytes(latest.read_bytes()[:-9])
-    with pytest.raises(FileError, match=f"{latest.name} .*Parquet.*damaged"):
-        read_table(tmp_path, latest.parent.name)
-
-
 def test_others_can_read_a_dataset_whose_files_began_with_other_types(
     workers, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
@@ -335,9 +300,8 @@ def test_dataset_of_another_function_is_refused(workers, tmp_path: Path):
         (elect_two, {}),
         (first_election, {"parameters": grid(size=[3])}),
         (partial(first_election, size=5), {}),
-        (first_election, {"tables": ["log"]}),
     ):
-        with pytest.raises(FileError, match="functions, parameters or tables"):
+        with pytest.raises(FileError, match="functions or parameters"):
             measured(run, seeds=2, executor=workers, path=tmp_path, **other)
 
 
@@ -469,9 +433,6 @@ def test_many_seeds_need_no_memory():
         {"limit_s": 0},
         {"executor": 4},
         {"path": 3},
-        {"tables": ["log"]},
-        {"tables": ["logs"], "path": "."},
-        {"tables": ["log"], "path": ".", "parameters": grid(term=[1])},
         {"measures": 3},
     ],
 )

@@ -7,7 +7,6 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from math import nan
 from pathlib import Path
-from shutil import rmtree
 
 import duckdb
 import pandas as pd
@@ -19,7 +18,6 @@ from helpers.interrupt_at_line import at_call, interrupt
 from raftcore import Cluster
 from raftcore._support.atomic_files import save_atomically
 from raftcore.study import batches, campaign, grid, result_table
-from raftcore.study.run_tables import read_table
 from raftcore.study.trial import run_batch
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -77,14 +75,6 @@ def test_a_large_setting_is_not_copied_into_each_file(in_order, tmp_path: Path):
     delays[10_000] = 0
     with pytest.raises(FileError, match="different functions"):
         again()
-
-
-def test_a_table_without_rows_has_its_categories(in_order, tmp_path: Path):
-    in_order(tables=["removals"])
-    assert (
-        read_table(tmp_path, "removals")["removed_by"].dtype
-        == start(0).recording.removals["removed_by"].dtype
-    )
 
 
 @pytest.mark.parametrize(
@@ -170,7 +160,6 @@ def test_other_readers_find_each_run_once_during_a_campaign_and_after_it_was_con
     mixed = partial(
         in_order,
         measure=lambda run: {"a": [None, 1, 0.5, 3, 4][run.scenario.seed]},
-        tables=["outages"],
     )
     monkeypatch.setattr(batches, "MAX_BATCH", 1)
     with monkeypatch.context() as patch:
@@ -181,14 +170,3 @@ def test_other_readers_find_each_run_once_during_a_campaign_and_after_it_was_con
     assert values() == [0, 1, 0.5, 0], "the lost run stays until it is tried again"
     mixed(seeds=5)
     assert values() == [0, 1, 0.5, 3, 4]
-    assert sorted(read(Path(f"{tmp_path}-tables/outages"))["seed"]) == [0, 1, 2, 3, 4]
-
-
-def test_tables_of_deleted_runs_do_not_mix_with_new_ones(in_order, tmp_path: Path):
-    in_order(tables=["outages"])
-    rmtree(tmp_path)
-    with pytest.raises(FileError, match=r"-tables .*earlier campaign"):
-        in_order(tables=["outages"])
-    tmp_path.mkdir()
-    in_order(tables=["outages"], seeds=[7])
-    assert list(read_table(tmp_path, "outages")["seed"]) == [7]

@@ -22,7 +22,7 @@ SCRIPTS = {
 
 
 def hashes_of(run: object) -> dict[str, str]:
-    return hash_sources(run, print, [{}], [])
+    return hash_sources(run, print, [{}])
 
 
 @pytest.fixture
@@ -47,12 +47,12 @@ def test_a_changed_text_is_noticed(run_of, script: str):
 
 def test_a_changed_value_behind_a_name_is_noticed():
     one, same, other = (
-        hash_sources(print, print, grid(network={"bad": {"loss": loss}}), [])
+        hash_sources(print, print, grid(network={"bad": {"loss": loss}}))
         for loss in (0.1, 0.1, 0.2)
     )
     assert one == same != other
-    assert hash_sources(print, print, grid(a=[1], b=[2]), []) == hash_sources(
-        print, print, grid(b=[2], a=[1]), []
+    assert hash_sources(print, print, grid(a=[1], b=[2])) == hash_sources(
+        print, print, grid(b=[2], a=[1])
     )
 
 

@@ -1,0 +1,43 @@
+"""Reads, writes and combines the Parquet files of a campaign."""
+
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+
+from raftcore._support.atomic_files import save_atomically
+from raftcore._support.interrupts import Uninterrupted
+from raftcore.vocabulary.errors import FileError
+from raftcore.vocabulary.keywords import shortened
+
+
+def write_parquet(file: Path, rows: pa.Table) -> None:
+    """Replace one file atomically. Raises OSError."""
+    with Uninterrupted():  # pyarrow's writer loses interrupts
+        save_atomically(file, partial(pq.write_table, rows))
+
+
+def read_parquet(file: Path) -> pa.Table:
+    """The rows of one file. Raises FileError if it is damaged, and OSError."""
+    try:
+        return pq.read_table(file, partitioning=None)
+    except (pa.ArrowException, ValueError) as error:
+        raise FileError(
+            f"{file} is not a Parquet file, or it is damaged: {shortened(error)}"
+        ) from None
+
+
+def concatenated(parts: Sequence[pa.Table]) -> pa.Table:
+    """The rows of all parts.
+
+    Whole numbers beside fractions become fractions, even those that are too large to stay exact.
+    """
+    common = pa.unify_schemas([part.schema for part in parts], promote_options="permissive")
+    typed = (
+        part.cast(pa.schema(map(common.field, part.column_names)), safe=False) for part in parts
+    )
+    return pa.concat_tables(typed, promote_options="default").replace_schema_metadata(
+        common.metadata
+    )

@@ -361,7 +361,7 @@ def test_points_at_which_every_run_fails_do_not_end_a_sweep(
         (
             first_election,
             lambda _cluster: {"seed": 1},
-            "measure must return a dictionary .* other names than seed",
+            "measure must return a dictionary .*seed, failure",
         ),
         (first_election, lambda _cluster: {"times": [1, 2]}, r"the measure times is \[1, 2\]"),
         (

@@ -77,7 +77,8 @@ def _file_to_replace(path: Path) -> Path:
         if not stat.S_ISREG(mode):
             raise FileExistsError(
                 EEXIST,
-                "a device or a pipe has this path, which no file may replace; choose another path",
+                "this path is a device or a pipe, which cannot be replaced by a file; choose "
+                "another path",
                 str(path),
             )
         if not mode & _ANY_WRITE:  # else the rename would replace what somebody wants to keep

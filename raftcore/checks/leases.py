@@ -93,9 +93,9 @@ class LeasePolicy:
         self._slowest_rate, fastest_rate = self._rates[slow], self._rates[fast]
         if fastest_rate > (1 + self._drift) * self._slowest_rate:
             self.violated_because = (
-                f"the clock of {slow} ran at rate {self._slowest_rate:g} and that of {fast} at "
-                f"rate {fastest_rate:g}, which differ by more "
-                f"than max_clock_drift={self._drift:g}"
+                f"the clock of {slow} ran at rate {self._slowest_rate:g} and the clock of {fast} "
+                f"at rate {fastest_rate:g}, which differ by more than "
+                f"max_clock_drift={self._drift:g}"
             )
             self._violated_until_ms = inf
         elif self._violated_until_ms == inf:

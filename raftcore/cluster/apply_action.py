@@ -97,7 +97,7 @@ def apply_pause(world: SimWorld, action: act.Pause) -> None:
     """Pause a server."""
     server = world.running_server(action.server)
     if server.paused:
-        raise ControlError(f"{server.id} is paused already; resume it first")
+        raise ControlError(f"{server.id} is already paused; resume it first")
     world.emit_action(action)
     server.pause()
     if world.emit:
@@ -274,8 +274,8 @@ def apply_create_server(world: SimWorld, action: act.CreateServer) -> None:
     is_new = name not in world.servers
     if not is_new and (why := why_name_is_taken(world, name)):
         raise ControlError(
-            f"{name} exists already, and can't be replaced: {why}; "
-            f"choose another name, for example S{len(world.servers) + 1}"
+            f"{name} already exists and can't be replaced: {why}; choose another name, for "
+            f"example S{len(world.servers) + 1}"
         )
     if is_new and len(world.servers) == MAX_SERVERS:
         raise ControlError(f"this cluster has {MAX_SERVERS} servers, which is the maximum")
@@ -317,8 +317,8 @@ def _check_inbox(server: Server) -> None:
     """Refuse an action that the server would drop because its inbox is full."""
     if server.is_full():
         raise ControlError(
-            f"{server.id} waits for its disk, and its inbox is full; "
-            "run the cluster until the server has processed it"
+            f"{server.id} is waiting for its disk, and its inbox is full; run the cluster until "
+            "the server has processed it"
         )
 
 

@@ -49,7 +49,7 @@ def apply_delay_message(world: SimWorld, action: act.DelayMessage) -> None:
 def _flying_message(world: SimWorld, action: act.MessageAction) -> MessageSent:
     """The message that the action names. Raises ControlError if it is held or has arrived."""
     if action.message in world.network.held:
-        raise ControlError(f"message {action.message} is held already; release it, or drop it")
+        raise ControlError(f"message {action.message} is already held; release it, or drop it")
     return _message(world, action)
 
 
@@ -57,14 +57,14 @@ def _message(world: SimWorld, action: act.MessageAction) -> MessageSent:
     """The message that the action names. Raises ControlError if it has arrived."""
     if not world.network.has_ids:
         raise ControlError(
-            "the messages of this cluster have no ids, because it keeps no trace; "
-            "create it without trace=False"
+            "this cluster's messages have no ids, because it keeps no trace; create it without "
+            "trace=False"
         )
     flight = world.network.find(action.message)
     if flight is None:
         raise ControlError(
-            f"{_what_happened(world, action.message)}; view.messages has those that have "
-            "not arrived yet"
+            f"{_what_happened(world, action.message)}; view.messages lists those that have not "
+            "arrived yet"
         )
     return flight
 
@@ -84,7 +84,7 @@ def _what_happened(world: SimWorld, message: int) -> str:
                 f"message {message} from {event.source} to {event.target} {how} at "
                 f"{event.at_ms:,.0f} ms"
             )
-    return f"message {message} is not in flight any more"
+    return f"message {message} is no longer in flight"
 
 
 MESSAGE_HANDLERS: Mapping[type, Callable[[SimWorld, Any], None]] = {

@@ -216,10 +216,10 @@ class Cluster(ActionMethods):
                 cluster._simulation.repeat(taken)  # noqa: SLF001  of the same class
                 cluster.run_to(link.at_ms)
         except ControlError as error:
-            raise FileError(f"{OTHER_VERSION}: here its run can't be repeated ({error})") from None
+            raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
         if trace_digest(cluster.trace, link.at_ms) != link.digest:
-            cause = ", or its rule does not always do the same" if link.edited else ""
-            raise FileError(f"{OTHER_VERSION}{cause}: here its run would be a different one")
+            cause = ", or its rule is not deterministic" if link.edited else ""
+            raise FileError(f"{OTHER_VERSION}{cause}: its run would be different here")
         for action in link.scenario.actions[len(past.actions) :]:
             cluster.act(action)
         return cluster
@@ -261,8 +261,7 @@ class Cluster(ActionMethods):
         at_ms = check_time("fork at", at_ms)
         if at_ms > self.now_ms:
             raise ConfigError(
-                f"can't fork at {at_ms:,g} ms: it is {self.now_ms:,g} ms, "
-                "and only the past can be forked"
+                f"can't fork at {at_ms:,g} ms: the run has only reached {self.now_ms:,g} ms"
             )
         reference = self._rules.reference if reference is None else reference
         with self._lock:  # another thread may act, and swap the rules
@@ -439,8 +438,8 @@ class Cluster(ActionMethods):
         duration_ms = check_time("run for", duration_ms)
         if self.now_ms + duration_ms > LONGEST_MS:
             raise ConfigError(
-                f"can't run for {duration_ms:g} ms: it is {self.now_ms:,g} ms, "
-                f"and a run ends at {LONGEST_MS:g} ms"
+                f"can't run for {duration_ms:g} ms: the run is at {self.now_ms:,g} ms and can't "
+                f"go past {LONGEST_MS:g} ms"
             )
         self._simulation.run_to(self.now_ms + duration_ms)
 
@@ -449,8 +448,8 @@ class Cluster(ActionMethods):
         at_ms = check_time("run to", at_ms)
         if at_ms < self.now_ms:
             raise ControlError(
-                f"it is {self.now_ms:,g} ms already; fork(at_ms={at_ms:g}) makes a run that "
-                "continues from there"
+                f"the run is already at {self.now_ms:,g} ms; fork(at_ms={at_ms:g}) creates a run "
+                "that continues from there"
             )
         self._simulation.run_to(at_ms)
         if self.origin and self.origin.at_ms == at_ms:
@@ -584,7 +583,7 @@ class Cluster(ActionMethods):
             now = self._world.configuration
             if isinstance(server, str) and server in now.voters:
                 raise ControlError(
-                    f"{server} is a voter already; the voters are {', '.join(now.voters)}"
+                    f"{server} is already a voter; the voters are {', '.join(now.voters)}"
                 )
             # else a refusal would leave a new server behind
             self._world.leader_for_change(Configuration((*now.voters, "a new server")))

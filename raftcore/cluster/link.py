@@ -76,7 +76,7 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
         try:
             check_scenario(scenario)  # a scheduled action may name a server that will not exist
         except ConfigError as error:
-            raise ControlError(f"this run has no link, since {error}") from None
+            raise ControlError(f"this run can't be shared as a link, because {error}") from None
         return cls(scenario, at_ms, trace_digest(run.trace, at_ms), edited, full_checks)
 
     def fragment(self) -> str:
@@ -87,8 +87,8 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
         text = msgspec.json.encode(data)
         if len(text) > LARGEST_LINK:
             raise ControlError(
-                f"this run's actions take {len(text):,} bytes, and a link holds {LARGEST_LINK:,}; "
-                "save its scenario as a file instead"
+                f"this run's actions take {len(text):,} bytes, but a link holds at most "
+                f"{LARGEST_LINK:,}; save its scenario as a file instead"
             )
         return "#" + urlsafe_b64encode(zlib.compress(text, 9)).decode().rstrip("=")
 
@@ -98,7 +98,8 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
         given: object = url
         if not isinstance(given, str) or "#" not in given:
             raise ConfigError(
-                f"{short_repr(url)} is not a link to a run; give the whole address, with its #"
+                f"{short_repr(url)} is not a link to a run; give the whole address, including the "
+                "part after #"
             )
         text = _decompress(url.partition("#")[2].strip())
         try:
@@ -141,7 +142,10 @@ def _decompress(fragment: str) -> bytes:
     except (ValueError, zlib.error):
         raise FileError(DAMAGED) from None
     if len(text) > LARGEST_LINK:
-        raise FileError(f"this link holds more than {LARGEST_LINK:,} bytes, and no run's link does")
+        raise FileError(
+            f"this link holds more than {LARGEST_LINK:,} bytes, which is too much for a link to a "
+            "run"
+        )
     if not stream.eof:
         raise FileError(DAMAGED)
     return text

@@ -15,16 +15,16 @@ def why_name_is_taken(world: SimWorld, name: ServerId) -> str:
         return "it is running"
     # A new server goes through all former configurations while it receives the log.
     if name in world.sole_voters:
-        return "it was the only voter once, so with a part of the log it could elect itself"
+        return "it was once the only voter, so it could elect itself with only part of the log"
     others = [server for server in world.servers.values() if server.id != name]
     for server in others:
         if why := _why_not_forgotten(server, name):
             return why
     states = [server.node.state for server in others]
     if len({(state.current_term, state.log.configuration_index) for state in states}) > 1:
-        return "the other servers differ in their terms or configurations"
+        return "the other servers have different terms or configurations"
     if world.network.has_message_from(name):
-        return "one of its messages is still on its way"
+        return "one of its messages is still in flight"
     return ""
 
 
@@ -37,7 +37,7 @@ def _why_not_forgotten(server: Server, name: ServerId) -> str:
     if me.log.configuration_index > min(me.commit_index, me.synced_index):
         return f"{server.id} has not saved and committed its configuration yet"
     if name in me.removed_peers:
-        return f"{server.id} still sends to it"
+        return f"{server.id} is still sending to it"
     if server.inbox:
         return f"{server.id} has yet to process messages, which may be from it"
     return ""

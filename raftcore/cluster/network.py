@@ -79,7 +79,7 @@ class _DirectedLink:
         self.net = net
         self.receive: Receive | None
         if target not in net.receivers:
-            raise LookupError(f"a message goes to {target}, and there is no {target}")
+            raise LookupError(f"a message is addressed to {target}, which does not exist")
         self.receive, self.inbox = net.receivers[target]
         self.name = f"{net.seed} {source}->{target}"
         self.draw_delay = net.distributed(Random(f"{self.name} delay").random)

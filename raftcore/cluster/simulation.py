@@ -238,7 +238,7 @@ class Simulation:
         return None
 
     def _not_reached(self, what: str, limit_ms: float) -> ConditionNotReached:
-        state = f"it is {self.world.now_ms:,.0f} ms and the leader is {self.world.leader}"
+        state = f"the run is at {self.world.now_ms:,.0f} ms and the leader is {self.world.leader}"
         return ConditionNotReached(
             f"{what} within {limit_ms:,g} ms; {state}. Heal links, restart servers, "
             "or pass a longer limit_ms"
@@ -265,8 +265,8 @@ class Simulation:
             next_ms = self._next_ms
             if next_ms == math.inf:
                 raise ControlError(
-                    f"the run is at its end, {LONGEST_MS:g} ms, and {operation.command} "
-                    "has no answer yet"
+                    f"the run has reached its time limit, {LONGEST_MS:g} ms, and "
+                    f"{operation.command} has no answer yet"
                 )
             self._advance_time(next_ms, 1)
 
@@ -337,8 +337,8 @@ class Simulation:
             world.check_names(action)
             if action.at_ms < world.now_ms:
                 raise ControlError(
-                    f"it is {world.now_ms:g} ms, so nothing can be done at "
-                    f"{action.at_ms:g} ms any more"
+                    f"the run is already at {world.now_ms:g} ms, so it is too late to act at "
+                    f"{action.at_ms:g} ms"
                 )
             if action.at_ms > world.now_ms:
                 # else a fork could take an action that this run never scheduled

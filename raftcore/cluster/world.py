@@ -138,7 +138,7 @@ class SimWorld:
         """Raise ControlError if a server runs another Raft, for which this is not defined."""
         if self.rules.nodes:
             raise ControlError(
-                f"only the built-in Raft can {what}, and this cluster has another one; "
+                f"only the built-in Raft can {what}, and this cluster runs a different one; "
                 "create a cluster without node=…"
             )
 
@@ -274,7 +274,7 @@ class SimWorld:
             " (there may be no leader now; run the cluster until there is one)" if no_name else ""
         )
         if is_client_name(name):
-            hint = f" ({name} is a client; a partition and a cut link can separate clients too)"
+            hint = f" ({name} is a client; partitions and cut links also work on clients)"
         return ServerNotFound(f"no server {short_repr(name)}; this cluster has {known}{hint}")
 
     def client(self, name: ClientId) -> SimClient:
@@ -359,7 +359,7 @@ class SimWorld:
         """The server of this name. Raises ControlError if it is crashed."""
         server = self.server(name)
         if not server.alive:
-            raise ControlError(f"{name} is crashed; restart it first")
+            raise ControlError(f"{name} has crashed; restart it first")
         return server
 
     def leading_server(self) -> Server:

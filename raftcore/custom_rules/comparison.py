@@ -79,7 +79,9 @@ class RuleComparison:
                 answer = rule(*arguments)
             except RuleError as error:
                 if "raised" not in expected:
-                    self._report(server, clock.now_ms, f"{error}; its reference has no error")
+                    self._report(
+                        server, clock.now_ms, f"{error}; the reference rule raises no error"
+                    )
                 raise
             actual = call.effects(answer)
             difference = next(differences(expected, actual), "")
@@ -88,7 +90,7 @@ class RuleComparison:
                     what = difference_text(arguments[-1], expected, actual, difference)
                 else:
                     what = (
-                        "has no error, and its reference has: "
+                        "raises no error, but the reference rule does: "
                         f"{safe_repr(expected[difference], show=str)}"
                     )
                 self._report(server, clock.now_ms, f"{title} {what}{call.request}")

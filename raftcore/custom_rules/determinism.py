@@ -69,7 +69,7 @@ def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object])
                     f"{one.server} was sent {short_repr(one.given, MAX_QUOTED, str)}, and "
                     f"{one.title} answered `…{now}…` in a replay, where `…{was}…` was expected; a "
                     "node must be deterministic: it may use only the lab's time and random "
-                    "numbers, and no threads or unordered sets and maps"
+                    "numbers, and must not use threads or unordered sets and maps"
                 )
     return ""
 

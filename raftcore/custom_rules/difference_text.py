@@ -76,15 +76,15 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
 
 READS = ("left me.reads =", "left me.leader_state.reads =", "left me.leader_state.early_reads =")
 _DID = (
-    "answered the read at once",
-    "let the read wait for a heartbeat",
-    "let the read wait for a commit",
+    "answered the read immediately",
+    "made the read wait for a heartbeat",
+    "made the read wait for a commit",
     "forgot the read",
 )
 _DOES = (
-    "answers it at once",
-    "lets it wait for a new heartbeat",
-    "lets it wait for a commit",
+    "answers it immediately",
+    "makes it wait for a new heartbeat",
+    "makes it wait for a commit",
     "refuses it",
 )
 
@@ -173,7 +173,7 @@ def _terms(entries: Sequence[Entry]) -> str:
     ('entries of the terms 1 3', 'nothing')
     """
     return (
-        f"entries of the terms {' '.join(str(entry.term) for entry in entries)}"
+        f"entries with terms {' '.join(str(entry.term) for entry in entries)}"
         if entries
         else "nothing"
     )

@@ -112,9 +112,7 @@ def raised_error(name: str, error: BaseException) -> RuleError:
     kind, text = type(error).__name__, " ".join(safe_repr(error, show=str).split())  # on one line
     raised = f"raised {kind}{f': {text}' if text else ''}"
     if isinstance(error, AttributeError) and text.startswith(FROZEN):
-        raised = (
-            f"changed a field of {text.removeprefix(FROZEN).strip(QUOTE)}, which it may only read"
-        )
+        raised = f"changed a field of {text.removeprefix(FROZEN).strip(QUOTE)}, which is read-only"
     failure = error_at(f"{name} {raised}", line_of(code.co_filename, frame.tb_lineno))
     failure.finding = f"{kind} in {code.co_name}"
     # such as a timeout

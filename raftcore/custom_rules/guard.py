@@ -132,7 +132,7 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], N
         flaw = check(answer)
         if flaw:
             wanted = (
-                "it must return nothing and write its decision into the state"
+                "it must return nothing and write its decision to the state"
                 if kind is NoneType
                 else flaw
             )
@@ -154,7 +154,10 @@ def _flaw_of_role_change(me: NodeState, applied: Index) -> str:
         )
         return f"wrote me.role = {me.role}; {moves}"
     if me.last_applied != applied and me.installed_snapshot is None:
-        return "wrote me.last_applied; the server applies what is committed: write me.commit_index"
+        return (
+            "wrote me.last_applied; set me.commit_index instead, and the server will apply the "
+            "entries"
+        )
     return ""
 
 
@@ -201,7 +204,7 @@ def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> st
             and (end == len(held.data) or not chunk.done)
         ):
             return ""
-    return "it must be a chunk of me.snapshot, and done only in the last one"
+    return "it must be a chunk of me.snapshot, with done set only in the last chunk"
 
 
 _EVENT, _ADDRESS, _MESSAGE = type_check(AnyEvent), type_check(Address), type_check(Message)

@@ -95,8 +95,8 @@ def refuse_nodes(names: Collection[CustomRule]) -> None:
     if nodes:
         was = ", ".join(f"{it.server or 'every server'} ran {it.display_name}" for it in nodes)
         raise UnknownRulesError(
-            f"{was}. A scenario never starts a node by itself. If you trust it, pass it yourself: "
-            "Cluster.from_scenario(scenario, node=…)"
+            f"{was}. A scenario never starts a node automatically. If you trust it, pass it "
+            "yourself: Cluster.from_scenario(scenario, node=…)"
         )
 
 
@@ -120,7 +120,6 @@ def refuse_foreign(names: Collection[CustomRule], swapped: bool = False) -> None
     )
     rules = f"Rulebook(functions={{{functions}}})" if swapped else rules_code(names, code_names)
     raise UnknownRulesError(
-        f"{was}. Only rules of raftcore are imported by name. If you trust the other rules, "
-        "pass them "
-        f"yourself: {imports}Cluster.from_scenario(scenario, rules={rules})"
+        f"{was}. Only raftcore's own rules are imported by name. If you trust the other rules, "
+        f"pass them yourself: {imports}Cluster.from_scenario(scenario, rules={rules})"
     )

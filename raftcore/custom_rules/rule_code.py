@@ -119,8 +119,8 @@ class RuleNames:
         if rule.has_valid_name:
             return f"# {what} was {rule.display_name}. If you trust it, import it as {name} first."
         return (
-            f"# {what} was {rule.display_name}, which can not be imported: "
-            f"define it as {name} first."
+            f"# {what} was {rule.display_name}, which cannot be imported: define it as {name} "
+            "first."
         )
 
     def _unique(self, name: str, meaning: str) -> str:

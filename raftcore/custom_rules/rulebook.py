@@ -54,7 +54,7 @@ def _is_any_node(value: object) -> bool:
 
 
 _FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
-    "by_server": (_is_mapping_of(_is_table), 'tables by server: {"S1": Rules(…)}'),
+    "by_server": (_is_mapping_of(_is_table), 'a table for each server: {"S1": Rules(…)}'),
     "everywhere": (_is_table, "one table: Rules(…)"),
     "server": (
         lambda value: isinstance(value, type) and issubclass(value, Server),
@@ -65,7 +65,7 @@ _FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "reference": (lambda value: value is None or _is_table(value), "one table: Rules(…)"),
     "node": (
         _is_any_node,
-        'a subclass of raftcore.nodes.Node, a Program(["./raft"]), or those by server: {"S1": …}',
+        'a subclass of raftcore.nodes.Node, a Program(["./raft"]), or one per server: {"S1": …}',
     ),
 }
 """For each field of a Rulebook: whether a value is valid, and what would be."""
@@ -105,8 +105,8 @@ class Rulebook(Struct, frozen=True):
         ruled = {*self.by_server, *([None] if self.everywhere != RAFT else [])}
         if self.nodes and (ruled if None in self.nodes else ruled & self.nodes.keys()):
             raise ConfigError(
-                "rules are part of the built-in Raft, so a server can't have rules and a node; "
-                'give each its own servers: node={"S1": MyRaft}, rules={"S2": Rules(…)}'
+                "rules are part of the built-in Raft, so a server can't have both rules and a "
+                'node; give each its own servers: node={"S1": MyRaft}, rules={"S2": Rules(…)}'
             )
 
     @classmethod
@@ -124,8 +124,8 @@ class Rulebook(Struct, frozen=True):
             isinstance(table, Rules) for table in rules.values()
         ):
             raise ConfigError(
-                f"rules={short_repr(rules)} must be one table, Rules(…), or tables by server: "
-                f'{{"S1": Rules(…)}}'
+                f"rules={short_repr(rules)} must be one table, Rules(…), or a table for each "
+                'server: {"S1": Rules(…)}'
             )
         return cls(by_server=dict(rules))
 
@@ -279,8 +279,8 @@ class Rulebook(Struct, frozen=True):
             function = getattr(rules, rule)
             if not isinstance(getattr(function, "__qualname__", None), str):
                 raise ConfigError(
-                    f"{rule}={short_repr(function)} has no name, and a scenario names each rule; "
-                    f"define it as a function: def my_{rule}(…)"
+                    f"{rule}={short_repr(function)} has no name, but a scenario refers to each "
+                    f"rule by name; define it as a function: def my_{rule}(…)"
                 )
             name = name_rule(None, rule, function)
             versions = chain(

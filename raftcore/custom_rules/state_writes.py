@@ -140,8 +140,8 @@ def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
         )
     if not is_snapshot_data(snapshot.data):
         return (
-            f"wrote me.{name}, a snapshot whose data is not from the state machine; "
-            "use the data that the server or a leader sent"
+            f"wrote me.{name}, a snapshot whose data is not from the state machine; use the data "
+            "from the server or from a leader"
         )
     return ""
 
@@ -150,13 +150,13 @@ def _flaw_of_follower(progress: Any, last_index: Index) -> str:
     flaw = _PROGRESS(progress)
     if not flaw and progress.next_index > last_index + 1:
         return (
-            f"its next_index is {progress.next_index}, but me.log ends at {last_index}; "
-            "a reply may acknowledge no new entry: use reply.match_index + 1"
+            f"its next_index is {progress.next_index}, but me.log ends at {last_index}; a reply "
+            "might not acknowledge any new entry: use reply.match_index + 1"
         )
     if flaw or (progress.next_index >= 1 and progress.match_index >= 0):
         return flaw
     found = f"its next_index is {progress.next_index} and its match_index {progress.match_index}"
-    return f"{found}; next_index stays above match_index, also after a late refusal: use max"
+    return f"{found}; next_index must stay above match_index, even after a late refusal: use max"
 
 
 _PROGRESS = type_check(Progress)

@@ -56,7 +56,9 @@ class StepGuard:
     def __enter__(self) -> None:
         if self._is_running:
             if self._is_closed:
-                raise ControlError("this cluster is closed; fork() makes a run that continues it")
+                raise ControlError(
+                    "this cluster is closed; fork() creates a run that continues from it"
+                )
             raise IncompleteStepError(self._message())
         self._is_running = True
 
@@ -79,9 +81,9 @@ class StepGuard:
         cause = self.cause or "a step is still running, and a rule can't act on its own run"
         before_ms = max(ceil(now_ms) - 1, 0)
         return (
-            f"this run was interrupted half-way through a step at {now_ms:,g} ms ({cause}), "
-            "and can't continue. You can still look "
-            f"at it, and fork(at_ms={before_ms}) makes a run that continues from the moment before"
+            f"this run was interrupted halfway through a step at {now_ms:,g} ms ({cause}), and "
+            f"can't continue. You can still look at it, and fork(at_ms={before_ms}) creates a run "
+            "that continues from just before that step"
         )
 
 

@@ -134,11 +134,13 @@ class RuleSupervisor:
         in_interval = self._in_interval.add(now_ms // heartbeat_ms, limit)
         if self._exceeds(in_instant, MAX_PER_INSTANT):
             raise self._runaway_error(
-                f"{MAX_PER_INSTANT:,} things happened at the same time, and time no longer passes"
+                f"{MAX_PER_INSTANT:,} things happened at the same time, and time has stopped "
+                "advancing"
             )
         if self._exceeds(in_interval, most := MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes):
             raise self._runaway_error(
-                f"{most:,} things happened within one heartbeat interval, and time hardly passes"
+                f"{most:,} things happened within one heartbeat interval, and time is barely "
+                "advancing"
             )
         most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
         if pending > most and in_interval > min(most, PER_INTERVAL_AND_CAUSE * causes):

@@ -41,8 +41,8 @@ def _checked(name: str, rules: Rules) -> Callable[[NodeState], None]:
         rule(me)
         if me.deadline_ms <= me.now_ms and _is_called_again(name, me, rules):
             flaw = (
-                "left the election timer expired, so it would be called again at once; "
-                "call me.reset_election_timer()"
+                "left the election timer expired, so it would be called again immediately; call "
+                "me.reset_election_timer()"
             )
             failure = rule_error(f"{rule_title(name, rule)} {flaw}", rule)
             failure.finding = TIMER_NOT_RESET

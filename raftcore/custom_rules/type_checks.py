@@ -146,7 +146,7 @@ def _container_check(kind: Any, origin: type) -> TypeCheck:
             return mismatch
         return next(
             (
-                f"{safe_repr(it)} is in it, and {_and(flaw)}"
+                f"the item {safe_repr(it)} is invalid: {flaw}"
                 for it in checked_items(value)
                 if (flaw := check_part(it))
             ),

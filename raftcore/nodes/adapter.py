@@ -276,8 +276,9 @@ class NodeAdapter:
         sender, message = sender_of(given), message_of_node(given, request, me.configuration)
         if sender != me.id or target == me.id or target not in me.configuration.voters:
             raise node_error(
-                f"{me.title} sent {type(given).__name__} to {target!r} in the name of {sender!r}; "
-                f"expected its own name, and one of its peers as the target: {', '.join(me.peers)}"
+                f"{me.title} sent {type(given).__name__} to {target!r} on behalf of {sender!r}; "
+                "expected its own name as the sender, and one of its peers as the target: "
+                f"{', '.join(me.peers)}"
             )
         me.send(target, message)
         if type(message) is not lab.AppendEntries and not getattr(message, "success", False):

@@ -28,6 +28,6 @@ def checked_output(kind: type, output: Output) -> Output:
     except (msgspec.MsgspecError, TypeError, ValueError, OverflowError, RecursionError) as error:
         problem = str(error).replace("`$.state", "`report()").replace("`$.", "`")
         raise node_error(
-            f"{kind.__name__} gave an invalid output: {problem} "
-            f"(defined in {definition_place(kind)})"
+            f"{kind.__name__} produced invalid output: {problem} (defined in "
+            f"{definition_place(kind)})"
         ) from None

@@ -62,7 +62,7 @@ class EtcdProgram(Program):
             check=False,
         )
         if done.returncode:
-            raise RuleError(f"Etcd needs Go 1.19 and etcd 3.4, and Go says: {done.stderr.strip()}")
+            raise RuleError(f"Etcd needs Go 1.19 and etcd 3.4; Go reported: {done.stderr.strip()}")
 
     def __call__(self) -> ProgramProcess:
         """Start one process. Raises RuleError if the program is missing."""

@@ -164,14 +164,14 @@ class Mirror(NodeState):
         index, term, data = given.last_included_index, given.last_included_term, given.data
         if index < max(self.snapshot_index, 1):
             raise node_error(
-                f"{self.title} saved a snapshot up to index {index}, and has one up to index "
-                f"{self.snapshot_index}; it must ignore an older one",
+                f"{self.title} saved a snapshot up to index {index}, but already has one up to "
+                f"index {self.snapshot_index}; it must ignore an older one",
                 WRONG_SAVE,
             )
         if not is_offered and not is_snapshot_data(data):
             raise node_error(
-                f"{self.title} saved a snapshot whose data no store has made; it must pass the "
-                "data on unchanged",
+                f"{self.title} saved a snapshot whose data did not come from a store; it must "
+                "pass the data on unchanged",
                 WRONG_SAVE,
             )
         self.snapshot = Snapshot(index, term, self.configuration, data)
@@ -196,7 +196,7 @@ class Mirror(NodeState):
             raise node_error(
                 f"{self.title} has a log that ends at index {state.last_log_index}, but its saved "
                 f"log ends at index {self.log.last_index}; it must save each change in the same "
-                "step, and start with what it has saved",
+                "step, and start from what it has saved",
                 WRONG_SAVE,
             )
 
@@ -270,4 +270,4 @@ class Mirror(NodeState):
         self.note_timers([])
 
     def set_config(self, config: Config, now_ms: float) -> None:
-        raise AssertionError("a node gets its timeouts only at its start")
+        raise AssertionError("a node gets its timeouts only when it starts")

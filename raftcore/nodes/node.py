@@ -87,7 +87,7 @@ class Node(ABC):
     def send(self, target: ServerId, message: Message) -> None:
         """Send a message to a peer, once everything that was saved is on the disk."""
         if type(message) not in _MESSAGES:
-            raise TypeError(f"{short_repr(message)} is not a message of raftcore.nodes")
+            raise TypeError(f"{short_repr(message)} is not a message from raftcore.nodes")
         self._effects.send.append(Send(target, message))
 
     def save_term_and_vote(self, current_term: Term, voted_for: ServerId | None) -> None:

@@ -64,7 +64,8 @@ class Program:
         words = list(given) if isinstance(given, list | tuple) else [given]
         if not words or not all(isinstance(word, str | Path) for word in words):
             raise ConfigError(
-                f'{short_repr(command)} is not a command; pass its words: Program(["./raft"])'
+                f"{short_repr(command)} is not a command; pass a list of arguments: "
+                'Program(["./raft"])'
             )
         if not 0 < (as_float(timeout_s) or 0) <= 1e6:
             raise ConfigError(f"timeout_s={short_repr(timeout_s)} must be a number of seconds")
@@ -135,7 +136,7 @@ class ProgramProcess:
         try:
             output = output_from_json(_NULL_LIST.sub(rb"\1[]", line))
         except msgspec.ValidationError as error:
-            problem = f"answered {_quoted(line)}, which is no valid output: {shortened(error)}"
+            problem = f"answered {_quoted(line)}, which is not valid output: {shortened(error)}"
         except UNREADABLE:
             problem = (
                 f"wrote {_quoted(line)}, where one line of JSON was expected; write everything "
@@ -144,7 +145,9 @@ class ProgramProcess:
         else:
             if not rest:
                 return output
-            problem = f"wrote {_quoted(rest)} after its answer; each input gets exactly one line"
+            problem = (
+                f"wrote {_quoted(rest)} after its answer; answer each input with exactly one line"
+            )
         raise node_error(f"{self.title} {problem}")
 
     def exchange(self, line: bytes) -> bytes:
@@ -167,7 +170,7 @@ class ProgramProcess:
                 answer += chunk
                 if b"\n" in chunk or len(answer) > MAX_LINE_BYTES:
                     return bytes(answer)
-        wrote = f"wrote {_quoted(answer)} and no newline" if answer else "wrote nothing"
+        wrote = f"wrote {_quoted(answer)} without a newline" if answer else "wrote nothing"
         raise node_error(
             f"{self.title} {wrote} in {self._timeout_s:g} s, where one line was expected; it must "
             "not wait or loop, and must flush its standard output",
@@ -194,7 +197,7 @@ class ProgramProcess:
             if code is None
             else f"exited with code {code}"
             if code >= 0
-            else f"was ended by signal {-code}"
+            else f"was killed by signal {-code}"
         )
         said = f" and printed {_quoted(self._printed)}" if self._printed.strip() else ""
         return node_error(

@@ -183,11 +183,11 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
 
 def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
     if not data.startswith(PARQUET):
-        raise FileError(f"{name} is not a recording of this lab, which is a Parquet file")
+        raise FileError(f"{name} is not a recording from this lab; recordings are Parquet files")
     if len(data) < 12 or not data.endswith(PARQUET):
         raise FileError(
-            f"{name} is cut off: it ends after {len(data):,} bytes without the {PARQUET.decode()} "
-            "at the end of a Parquet file"
+            f"{name} is truncated: it ends after {len(data):,} bytes without the "
+            f"{PARQUET.decode()} at the end of a Parquet file"
         )
     place = _place_of_checksum(data)
     intact = place >= 0 and data[place : place + len(_UNSEALED)] == _checksum(data, place)
@@ -231,8 +231,8 @@ def _check_schema(schema: pa.Schema, name: str) -> None:
 def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Header:
     if _HEADER not in metadata:
         raise FileError(
-            f"{name} is a Parquet file, but not a recording of this lab: "
-            f"its metadata has no {_HEADER.decode()!r}"
+            f"{name} is a Parquet file, but not a recording from this lab: its metadata has no "
+            f"{_HEADER.decode()!r}"
         )
     encoded = metadata[_HEADER]
     try:

@@ -52,7 +52,7 @@ EVENTS: Columns = {
     "at_ms": Column(TIME, "when it happened"),
     "kind": category("its class in raftcore.vocabulary.events", EVENT_TYPES),
     "server": Column(TEXT, "the server at which it happened"),
-    "peer": Column(TEXT, "the other server concerned: leader, candidate, voter or follower"),
+    "peer": Column(TEXT, "the other server involved: leader, candidate, voter or follower"),
     "source": Column(TEXT, "the sender of the message, or the start of the link"),
     "target": Column(
         TEXT, "the receiver of the message, the end of the link, or the next leader of a transfer"
@@ -67,12 +67,12 @@ EVENTS: Columns = {
     ),
     "term": Column(COUNT, "the term of the server, the election or the sender"),
     "index": Column(
-        COUNT, "a log index: of the entry, of the first of several, or of the last one concerned"
+        COUNT, "a log index: of the entry, of the first of several, or of the last one involved"
     ),
     "entries": Column(COUNT, "the number of log entries appended or in the message"),
     "id": Column(COUNT, "the message"),
     "copy_of": Column(
-        COUNT, "the id of the message that the network duplicated; 0 if it is no copy"
+        COUNT, "the id of the message that the network duplicated; 0 if it is not a copy"
     ),
     "sequence_num": Column(COUNT, "the sequence number of the client's command"),
     "size_bytes": Column(COUNT, "the size of the message or the snapshot, as MessagePack"),
@@ -165,8 +165,8 @@ OPERATIONS: Columns = {
     "submitted_at_ms": Column(TIME, "when the client was given the command"),
     "called_at_ms": Column(
         TIME,
-        "when the client first sent it, after its earlier commands had ended; "
-        "linearizability counts from here",
+        "when the client first sent it, after its earlier commands had ended; linearizability is "
+        "judged from this time",
     ),
     "returned_at_ms": Column(TIME, "when the client received the outcome, or gave up"),
     "outcome": category(
@@ -185,18 +185,18 @@ OPERATIONS: Columns = {
         ),
     ),
     "attempts": Column(COUNT, "the number of requests sent"),
-    "latency_ms": Column(TIME, "from submission to return, so with the wait at the client"),
+    "latency_ms": Column(TIME, "from submission to return, including the wait at the client"),
 }
 
 ELECTIONS: Columns = {
     "term": Column(COUNT, "the term of the election"),
     "started_at_ms": Column(TIME, "when the first candidate asked for votes"),
-    "candidates": Column(TEXT, "the candidates, in order of time"),
+    "candidates": Column(TEXT, "the candidates, in chronological order"),
     "votes": Column(
         TEXT,
         (
-            "the number of votes of each candidate, in the same order; "
-            "a candidate that restarts begins again"
+            "the number of votes for each candidate, in the same order; a candidate that restarts "
+            "starts counting again"
         ),
     ),
     "winner": Column(TEXT, "the elected leader"),
@@ -276,10 +276,9 @@ REMOVALS: Columns = {
     "last_index": Column(COUNT, "the index of the last removed entry"),
     "entries": Column(COUNT, "the number of removed entries"),
     "removed_by": category(
-        "conflict: the leader's log has others there (§5.3), crash: they were not synced, "
-        "snapshot: a leader's snapshot replaced the log, "
-        "compaction: the server's own snapshot has them (§7), "
-        "new disk: a new server took the name",
+        "conflict: the leader's log has different entries there (§5.3), crash: they were not "
+        "synced, snapshot: a leader's snapshot replaced the log, compaction: the server's own "
+        "snapshot has them (§7), new disk: a new server took the name",
         ("conflict", "crash", "snapshot", "compaction", "new disk"),
     ),
     "term": Column(COUNT, "the term of the server"),
@@ -290,14 +289,14 @@ OUTAGES: Columns = {
     "from_ms": Column(
         TIME,
         (
-            "from when no leader reached a majority whose syncs and messages take less than an "
-            "election timeout"
+            "when the outage began: no leader could reach a majority whose syncs and messages "
+            "take less than an election timeout"
         ),
     ),
-    "to_ms": Column(TIME, "when it ended; none if it lasts when the recording ends"),
+    "to_ms": Column(TIME, "when it ended; none if it is still going on when the recording ends"),
     "duration_ms": Column(TIME, "the duration"),
-    "leader": Column(TEXT, "the leader before"),
-    "next_leader": Column(TEXT, "the leader after"),
+    "leader": Column(TEXT, "the leader before the outage"),
+    "next_leader": Column(TEXT, "the leader after the outage"),
     "cause": category(
         (
             "the start, the leader, a majority (down, in a later term, or receiving a snapshot), "

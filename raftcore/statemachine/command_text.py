@@ -34,8 +34,8 @@ _FORMS = {
     "SET": _Form(Set, "a key and a value"),
     "GET": _Form(Get, "a key", " or GET x " + " | ".join(mode.name for mode in ReadMode)),
     "DELETE": _Form(Delete, "a key"),
-    "APPEND": _Form(Append, "a key and a text to add"),
-    "CAS": _Form(Cas, "a key, the value that it should hold, and a new value"),
+    "APPEND": _Form(Append, "a key and the text to append"),
+    "CAS": _Form(Cas, "a key, the expected value, and a new value"),
 }
 _SHORT = {"DEL": "DELETE"}
 _VERBS = {form.command: verb for verb, form in _FORMS.items()}
@@ -67,7 +67,9 @@ def parse_command(text: str) -> Command:
     verb = _SHORT.get(words[0].upper(), words[0].upper())
     form = _FORMS.get(verb)
     if form is None:
-        raise CommandError(f"there is no command {short_repr(words[0])}; there are {_EXAMPLES}")
+        raise CommandError(
+            f"there is no command {short_repr(words[0])}; the commands are {_EXAMPLES}"
+        )
 
     values = words[1:]
     most = len(form.command.__struct_fields__)
@@ -76,8 +78,8 @@ def parse_command(text: str) -> Command:
         raise CommandError(f"{verb} needs {form.needs}: {form}")
     if len(values) > most:
         raise CommandError(
-            f"{verb} needs {form.needs}: {form}; {len(values)} words follow; "
-            "put quotes around a text with spaces"
+            f"{verb} needs {form.needs}: {form}; got {len(values)} words; put quotes around text "
+            "that contains spaces"
         )
     if len(values) == least:
         return check_command(form.command(*values))
@@ -105,8 +107,8 @@ def _read_mode(word: str) -> ReadMode:
         return ReadMode[word.upper()]
     except KeyError:
         raise CommandError(
-            f"there is no read mode {short_repr(word)}; write {_FORMS['GET']}, "
-            "and quotes around a key with spaces"
+            f"there is no read mode {short_repr(word)}; write {_FORMS['GET']}, and put quotes "
+            "around a key that contains spaces"
         ) from None
 
 
@@ -122,7 +124,7 @@ def _words(text: str) -> Iterator[str]:
         if match is None:
             raise CommandError(
                 f"the quotes must close at the end of a word: {text[at : at + 30]}; "
-                'write \\" for a " between them'
+                'write \\" for a " inside quotes'
             )
         word = match[match.lastgroup or 0]
         yield _read_json(word) if match.lastgroup == "json" else word
@@ -134,8 +136,8 @@ def _read_json(word: str) -> str:
         text: str = json.loads(word, strict=False)
     except json.JSONDecodeError:
         raise CommandError(
-            f"in {word[:40]} a backslash begins no escape that there is; "
-            "write \\\\ for a backslash, or use '…'"
+            f"{word[:40]} contains an unknown escape sequence; write \\\\ for a backslash, or use "
+            "'…'"
         ) from None
     return text
 

@@ -281,6 +281,5 @@ def require_view(value: object) -> None:
     """Raise ConfigError if the value is not a view."""
     if not isinstance(value, ClusterView):
         raise ConfigError(
-            f"{short_repr(value)} is not a view; give one of a run: cluster.view, "
-            "or cluster.trace.view_at(at_ms)"
+            f"{short_repr(value)} is not a view; pass cluster.view or cluster.trace.view_at(at_ms)"
         )

@@ -149,8 +149,8 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
         drift = as_float(self.max_clock_drift)
         if drift is None or not 0.0 <= drift < 1.0:
             raise ConfigError(
-                f"max_clock_drift={short_repr(self.max_clock_drift)} must be a number from 0 to "
-                "less than 1; 0.1 is a tenth"
+                f"max_clock_drift={short_repr(self.max_clock_drift)} must be a number from 0 up "
+                "to but not including 1; 0.1 means 10 %"
             )
         force_setattr(self, "max_clock_drift", drift)
         if self.heartbeat_ms >= self.election_timeout_ms[0]:
@@ -181,7 +181,7 @@ def _check_quantiles(values: object) -> tuple[float, ...]:
     shares = _as_quantiles(values)
     if shares is None or (shares and (shares[0], shares[-1]) != (0.0, 1.0)):
         raise ConfigError(
-            f"delay_quantiles={short_repr(values)} must be numbers that rise from 0 to 1, "
+            f"delay_quantiles={short_repr(values)} must be numbers that increase from 0 to 1, "
             "such as (0, 0.1, 1), or ()"
         )
     return shares
@@ -191,8 +191,8 @@ def _check_delays(name: str, values: object) -> tuple[float, ...]:
     delays = _as_quantiles(values)
     if delays is None or (delays and not 0.0 <= delays[0] <= delays[-1] <= LONGEST_MS):
         right = (
-            f"two or more rising numbers of milliseconds, from 0 to {LONGEST_MS:g}, such as (0, "
-            "50), or ()"
+            f"two or more increasing numbers of milliseconds, from 0 to {LONGEST_MS:g}, such as "
+            "(0, 50), or ()"
         )
         raise ConfigError(f"{name}={short_repr(values)} must be {right}")
     return delays

@@ -37,12 +37,12 @@ class CustomRule(Struct, frozen=True):
     def __post_init__(self) -> None:
         if self.server is not None and not is_server_name(self.server):
             raise ConfigError(
-                f"{short_repr(self.server)} can't have rules of its own; servers are named S1, S2 …"
+                f"{short_repr(self.server)} can't have its own rules; servers are named S1, S2 …"
             )
         if not is_dotted_name(self.rule) or "." in self.rule:
             raise ConfigError(
-                f"{short_repr(self.rule)} is not the name of a rule; "
-                "write one such as 'answer_request_vote'"
+                f"{short_repr(self.rule)} is not the name of a rule; use a name such as "
+                "'answer_request_vote'"
             )
 
     @property

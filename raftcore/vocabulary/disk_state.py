@@ -42,7 +42,7 @@ class DiskState(Struct, frozen=True):
             capacity = as_int(self.capacity_bytes)
             if capacity is None or not 0 <= capacity < 1 << 62:
                 raise ConfigError(
-                    f"capacity_bytes={short_repr(self.capacity_bytes)} must be a whole number from "
-                    "0 to below 2**62, or None"
+                    f"capacity_bytes={short_repr(self.capacity_bytes)} must be a whole number "
+                    "from 0 to 2**62 - 1, or None"
                 )
             force_setattr(self, "capacity_bytes", capacity)

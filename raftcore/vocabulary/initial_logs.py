@@ -94,8 +94,8 @@ def _terms_of(name: object, log: object, size: int) -> list[Term]:
     if not is_server_name(name) or int(str(name)[1:]) > size:
         servers = "S1" if size == 1 else f"S1 to S{size}"
         raise ConfigError(
-            f"logs has a log of {short_repr(name)}, and the cluster has {servers}; "
-            "a larger size gives it more servers"
+            f"logs has a log for {short_repr(name)}, but the cluster has {servers}; pass a larger "
+            "size for more servers"
         )
     words = log.split(maxsplit=LONGEST_LOG) if isinstance(log, str) else [""]
     if len(words) > LONGEST_LOG:

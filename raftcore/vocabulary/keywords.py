@@ -39,8 +39,7 @@ class KeywordsOnly(StructMeta):
         known = self.__struct_fields__
         if values:
             raise ConfigError(
-                f"{self.__name__} takes no value without its name; "
-                f"write {self.__name__}({known[0]}=…)"
+                f"{self.__name__} takes keyword arguments only; write {self.__name__}({known[0]}=…)"
             )
         _refuse_unknown(self.__name__, named, known)
         return super().__call__(**named)
@@ -102,5 +101,7 @@ def _refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> 
     for word in given:
         if word not in known:
             meant = get_close_matches(word, known, n=1)
-            advice = f"did you mean {meant[0]!r}?" if meant else f"there are {', '.join(known)}"
-            raise ConfigError(f"{name} takes no {short_repr(word)}; {advice}")
+            advice = (
+                f"did you mean {meant[0]!r}?" if meant else f"the choices are {', '.join(known)}"
+            )
+            raise ConfigError(f"{name} does not accept {short_repr(word)}; {advice}")

@@ -32,8 +32,8 @@ class Link(Struct, frozen=True):
             force_setattr(self, name, check_probability(name, getattr(self, name)))
         if (up := as_bool(self.up)) is None:
             raise ConfigError(
-                f"up={short_repr(self.up)} must be True, and the link carries messages, or False, "
-                "and it is cut"
+                f"up={short_repr(self.up)} must be True (the link carries messages) or False (it "
+                "is cut)"
             )
         force_setattr(self, "up", up)
 

@@ -33,7 +33,7 @@ from raftcore.vocabulary.validation import (
 MAX_SERVERS = 9
 LONGEST_SEED = 256  # bits
 LARGEST_FILE = 1 << 28  # bytes; a command has up to two megabytes
-LIVE_RUN_IS_UNIQUE = "a live run can't be repeated, so it has no forks and no code"
+LIVE_RUN_IS_UNIQUE = "a live run can't be repeated, so it can't be forked or turned into code"
 
 
 class Scenario(
@@ -64,8 +64,8 @@ class Scenario(
         size, seed = as_int(self.size), as_int(self.seed)
         if size is None or not 1 <= size <= MAX_SERVERS:
             raise ConfigError(
-                f"a cluster can't have {short_repr(self.size)} servers; choose 1 to {MAX_SERVERS}, "
-                "best an odd number"
+                f"a cluster can't have {short_repr(self.size)} servers; choose 1 to "
+                f"{MAX_SERVERS}, preferably an odd number"
             )
         if seed is None or seed.bit_length() > LONGEST_SEED:
             raise ConfigError(
@@ -137,8 +137,8 @@ class Scenario(
         """
         if not isinstance(text, str | bytes):
             raise ConfigError(
-                f"{short_repr(text)} is not a scenario's text; give a str or bytes, "
-                "or a path to Scenario.load"
+                f"{short_repr(text)} is not the text of a scenario; pass a str or bytes, or pass "
+                "a path to Scenario.load"
             )
         try:
             text = (
@@ -166,7 +166,9 @@ class Scenario(
         with check_path(path).open("rb") as file:
             text = file.read(LARGEST_FILE + 1)
         if len(text) > LARGEST_FILE:
-            raise FileError(f"{path} is larger than {LARGEST_FILE:,} bytes, and no scenario is")
+            raise FileError(
+                f"{path} is larger than {LARGEST_FILE:,} bytes, which is too large for a scenario"
+            )
         return cls.from_json(text, str(path))
 
 
@@ -201,15 +203,18 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
             ) from None
         if action.at_ms < at_ms:
             raise ConfigError(
-                f"{_called(number, action)} comes after one at {at_ms:g} ms; "
-                "actions must be in order of time"
+                f"{_called(number, action)} comes after one at {at_ms:g} ms; actions must be in "
+                "chronological order"
             )
         at_ms = action.at_ms
         if isinstance(action, CreateServer):
             _create(servers, action.server, _called(number, action))
         for kind, name in names_in_action(action):
             if not is_valid_name(kind, name) or (is_server_name(name) and name not in servers):
-                known = f"servers are then {', '.join(sorted(servers))}, and clients C1, C2 …"
+                known = (
+                    f"at that point the servers are {', '.join(sorted(servers))}, and clients are "
+                    "named C1, C2 …"
+                )
                 raise ConfigError(f"{_called(number, action)} names {short_repr(name)}; {known}")
         sound.append(action)
     return tuple(sound)
@@ -232,26 +237,24 @@ def _read(text: bytes, name: str) -> Scenario:
         kind = msgspec.json.decode(text, type=_FileKind)
     except msgspec.ValidationError:
         raise FileError(
-            f"{name} is JSON, but no scenario of this lab: a scenario begins with the "
-            f"format {FORMAT!r}"
+            f"{name} is JSON, but not a scenario from this lab: a scenario begins with the format "
+            f"{FORMAT!r}"
         ) from None
     except msgspec.DecodeError as error:
-        raise FileError(
-            f"{name} is not a scenario, or only a part of one: {shortened(error)}"
-        ) from None
+        raise FileError(f"{name} is not a scenario, or is incomplete: {shortened(error)}") from None
     if kind.format != FORMAT:
         raise FileError(
-            f"{name} has the format {short_repr(kind.format)}, and a scenario has {FORMAT!r}"
+            f"{name} has the format {short_repr(kind.format)}, but a scenario has {FORMAT!r}"
         )
     if kind.version > VERSION:
         raise FileError(
-            f"{name} is a scenario of version {short_repr(kind.version)}, "
-            f"and this lab reads up to {VERSION}; a newer lab can load it"
+            f"{name} is a scenario of version {short_repr(kind.version)}, but this lab reads only "
+            f"up to version {VERSION}; load it with a newer lab"
         )
     if kind.version < 1:
         raise FileError(
             f"{name} is a damaged scenario: there is no version {short_repr(kind.version)}; "
-            "they are counted from 1"
+            "versions start at 1"
         )
     try:
         scenario = msgspec.json.decode(text, type=ScenarioFile).scenario

@@ -20,7 +20,7 @@ def student_seed(student: str | int, assignment: str | int) -> int:
     """
     if type(student) not in (str, int) or not str(student).strip():
         raise ConfigError(
-            f"{short_repr(student)} is no name of a student; write yours as text, such as 'ada'"
+            f"{short_repr(student)} is not a student's name; write yours as text, such as 'ada'"
         )
     name = "\n".join(str(part).strip().casefold() for part in (assignment, student))
     return int.from_bytes(

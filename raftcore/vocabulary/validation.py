@@ -79,14 +79,14 @@ def check_command(command: Command) -> Command:
         return command
     if isinstance(command, OpenSession):
         raise CommandError(
-            "a client opens its sessions by itself when it needs one; "
-            "give it the command that it is to carry out"
+            "a client opens a session automatically when it needs one; give it the command that "
+            "you want it to run"
         )
     if type(command) not in EXAMPLES:
         raise CommandError(
             (
-                f"{short_repr(command)} is not a command; give one such as Set('x', '1'), "
-                "or its text to a client's run: "
+                f"{short_repr(command)} is not a command; give one such as Set('x', '1'), or pass "
+                "its text to a client's run: "
             )
             + ", ".join(EXAMPLES.values())
         )
@@ -125,7 +125,7 @@ def _check_field(field: str, text: object) -> Any:
         ) from None
     if length_bytes > limit_bytes:
         raise CommandError(
-            f"the {name} is {length_bytes:,} bytes long; it may have {limit_bytes:,}"
+            f"the {name} is {length_bytes:,} bytes long; the limit is {limit_bytes:,}"
         )
     return str.__str__(text)
 
@@ -201,8 +201,8 @@ def check_kinds(kinds: object) -> frozenset[type[Event]]:
         isinstance(kind, type) and issubclass(kind, Event) for kind in found
     ):
         raise ConfigError(
-            f"{short_repr(kinds)} holds no kinds of events; write them in braces: {{RoleChanged, "
-            f"Crashed}}"
+            f"{short_repr(kinds)} is not a set of event types; write them in braces: "
+            "{RoleChanged, Crashed}"
         )
     return frozenset(found)
 
@@ -310,8 +310,8 @@ def _partition(action: act.Partition) -> dict[str, Any]:
     given_groups = as_list(action.groups)
     if given_groups is None:
         raise ConfigError(
-            f"groups={short_repr(action.groups)} must be some groups of servers, "
-            'for example (("S1", "S2"), ("S3",))'
+            f'groups={short_repr(action.groups)} must be groups of servers, for example (("S1", '
+            '"S2"), ("S3",))'
         )
     groups = tuple(map(as_group, given_groups))
     names = Counter(
@@ -325,8 +325,8 @@ def _partition(action: act.Partition) -> dict[str, Any]:
             raise ConfigError(f"{name} is in two groups of the partition; name it once")
     if not any(groups):
         raise ConfigError(
-            'a partition needs a group that has members, for example {"S1", "S2"}; '
-            "the others are the rest"
+            'a partition needs at least one non-empty group, for example {"S1", "S2"}; the '
+            "remaining servers form another group"
         )
     return {"groups": groups}
 
@@ -339,7 +339,8 @@ def _clock_rate(action: act.SetClockRate) -> dict[str, Any]:
     rate = as_float(action.rate)
     if rate is None or not 0.01 <= rate <= 100:
         raise ConfigError(
-            f"rate={short_repr(action.rate)} must be a number from 0.01 to 100; 1 is a true clock"
+            f"rate={short_repr(action.rate)} must be a number from 0.01 to 100; 1 is an accurate "
+            "clock"
         )
     return {"rate": rate}
 
@@ -366,8 +367,8 @@ def _timers(action: act.SetTimers) -> dict[str, Any]:
     given: object = action.remaining_ms
     if not isinstance(given, Mapping) or not given:
         raise ConfigError(
-            f"remaining_ms={short_repr(given)} must be a time for each of some servers, "
-            f'for example {{"S1": 20, "S2": 20}}'
+            f"remaining_ms={short_repr(given)} must map servers to times, for example "
+            '{"S1": 20, "S2": 20}'
         )
     times = {
         as_plain_str(name): check_time(f"let the timer of {short_repr(name)} run for", ms)
@@ -381,7 +382,7 @@ def _message(action: act.MessageAction) -> dict[str, Any]:
     if message is None or not 1 <= message <= MAX_COUNT:
         raise ConfigError(
             f"message={short_repr(action.message)} must be the id of a message, such as 17; "
-            "view.messages has them"
+            "view.messages lists them"
         )
     return {"message": message}
 
@@ -391,7 +392,7 @@ def _swapped_rules(action: act.SwapRules) -> dict[str, Any]:
     if not isinstance(given, tuple) or not all(isinstance(rule, CustomRule) for rule in given):
         raise ConfigError(
             f"rules={short_repr(given)} must be a tuple of CustomRule; "
-            "cluster.swap_rules(Rules(…)) makes them"
+            "cluster.swap_rules(Rules(…)) creates them"
         )
     for rule in action.rules:
         if rule.server is not None or rule.rule == SERVER_CLASS:

@@ -28,8 +28,8 @@ def count_cores(cores: int | None) -> int:
     count = as_int(cores)
     if count is None or count < 1:
         raise ConfigError(
-            f"cores={short_repr(cores)} must be a whole number, 1 or more; "
-            "None takes all that this process may use"
+            f"cores={short_repr(cores)} must be a whole number, 1 or more; None uses all the "
+            "cores that this process may use"
         )
     return count
 

@@ -77,8 +77,8 @@ class Worker:
         self._process.kill()
         self._process.join()
         raise WorkerLostError(
-            f"a worker process was killed after {SILENCE_LIMIT_S} s without a heartbeat: "
-            "a rule does something that Python can't interrupt, such as a slow regular expression"
+            f"a worker process was killed after {SILENCE_LIMIT_S} s without a heartbeat: a rule "
+            "is doing something that Python can't interrupt, such as a slow regular expression"
         )
 
     def _exit_error(self) -> RuntimeError:
@@ -86,7 +86,8 @@ class Worker:
         if not self._began:
             advice = 'in a script, put the call below `if __name__ == "__main__":`'
             return BrokenExecutor(
-                f"{ended}; {advice}. If it is there, see what the process printed when it started"
+                f"{ended}; {advice}. If it is already there, see what the process printed when it "
+                "started"
             )
         return WorkerLostError(f"{ended}; a rule called exit, or there was not enough memory")
 

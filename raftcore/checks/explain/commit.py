@@ -62,7 +62,7 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
             f"(Figure 2). The next leader will find out. {why_no_leader(view)}"
         )
     if leader is None:
-        return f"Entry {index} waits for a leader to commit it. {why_no_leader(view)}"
+        return f"Entry {index} is waiting for a leader to commit it. {why_no_leader(view)}"
     if leader.current_term < term:
         return (
             f"Entry {index} of {holder.id} needs a leader of term {term} or later to commit it; "
@@ -189,8 +189,8 @@ def _not_reported_by_node(view: ClusterView, leader: ServerView, index: Index) -
         if _holds_same(leader, it, index) and it.synced_index >= index
     ]
     text = (
-        f"{leader.id} has not committed entry {index}, and does not report why. Raft requires that "
-        f"{majority_needed(leader.configuration)} servers have stored it; so far "
+        f"{leader.id} has not committed entry {index}, and does not report why. Raft requires "
+        f"{majority_needed(leader.configuration)} servers to have stored it; so far "
         f"{clause(stored or ['no server'], 'has done so')}"
     )
     if missing := missing_voters(leader.configuration, stored):
@@ -198,8 +198,8 @@ def _not_reported_by_node(view: ClusterView, leader: ServerView, index: Index) -
         text += f"; {why}"
     if _term(leader, index) < leader.current_term:
         return (
-            f"{text}. It is of term {_term(leader, index)}, so Raft also requires that of a later "
-            f"entry of term {leader.current_term}. §5.4.2, Figure 8"
+            f"{text}. It is from term {_term(leader, index)}, so Raft requires the same of a "
+            f"later entry from term {leader.current_term}. §5.4.2, Figure 8"
         )
     return f"{text}. §5.3"
 
@@ -229,16 +229,15 @@ def _of_an_earlier_term(view: ClusterView, leader: ServerView, index: Index) -> 
         else ""
     )
     return (
-        f"{leader.id} leads term {leader.current_term}, and counts servers only for entries of "
-        f"that term. It commits entry {index}, of "
-        f"term {leader.log.term_at(index)}, together with entry {own}, "
-        f"once it knows that {majority_needed(leader.configuration)} servers "
-        f"have stored that. {_known_so_far(own_counted)}{missing}. §5.4.2, Figure 8"
+        f"{leader.id} leads term {leader.current_term}, and counts replicas only for entries from "
+        f"that term. It commits entry {index}, from term {leader.log.term_at(index)}, together "
+        f"with entry {own}, once it knows that {majority_needed(leader.configuration)} servers "
+        f"have stored entry {own}. {_known_so_far(own_counted)}{missing}. §5.4.2, Figure 8"
     )
 
 
 def _known_so_far(counted: list[ServerId]) -> str:
-    return f"So far it knows this of {join_with_and(counted) if counted else 'no server'}"
+    return f"So far it has confirmation from {join_with_and(counted) if counted else 'no server'}"
 
 
 def _missing(view: ClusterView, leader: ServerView, index: Index, counted: list[ServerId]) -> str:

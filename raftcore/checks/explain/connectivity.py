@@ -48,7 +48,7 @@ def why_stopped(server: ServerView) -> str:
     if server.halted:
         return "has halted after a disk error"
     if not server.alive:
-        return "is crashed"
+        return "has crashed"
     return "is paused" if server.paused else ""
 
 

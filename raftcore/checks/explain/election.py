@@ -35,7 +35,7 @@ def why_no_leader(view: ClusterView) -> str:
     if view.leader is not None:
         return _has_leader(view, view.servers[view.leader])
     if not view.configuration.all_voters:
-        return "No server is a voter of a cluster yet. §6"
+        return "No server is a voter in a cluster yet. §6"
     impossible = "" if somebody_can_win(view) else _too_few_run(view) or _links_forbid(view)
     if impossible:
         return impossible
@@ -233,15 +233,18 @@ def _pre_vote_round(view: ClusterView) -> str:
         return ""
     best = max(asking, key=lambda server: (server.current_term, len(server.pre_votes)))
     if not groups_without_majority(best.configuration, best.pre_votes):
-        then = ", but has not begun a term" if best.node else " and is about to become a candidate"
+        then = (
+            ", but has not started a new term"
+            if best.node
+            else " and is about to become a candidate"
+        )
         return f"{best.id} has the pre-votes of a majority{then}. Thesis 9.6"
     why = clauses_by_server(
         missing_voters(best.configuration, best.pre_votes), lambda name: _no_vote(view, best, name)
     )
     return (
-        f"{best.id} asks for pre-votes for term {best.current_term + 1}, "
-        f"has {len(best.pre_votes)} and needs "
-        f"{majority_needed(best.configuration)}: {why}. Thesis 9.6"
+        f"{best.id} is asking for pre-votes for term {best.current_term + 1}, has "
+        f"{len(best.pre_votes)} and needs {majority_needed(best.configuration)}: {why}. Thesis 9.6"
     )
 
 

@@ -31,14 +31,14 @@ def why_pending(view: ClusterView, operation: OperationView) -> str:
     require_view(view)
     if not isinstance(operation, OperationView):
         raise ConfigError(
-            f"{short_repr(operation)} is not a pending operation; give one of view.pending, "
-            f"by client: {', '.join(view.pending) or 'none'}"
+            f"{short_repr(operation)} is not a pending operation; pass one from view.pending, "
+            f"which has these clients: {', '.join(view.pending) or 'none'}"
         )
     now = view.pending.get(operation.client)
     if now is None or now.sequence_num != operation.sequence_num:
         waiting = ", ".join(view.pending) or "none"
         raise ClientNotFound(
-            f"{operation.client} does not wait for this operation at {view.at_ms:,.0f} ms; "
+            f"{operation.client} is not waiting for this operation at {view.at_ms:,.0f} ms; "
             f"waiting clients: {waiting}"
         )
     return (
@@ -107,9 +107,9 @@ def _read_waits(view: ClusterView, operation: OperationView) -> str:
         read = leader.reads.get((operation.client, operation.sequence_num))
         if read is not None:
             return (
-                f"{paused_prefix(leader)}{leader.id} answers the read once a majority has answered "
-                f"its heartbeat round {read.round}, which "
-                f"confirms that it still leads{_why_round_unanswered(view, leader)}. Thesis 6.4"
+                f"{paused_prefix(leader)}{leader.id} will answer the read once a majority has "
+                f"answered its heartbeat round {read.round}, which confirms that it is still the "
+                f"leader{_why_round_unanswered(view, leader)}. Thesis 6.4"
             )
     return ""
 
@@ -136,16 +136,16 @@ def _entry_waits(view: ClusterView, operation: OperationView) -> str:
             )
             why = why_not_committed(view, index, leader.id)
             return (
-                f"{leader.id} has {what} in its log at index {index}, "
-                f"and answers once it is committed and applied. {why}"
+                f"{leader.id} has {what} in its log at index {index}, and will answer once it is "
+                f"committed and applied. {why}"
             )
         if any(
             (it.client, it.sequence_num) == (operation.client, operation.sequence_num)
             for it in leader.sessions.values()
         ):
             return (
-                f"{leader.id} has applied it, but the answer was lost; "
-                f"the session repeats it when {operation.client} retries. Thesis 6.3"
+                f"{leader.id} has applied it, but the answer was lost; the session will return it "
+                f"again when {operation.client} retries. Thesis 6.3"
             )
     return ""
 
@@ -189,9 +189,9 @@ def _read_before_first_commit(view: ClusterView, operation: OperationView) -> st
         else "It is about to append one. §8"
     )
     return (
-        f"{leader.id} answers no read before it has committed an entry of its own term "
-        f"{leader.current_term}, since only then it knows "
-        f"which entries are committed (thesis 6.4, step 1). {why}"
+        f"{leader.id} can't answer reads until it has committed an entry from its own term "
+        f"{leader.current_term}, since only then does it know which entries are committed (thesis "
+        f"6.4, step 1). {why}"
     )
 
 
@@ -230,5 +230,7 @@ def _why_not_answered(server: ServerView) -> str:
     if why_stopped(server):
         return why_stopped(server)
     return (
-        "waits for its disk" if server.synced_index < server.log.last_index else "has not answered"
+        "is waiting for its disk"
+        if server.synced_index < server.log.last_index
+        else "has not answered"
     )

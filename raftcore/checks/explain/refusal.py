@@ -31,9 +31,8 @@ _VOTES = {
         "higher index. {candidate} may lack committed entries. §5.4.1"
     ),
     Reason.LEADER_HEARD: (
-        "{server} led with a majority, heard from a leader or started within the shortest election "
-        "timeout, so a leader "
-        "may still be alive. §6, thesis 4.2.3"
+        "Within the shortest election timeout, {server} led a majority, heard from a leader or "
+        "started up, so a leader may still be alive. §6, thesis 4.2.3"
     ),
 }
 _VOTES_BRIEFLY = {
@@ -57,9 +56,8 @@ _APPENDS = {
         "§5.3"
     ),
     Reason.LOG_CONFLICT: (
-        "{server}'s entry at index {prev}, which the new entries must follow, "
-        "has another term than {leader}'s; {leader} "
-        "must retry from an earlier index. §5.3"
+        "{server}'s entry at index {prev}, which the new entries must follow, has a different "
+        "term from {leader}'s; {leader} must retry from an earlier index. §5.3"
     ),
 }
 _DROPS = {
@@ -71,15 +69,15 @@ _DROPS = {
         "The link from {source} to {target} was cut. Raft retries requests that get no reply. §5.5"
     ),
     Reason.SERVER_FULL: (
-        "{target} was paused or waited for its disk, and its inbox is full. "
-        "Raft retries requests that get no reply. §5.5"
+        "{target} was paused or waiting for its disk, and its inbox is full. Raft retries "
+        "requests that get no reply. §5.5"
     ),
     Reason.SERVER_DOWN: "{target} is down. Raft retries requests that get no reply. §5.5",
 }
 _CLIENTS = {
     Reason.NOT_LEADER: (
-        "{server} is not the leader, and only a leader accepts commands; "
-        "it names the leader that it knows. §8"
+        "{server} is not the leader, and only a leader accepts commands; it names the leader if "
+        "it knows one. §8"
     ),
     Reason.TRANSFERRING: (
         "{server} is transferring its leadership and accepts no new commands, "
@@ -91,8 +89,8 @@ _CLIENTS = {
         "the client retries. Thesis 6.4"
     ),
     Reason.OVERTAKEN: (
-        "{server} has applied a later command of the client's session, "
-        "which keeps only its latest answer. Thesis 6.3"
+        "{server} has applied a later command from the client's session, which keeps only its "
+        "latest answer. Thesis 6.3"
     ),
     Reason.SESSION_EXPIRED: (
         "The client's session has expired, so {server} can't know whether an earlier attempt was "
@@ -138,8 +136,8 @@ def why_refused(event: Event) -> str:
         case MessageSent() | MessageDelivered():
             return _reply_refused(event)
     raise ConfigError(
-        f"{type(event).__name__} refuses nothing; ask about a VoteDenied, an AppendRefused, "
-        "a MessageDropped or a refusing reply"
+        f"{type(event).__name__} is not a refusal; ask about a VoteDenied, an AppendRefused, a "
+        "MessageDropped or a reply that refuses a request"
     )
 
 
@@ -202,6 +200,6 @@ def _reply_refused(event: MessageSent | MessageDelivered) -> str:
     if not getattr(reply, "vote_granted", getattr(reply, "success", True)):
         return _UNKNOWN.format(server=event.source)
     raise ConfigError(
-        f"{type(reply).__name__} from {event.source} refuses nothing; "
-        "ask about a reply with a reason"
+        f"{type(reply).__name__} from {event.source} is not a refusal; ask about a reply with a "
+        "reason"
     )

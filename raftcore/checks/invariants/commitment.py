@@ -48,7 +48,7 @@ class CommitOnlyOwnTerm(Invariant):
             return None
         sentence = (
             f"{event.server}, the leader of term {server.term}, committed index {event.index}, "
-            f"whose entry is of term {node.term}"
+            f"whose entry is from term {node.term}"
         )
         return self.violation(position, event, sentence, (event.server,), node.at, server.role_at)
 
@@ -131,9 +131,7 @@ class CommittedIsDurable(Invariant):
         self, position: int, event: ev.Event, name: ServerId, action: str
     ) -> Violation:
         server = self.servers[name]
-        sentence = (
-            f"{name} {action}, but its disk has its log only up to index {server.synced_index}"
-        )
+        sentence = f"{name} {action}, but its log is on disk only up to index {server.synced_index}"
         return self.violation(position, event, sentence, (name,), server.synced_at)
 
     @on(ev.Synced)
@@ -162,8 +160,8 @@ class CommittedIsDurable(Invariant):
         if is_restored:
             return None
         sentence = (
-            f"{event.server} had synced its log up to index {synced_index} and lost a part "
-            "of it in a crash"
+            f"{event.server} had synced its log up to index {synced_index} and lost part of it in "
+            "a crash"
         )
         return self.violation(position, event, sentence, (event.server,), server.synced_at)
 

@@ -139,8 +139,8 @@ class VoteOnce(Invariant):
         if granted_to == event.server:
             return None
         sentence = (
-            f"{event.server} counted a vote of {event.voter} in term {event.term}, "
-            f"but {event.voter} voted for {granted_to}"
+            f"{event.server} counted a vote from {event.voter} in term {event.term}, but "
+            f"{event.voter} voted for {granted_to}"
         )
         return self.violation(position, event, sentence, (event.server, event.voter), granted_at)
 

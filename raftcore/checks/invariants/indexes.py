@@ -163,6 +163,6 @@ class MonotonicMatch(Invariant):
         else:
             values = f"matchIndex {event.match_index} and nextIndex {event.next_index}"
             sentence = (
-                f"{event.server} has {values} for {event.follower}, and nextIndex must be higher"
+                f"{event.server} has {values} for {event.follower}, but nextIndex must be higher"
             )
         return self.violation(position, event, sentence, (event.server, event.follower), since)

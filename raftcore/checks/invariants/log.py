@@ -52,8 +52,8 @@ class LeaderAppendOnly(Invariant):
         if server.role is not LEADER or last_index >= server.last.index:
             return None
         sentence = (
-            f"{event.server}, the leader of term {server.term}, "
-            f"deleted entries {last_index + 1} to {server.last.index} of its log"
+            f"{event.server}, the leader of term {server.term}, deleted entries {last_index + 1} "
+            f"to {server.last.index} from its log"
         )
         return self.violation(position, event, sentence, (event.server,), server.role_at)
 
@@ -126,8 +126,8 @@ class LogMatching(Invariant):
             sentence = f"there are two entries {where}: {_both_entries(first, second)}"
         elif first.server == second.server:
             sentence = (
-                f"{first.server} had the same entry {where} before, "
-                f"but with other entries before it{_previous_entries(first, second)}"
+                f"{first.server} had the same entry {where} earlier, but with different entries "
+                f"before it{_previous_entries(first, second)}"
             )
         else:
             sentence = (

@@ -39,7 +39,7 @@ class StateMachineSafety(Invariant):
         assert own  # a snapshot would contain the committed entry
         mine, theirs = contrast_entries(own.entry, other.entry)
         sentence = f"{event.server} committed {mine} at index {other.index}, " + (
-            f"but its log does not continue the one in which {first.server} had committed it"
+            f"but its log does not extend the log in which {first.server} had committed it"
             if is_same_entry(own.entry, other.entry)
             else f"where {first.server} had committed {theirs}"
         )

@@ -215,7 +215,7 @@ def unfinished_change(leader: ServerView) -> NotConverged | None:
     if leader.changes_membership:
         return NotConverged(
             "membership change",
-            f"{leader.id} has neither completed nor given up the membership change (thesis 4.2.1)",
+            f"{leader.id} has neither completed nor abandoned the membership change (thesis 4.2.1)",
         )
     return None
 

@@ -164,8 +164,8 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
     return NotConverged(
         "behind",
         (
-            f"{behind[0].id} has not applied index {last_index}, "
-            f"which has been in the log of {now.leader} all the time"
+            f"{behind[0].id} has not applied index {last_index}, which has been in the log of "
+            f"{now.leader} the whole time"
         ),
     )
 
@@ -185,7 +185,7 @@ def _no_stable_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotC
         return None
     return NotConverged(
         "no stable leader",
-        f"no leader has stayed: the term has risen from {risen[-1][1]} to {risen[0][0]}",
+        f"no leader has lasted: the term has risen from {risen[-1][1]} to {risen[0][0]}",
     )
 
 

@@ -55,9 +55,9 @@ class MatchIndexIsReplicated(StateInvariant):
         if base_index < index:
             found = entries.entries[index - base_index - 1].term
             if term is not None and found != term:
-                return f"{assumed}, whose entry there is of term {found} instead of {term}"
+                return f"{assumed}, whose entry there is from term {found} instead of {term}"
             if kept_index < index:
-                return f"{assumed}, whose disk has the log only up to {kept_index}"
+                return f"{assumed}, whose log is on disk only up to {kept_index}"
         return ""
 
 
@@ -89,9 +89,8 @@ class RoundWasDelivered(StateInvariant):
             if number > known:
                 received = f"only round {known}" if known else "no round"
                 return (
-                    f"{leader.server}, the leader of term {leader.term}, "
-                    f"counts round {number} as answered by {follower}, which has "
-                    f"received {received} of that term"
+                    f"{leader.server}, the leader of term {leader.term}, counts round {number} as "
+                    f"answered by {follower}, which has received {received} in that term"
                 )
         return ""
 

@@ -65,7 +65,7 @@ class IndexesInOrder(SingleServerInvariant):
             )
         last_term = log.term_at(log.last_index)
         if log.last_term != last_term:
-            return f"has last_term {log.last_term}, but its last entry is of term {last_term}"
+            return f"has last_term {log.last_term}, but its last entry is from term {last_term}"
         return (
             f"is in term {me.current_term}, but its log ends in term {last_term}"
             if last_term > me.current_term
@@ -97,7 +97,7 @@ class SnapshotMatchesLog(SingleServerInvariant):
             first_index, first = log.configurations[0]
             own, other = map(describe_configuration, (snapshot.configuration, first))
             return (
-                f"has a snapshot up to {index} with another configuration than its log: "
+                f"has a snapshot up to {index} whose configuration differs from its log's: "
                 f"({own}) instead of ({other}) at index {first_index}"
             )
         return ""
@@ -126,7 +126,7 @@ class LatestConfigurationInUse(SingleServerInvariant):
                 f"{log.last_index}"
             )
         if index > log.base_index and log.entries[index - log.base_index - 1].command != latest:
-            return f"uses a configuration at index {index}, where its log has another entry"
+            return f"uses a configuration at index {index}, where its log has a different entry"
         return ""
 
 
@@ -148,10 +148,11 @@ class VotesMatchRole(SingleServerInvariant):
                 f"but voted for {me.voted_for or 'nobody'}"
             )
         if me.role is CANDIDATE and me.id not in me.votes:
-            return f"is candidate in term {me.current_term}, but does not count its own vote"
+            return f"is a candidate in term {me.current_term}, but does not count its own vote"
         if me.pre_votes and (me.role is LEADER or me.id not in me.pre_votes):
             return (
-                f"is {me.role.value}, but counts pre-votes of {join_with_and(sorted(me.pre_votes))}"
+                f"is {me.role.value}, but counts pre-votes from "
+                f"{join_with_and(sorted(me.pre_votes))}"
             )
         return (
             "has voted or is a candidate in term 0"
@@ -174,14 +175,14 @@ class LeaderStateOnlyOnLeader(SingleServerInvariant):
         leads = me.role is LEADER
         if leads is (me.leader_state is None):
             return (
-                "is leader, but has no leader's state"
+                "is the leader, but has no leader state"
                 if leads
-                else f"is {me.role.value}, but has a leader's state"
+                else f"is {me.role.value}, but has leader state"
             )
         if leads is not (me.leader_id == me.id):
             return f"is {me.role.value}, but considers {me.leader_id or 'nobody'} the leader"
         if me.role is CANDIDATE and me.leader_id:
-            return f"is candidate, but follows {me.leader_id}"
+            return f"is a candidate, but follows {me.leader_id}"
         if not leads:
             return (
                 (
@@ -230,9 +231,9 @@ def _check_progress(me: NodeState, it: Progress) -> str:
         return f"its own log ends at {last_index}"
     if (it.state is SNAPSHOT) is (it.snapshot is None):
         return (
-            "it is sending a snapshot and has none"
+            "it is sending a snapshot but has none"
             if it.state is SNAPSHOT
-            else "it has a snapshot and is not sending it"
+            else "it has a snapshot but is not sending it"
         )
     if it.snapshot and not 0 <= it.offset <= len(it.snapshot.data):
         return f"{it.offset} of {len(it.snapshot.data)} bytes of the snapshot have arrived"
@@ -304,13 +305,13 @@ class ReadsInOrder(SingleServerInvariant):
         reads = leader_state.reads
         if reads and not reads[0].round <= reads[-1].round <= leader_state.round:
             return (
-                f"has reads that wait for rounds {reads[0].round} to {reads[-1].round}, "
-                f"but its latest round is {leader_state.round}"
+                f"has reads waiting for rounds {reads[0].round} to {reads[-1].round}, but its "
+                f"latest round is {leader_state.round}"
             )
         if leader_state.early_reads and has_committed_in_its_term(me):
             return (
-                f"has committed an entry of its term {me.current_term}, "
-                f"but {len(leader_state.early_reads)} reads still wait for that"
+                f"has committed an entry from its term {me.current_term}, but "
+                f"{len(leader_state.early_reads)} reads are still waiting for that"
             )
         return ""
 
@@ -338,8 +339,8 @@ class DeadlinesInBounds(StateInvariant):
         longest_ms = max(me.max_timeout_ms, me.heartbeat_ms)
         if not isfinite(me.deadline_ms) or me.deadline_ms > soon_ms + longest_ms:
             return (
-                f"has a timer until {me.deadline_ms:.3f} ms, but it is {now_ms:.3f} ms and the "
-                f"longest timeout is {longest_ms:.3f} ms"
+                f"has a timer until {me.deadline_ms:.3f} ms, but the time is {now_ms:.3f} ms and "
+                f"the longest timeout is {longest_ms:.3f} ms"
             )
         if me.leader_heard_ms > soon_ms:
             return f"heard from a leader at {_in_future(me.leader_heard_ms, now_ms)}"
@@ -349,7 +350,7 @@ class DeadlinesInBounds(StateInvariant):
 
 
 def _in_future(at_ms: float, now_ms: float) -> str:
-    return ", but it is ".join(contrast_times(at_ms, now_ms))
+    return ", but the time is ".join(contrast_times(at_ms, now_ms))
 
 
 def _check_election_timer(me: NodeState, now_ms: float, tolerance_ms: float) -> str:
@@ -376,12 +377,12 @@ def _check_leader_times(
         )
     if leader_state.transfer and leader_state.transfer.deadline_ms > soon_ms + me.max_timeout_ms:
         until_ms = leader_state.transfer.deadline_ms
-        return f"transfers its leadership until {_in_future(until_ms, now_ms)}"
+        return f"is transferring its leadership until {_in_future(until_ms, now_ms)}"
     if leader_state.change and leader_state.change.began_ms > soon_ms:
         return f"started a membership change at {_in_future(leader_state.change.began_ms, now_ms)}"
     if leader_state.sent and not leader_state.sent[0][1] <= leader_state.sent[-1][1] <= soon_ms:
         first, last, now = contrast_times(leader_state.sent[0][1], leader_state.sent[-1][1], now_ms)
-        return f"sent rounds from {first} to {last}, but it is {now}"
+        return f"sent rounds from {first} to {last}, but the time is {now}"
     return ""
 
 
